@@ -246,9 +246,9 @@ impl FromStr for Chance {
                     name.trim()
                         .strip_prefix(['F', 'f'])
                         .and_then(|number| number.parse().ok())
-                        .filter(|number| (1..=61).contains(number))
+                        .filter(|number| (1..=62).contains(number))
                         .ok_or_else(|| {
-                            format!("{name:?} is not none, some, all, or a fault F1 to F61")
+                            format!("{name:?} is not none, some, all, or a fault F1 to F62")
                         })
                 })
                 .collect::<Result<_, _>>()

@@ -7,11 +7,12 @@ use crate::{
     cli::{
         Cli, Command,
         access::AccessArgs,
-        change::{ChangeArgs, LockArgs, OperatorAccount},
+        change::{ChangeArgs, LockArgs, OperatorAccount, RunArgs, StepDownArg},
         kind::KindArg,
         program,
         target::TargetArgs,
     },
+    decide::limits::START_TIMEOUT,
     event::{Event, EventKind},
     k8s::OperatorAccount as OperatorUser,
     model::{blocker::Blocker, finding::Finding, halt::Halt, shell::quoted},
@@ -22,6 +23,12 @@ use super::access_flags::of_access;
 
 /// Commands of baoctl that take the flags of locked writes.
 const LOCKED: [&str; 3] = ["upgrade", "resume", "preflight"];
+
+/// Commands of baoctl that carry an upgrade out.
+const RUNS: [&str; 2] = ["upgrade", "resume"];
+
+/// Some of the commands that are printed say another one.
+const START_TIMEOUT_FLAG: &str = "--start-timeout";
 
 /// Commands of baoctl that talk to OpenBao.
 const ASKS_NODES: [&str; 4] = ["upgrade", "resume", "preflight", "status"];
@@ -39,6 +46,10 @@ pub(super) struct CarriedFlags {
     operator: String,
     /// How OpenBao is reached.
     access: String,
+    /// How leaders are stepped down.
+    step_down: String,
+    /// How long a new pod may take.
+    start_timeout: String,
     /// What is typed in place of `baoctl`.
     plugin: Option<String>,
 }
@@ -47,7 +58,11 @@ pub(super) struct CarriedFlags {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Program {
     Kubectl,
-    Baoctl { locked: bool, asks_nodes: bool },
+    Baoctl {
+        locked: bool,
+        asks_nodes: bool,
+        runs: bool,
+    },
 }
 
 impl CarriedFlags {
@@ -66,12 +81,17 @@ impl CarriedFlags {
             Command::Resume(typed) => Some(&typed.change.access),
             _ => None,
         };
-        Self::of(&cli.target, lock, access)
+        let run = match &cli.command {
+            Command::Upgrade(typed) => Some(&typed.change().run),
+            Command::Resume(typed) => Some(&typed.change.run),
+            _ => None,
+        };
+        Self::of(&cli.target, lock, access).running(run)
     }
 
     /// Of a command that changes a cluster.
     pub(super) fn of_change(target: &TargetArgs, change: &ChangeArgs) -> Self {
-        Self::of(target, Some(&change.lock), Some(&change.access))
+        Self::of(target, Some(&change.lock), Some(&change.access)).running(Some(&change.run))
     }
 
     /// Of these flags.
@@ -114,8 +134,22 @@ impl CarriedFlags {
             },
             operator: String::new(),
             access: access.map(of_access).unwrap_or_default(),
+            step_down: String::new(),
+            start_timeout: String::new(),
             plugin: target.plugin.clone(),
         }
+    }
+
+    /// The same with how a run was to go, where that is not the default.
+    fn running(mut self, run: Option<&RunArgs>) -> Self {
+        if run.is_some_and(|run| run.step_down_via == StepDownArg::Job) {
+            "--step-down-via job".clone_into(&mut self.step_down);
+        }
+        let start_timeout = run.map(|run| run.start_timeout);
+        if let Some(other) = start_timeout.filter(|span| *span != START_TIMEOUT) {
+            self.start_timeout = format!("{START_TIMEOUT_FLAG} {}s", other.as_secs());
+        }
+        self
     }
 
     /// The same, where writes go through this account's rights.
@@ -135,7 +169,14 @@ impl CarriedFlags {
 
     /// A text with the flags behind the namespace of each command in it.
     fn with_flags(&self, text: &str) -> String {
-        let typed = [&self.target, &self.kind, &self.lock, &self.access];
+        let typed = [
+            &self.target,
+            &self.kind,
+            &self.lock,
+            &self.access,
+            &self.step_down,
+            &self.start_timeout,
+        ];
         if typed.into_iter().all(String::is_empty) {
             return text.to_owned();
         }
@@ -151,6 +192,7 @@ impl CarriedFlags {
                     program = Some(Program::Baoctl {
                         locked: LOCKED.contains(&verb),
                         asks_nodes: ASKS_NODES.contains(&verb),
+                        runs: RUNS.contains(&verb),
                     });
                 }
                 ("-n", Some(of)) => {
@@ -161,7 +203,7 @@ impl CarriedFlags {
                         .trim_end_matches(['`', ',', ')', ';', ':', '.'])
                         .len();
                     let (namespace, rest) = namespace.split_at(end);
-                    let mut flags = self.flags(of);
+                    let mut flags = self.flags(of, text.contains(START_TIMEOUT_FLAG));
                     if of == Program::Kubectl && matches!(words.peek(), Some(&("delete" | "patch")))
                     {
                         flags.push_str(&self.operator);
@@ -177,12 +219,19 @@ impl CarriedFlags {
         out.join(" ")
     }
 
-    fn flags(&self, program: Program) -> String {
+    fn flags(&self, program: Program, says_how_long: bool) -> String {
         let mut flags = vec![&self.target];
-        if let Program::Baoctl { locked, asks_nodes } = program {
+        if let Program::Baoctl {
+            locked,
+            asks_nodes,
+            runs,
+        } = program
+        {
             flags.push(&self.kind);
             flags.extend(locked.then_some(&self.lock));
             flags.extend(asks_nodes.then_some(&self.access));
+            flags.extend(runs.then_some(&self.step_down));
+            flags.extend((runs && !says_how_long).then_some(&self.start_timeout));
         }
         let typed = flags.into_iter().filter(|flags| !flags.is_empty());
         typed.fold(String::new(), |line, flags| line + " " + flags)

@@ -26,6 +26,7 @@ mod prepared;
 mod process_memory;
 mod rbac;
 mod reach;
+mod read_out;
 mod recording;
 mod refusal;
 mod rehearse;

@@ -22,11 +22,12 @@ use super::{
     pause::{end_lone_pause, end_pause, pause_ended},
     prepared::{Prepared, prepared},
     reach::{Reach, Side},
+    read_out::read_out,
     reports,
     request::Request,
     run_id::nonce,
     show::Show,
-    signals,
+    shown, signals,
 };
 
 /// Carries it out.
@@ -50,19 +51,26 @@ pub(super) async fn run(request: Request<'_>) -> Result<ExitCode, Error> {
     let (events, receiver) = Events::channel();
     let begun = Arc::new(Notify::new());
     let screen = reports::beside(request.screen, &request.change.reports);
+    let (screen, read) = Background::new(screen)?;
+    let stop = signals::listen_from(Arc::clone(&begun), request.change.run.timeout)?;
     let invocation = Invocation {
         events,
         show: Show::new(
-            Box::new(Background::new(screen)?),
+            Box::new(screen),
             receiver,
             CarriedFlags::of_change(request.target, request.change)
                 .writing_as(reach.side.operator.as_ref()),
         ),
         nonce: nonce(),
-        stop: signals::listen_from(Arc::clone(&begun), request.change.run.timeout)?,
+        stop: stop.clone(),
         begun,
     };
-    Box::pin(carry_out(request, &reach, invocation)).await
+    let ended = Box::pin(carry_out(request, &reach, invocation)).await;
+    match read_out(read, &stop, &reach.side.clock).await {
+        Some(written) => ended.and_then(|code| shown(written, code)),
+        // An error would be told to nobody either, and wait for them as well.
+        None => Ok(ended.unwrap_or_else(|error| error.exit_code())),
+    }
 }
 
 /// What belongs to one process alone.

@@ -120,13 +120,13 @@ async fn look<T: Transport, C: Clock + Clone + 'static>(
         let why = format!("no node was asked: {why}; give their CA with --ca-cert FILE");
         status.refuse(why);
     }
-    if let Some(voters) = observed.voters.known()
+    if let (Some(cluster), Some(voters)) = (observed.cluster.known(), observed.voters.known())
         && status
             .run
             .as_ref()
             .is_some_and(|run| run.blue_green.is_none())
     {
-        status.replaced_by_unpausing = replaced_by_unpausing(voters);
+        status.replaced_by_unpausing = replaced_by_unpausing(cluster, voters);
     }
     let live = holder.known().is_some_and(Option::is_some);
     if let Some(cluster) = observed.cluster.known() {

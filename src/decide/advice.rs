@@ -1,5 +1,7 @@
 //! What to type after a halt, for each reason and each state of the cluster.
 
+use std::time::Duration;
+
 use serde_json::json;
 
 use crate::model::{
@@ -23,6 +25,9 @@ use super::{
     unseal,
 };
 
+/// What a pod is given at least that was not up in time.
+const LONGER: Duration = Duration::from_secs(30 * 60);
+
 /// What to type next. Every line works when pasted. `image_in_question`: nothing
 /// says that it is another container, or the server's surroundings, that fail.
 #[expect(clippy::too_many_lines, reason = "what to type for each reason")]
@@ -33,6 +38,7 @@ pub fn advice(
     cluster: &ClusterRef,
     run: &RunRecord,
     observed: &Observation,
+    start_timeout: Duration,
 ) -> Vec<String> {
     let on = format!("{} -n {}", cluster.name, cluster.namespace);
     // Where the resource was given back there is no run to resume: that would end with 0
@@ -280,7 +286,7 @@ pub fn advice(
     let possible = led || (replaced && image_in_question);
     if (pods || green) && possible && !passed && !blue_goes && from != to {
         // The pod is made again on the way back, too, and meets the same.
-        let met_again = is_of_the_surroundings(halt.reason) || (replaced && !image_in_question);
+        let met_again = halt.reason.is_of_the_surroundings() || (replaced && !image_in_question);
         let when = if met_again && run.blue_green.is_none() {
             ", once that is mended"
         } else {
@@ -292,7 +298,10 @@ pub fn advice(
         halt.reason,
         HaltReason::PodNotReady | HaltReason::NotCaughtUp
     ) {
-        lines.push(format!("to give it longer: {resume} --start-timeout 30m"));
+        let longer = (start_timeout * 2).max(LONGER).as_secs() / 60;
+        lines.push(format!(
+            "to give it longer: {resume} --start-timeout {longer}m"
+        ));
     }
     if let Some(pod) = &halt.pod {
         let look = match halt.reason {
@@ -305,12 +314,10 @@ pub fn advice(
         }
     }
     // The operator's own strategy holds every pod of a colour.
+    let seen = observed.cluster.known().zip(observed.voters.known());
     if run.blue_green.is_none()
         && !run.follows_template()
-        && observed
-            .voters
-            .known()
-            .is_some_and(|voters| !replaced_by_unpausing(voters).is_empty())
+        && seen.is_some_and(|(cluster, voters)| !replaced_by_unpausing(cluster, voters).is_empty())
     {
         lines.push(format!(
             "before anybody un-pauses the operator, see what that would replace: baoctl status {on}"
@@ -320,19 +327,6 @@ pub fn advice(
         lines.push(format!("to see what each node says: baoctl status {on}"));
     }
     lines
-}
-
-/// Whether it is what a pod needs around it that fails, whichever version it runs.
-const fn is_of_the_surroundings(reason: HaltReason) -> bool {
-    matches!(
-        reason,
-        HaltReason::Unschedulable
-            | HaltReason::PodRefused
-            | HaltReason::VolumeFailed
-            | HaltReason::NetworkFailed
-            | HaltReason::NodeLost
-            | HaltReason::Sealed
-    )
 }
 
 /// What there is to describe: of a pod that does not exist its StatefulSet tells.

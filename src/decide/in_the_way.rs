@@ -4,7 +4,7 @@ use crate::model::{
     names::PodName, node::NodeView, observation::Observation, raft::Membership, record::RunRecord,
 };
 
-use super::{absence, operation_lock, pod_failure, quorum};
+use super::{absence, pinned_target, pod_failure, quorum};
 
 /// What to settle before an unfinished run goes on, one line each, with what to type.
 /// `about` is the pod that is told of already.
@@ -15,11 +15,11 @@ pub fn in_the_way(about: Option<&PodName>, run: &RunRecord, observed: &Observati
     };
     let mut lines = Vec::new();
     // What others ask for is what such a run goes on to.
-    if !run.follows_template() && operation_lock::asks_for_another(run, cluster) {
+    if !run.follows_template() && pinned_target::asks_for_another(run, cluster) {
         lines.push(format!(
             "to have the cluster ask for {} again: {}",
             run.target.version,
-            operation_lock::ask_for_target(run, &cluster.reference)
+            pinned_target::ask_for_target(run, &cluster.reference)
         ));
     }
     if let Some(membership) = observed.membership.known() {

@@ -33,6 +33,7 @@ mod out_of_service;
 pub mod outline;
 mod outline_colours;
 pub mod permissions;
+pub mod pinned_target;
 pub mod planned_writes;
 pub mod pod_failure;
 pub mod pod_state;

@@ -3,7 +3,10 @@
 
 use crate::model::{
     action::{Action, Hold},
+    cluster::Cluster,
+    fact::Fact,
     names::{PodName, Pool},
+    record::RunRecord,
     workload::{UpdateStrategy, Workload},
 };
 
@@ -15,7 +18,8 @@ use super::{
 
 /// The hold that has to be written before a run leaves the cluster alone, or
 /// once somebody has un-paused the operator: `None` where every pod that is not
-/// on the target is held by the partition already.
+/// on the target is held by the partition already. Where somebody has changed what the
+/// resource asks for, that is every pod, for as long as an old one could lead.
 ///
 /// A pod that is away for its replacement then comes back on the old revision:
 /// it is replaced once more by whoever goes on.
@@ -37,11 +41,18 @@ pub fn before_leaving(world: &World<'_>) -> Option<Action> {
         .filter(|kind| !is_on_delete_at_rest(world, *kind))
         .find_map(|kind| {
             let workload = world.observed.workload(kind)?;
-            let hold = fitting(world, workload, kind, &not_on_target(world, workload))?;
+            let changes = changes_template(world.run, cluster, workload);
+            let hold = match fitting(world, workload, kind, &not_on_target(world, workload)) {
+                // Behind a partition new pods that are lost would come back old, and past a
+                // one-way door none of those can lead.
+                Some(Hold::OnDelete) => Hold::OnDelete,
+                _ if changes => Hold::Partition(workload.replicas),
+                fits => fits?,
+            };
             let holds = match (workload.strategy, hold) {
                 (UpdateStrategy::OnDelete, Hold::OnDelete) => true,
                 (UpdateStrategy::RollingUpdate { partition, .. }, Hold::Partition(needed)) => {
-                    partition >= needed || is_let_go(world, workload, partition)
+                    partition >= needed || (!changes && is_let_go(world, workload, partition))
                 }
                 _ => false,
             };
@@ -52,7 +63,9 @@ pub fn before_leaving(world: &World<'_>) -> Option<Action> {
 /// The voters that Kubernetes would replace at once, the leader included and
 /// without a step-down, if somebody un-paused the operator now (P20).
 #[must_use]
-pub fn replaced_by_unpausing(workload: &Workload) -> Vec<PodName> {
+pub fn replaced_by_unpausing(cluster: &Cluster, workload: &Workload) -> Vec<PodName> {
+    let changes =
+        matches!(&cluster.run, Fact::Known(Some(run)) if changes_template(run, cluster, workload));
     let lowest = match workload.strategy {
         UpdateStrategy::OnDelete => 0,
         UpdateStrategy::RollingUpdate { partition, .. } => partition,
@@ -60,9 +73,25 @@ pub fn replaced_by_unpausing(workload: &Workload) -> Vec<PodName> {
     workload
         .pods
         .iter()
-        .filter(|pod| pod.ordinal >= lowest && pod.revision != workload.update_revision)
+        .filter(|pod| pod.ordinal >= lowest)
+        .filter(|pod| changes || pod.revision != workload.update_revision)
         .map(|pod| pod.pod.name.clone())
         .collect()
+}
+
+/// Whether an operator would write another template over the run's: somebody has changed
+/// what the resource asks for since. Then no pod is on its target, new ones included.
+fn changes_template(run: &RunRecord, cluster: &Cluster, workload: &Workload) -> bool {
+    let target = &run.target;
+    let asks_for_it = is(&cluster.spec.version, &target.version)
+        // A restart declares nothing, and the operator may have put a digest in the template.
+        && (run.is_restart()
+            || cluster
+                .spec
+                .image
+                .as_deref()
+                .is_none_or(|image| target.is_image(Some(image))));
+    target.is_image(workload.image.as_deref()) && !asks_for_it
 }
 
 /// What is above the partition and old was let go by this run: one pod, which

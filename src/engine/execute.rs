@@ -14,6 +14,7 @@ use crate::{
         names::{PodRef, Pool},
         node::NodeView,
         observation::Observation,
+        pause::PauseRequest,
         record::RunRecord,
         workload::{Pod, Workload},
     },
@@ -41,6 +42,8 @@ pub(super) struct Act<'a, K, B, C> {
     pub(super) ownership: Option<&'a Ownership>,
     /// Requests to stop, for what takes long.
     pub(super) stop: &'a Stop,
+    /// The pause request that the start of the run answers.
+    pub(super) answers: Option<&'a PauseRequest>,
 }
 
 impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
@@ -62,7 +65,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                     .await?;
             }
             Action::Begin { record } => {
-                kube.begin(cluster, record, mode).await?;
+                kube.begin(cluster, record, self.answers, mode).await?;
                 return Ok(Some((**record).clone()));
             }
             Action::Record { record } => {

@@ -151,6 +151,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             step_down: self.step_down,
             ownership: Some(ownership),
             stop: &self.stop,
+            answers: self.answers.as_ref(),
         }
     }
 

@@ -1,6 +1,8 @@
 //! The end of a run that did not finish: the evidence for it, with what to type
 //! next.
 
+use std::time::Duration;
+
 use crate::{
     decide::{
         advice::advice, cluster_health::is_seen, pod_failure, server_log,
@@ -93,7 +95,13 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
 
 /// Adds what to type next, as the cluster is now: while the halt was written somebody
 /// may have been elected. Where it cannot be seen, as it was.
-pub(super) fn advise(halt: &mut Halt, on: HaltedOn, now: Observation, run: &RunRecord) {
+pub(super) fn advise(
+    halt: &mut Halt,
+    on: HaltedOn,
+    now: Observation,
+    run: &RunRecord,
+    start_timeout: Duration,
+) {
     let observed = if is_seen(&now) && now.cluster.known().is_some() {
         Observation {
             // Who could lead is asked before a step-down alone.
@@ -105,7 +113,8 @@ pub(super) fn advise(halt: &mut Halt, on: HaltedOn, now: Observation, run: &RunR
     };
     if let Some(cluster) = observed.cluster.known() {
         let question = on.image_in_question;
-        let lines = advice(halt, question, &cluster.reference, run, &observed);
+        let cluster = &cluster.reference;
+        let lines = advice(halt, question, cluster, run, &observed, start_timeout);
         halt.next.extend(lines);
     }
 }

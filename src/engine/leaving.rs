@@ -2,7 +2,7 @@
 //! whoever un-pauses the operator meanwhile.
 
 use crate::{
-    decide::{operation_lock::is_driven_by, safe_to_unpause, versions::is_one_way},
+    decide::{operation_lock::is_held_by, safe_to_unpause, versions::is_one_way},
     model::observation::Observation,
     ports::{BaoNodes, Clock, Freshness},
 };
@@ -26,10 +26,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let one_way = is_one_way(&self.run.from, &self.run.target.version);
         for _ in 0..LOOKS {
             let fresh = self.look(run_state, Freshness::Fresh, one_way).await;
+            // Un-paused or not: whoever asks to stop may be overtaken by who un-pauses.
             let ours = fresh
                 .cluster
                 .known()
-                .is_some_and(|cluster| is_driven_by(&self.run, cluster));
+                .is_some_and(|cluster| is_held_by(&self.run, cluster));
             let Some(hold) =
                 safe_to_unpause::before_leaving(&self.world(run_state, &fresh)).filter(|_| ours)
             else {

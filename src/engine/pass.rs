@@ -6,12 +6,13 @@ use futures::future::select;
 
 use crate::{
     decide::{
-        Decision, heirs, one_way_door, requeue, rolling, safe_point, timeouts,
-        versions::is_one_way, voters_from_logs::learn, world::World,
+        Decision, heirs, one_way_door, operation_lock::is_only_locked, requeue, rolling,
+        safe_point, timeouts, versions::is_one_way, voters_from_logs::learn, world::World,
     },
     event::EventKind,
     model::{
         action::{Action, Hold},
+        fact::Fact,
         halt::HaltReason,
         intent::DriverChange,
         names::Pool,
@@ -246,8 +247,19 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if at_once {
             return Some(End::Stopped { why, safe: false });
         }
+        let cluster = observed.cluster.known();
+        if run_state.history.begun && cluster.is_some_and(|it| it.run == Fact::Known(None)) {
+            // It has given the resource back, and is done.
+            return None;
+        }
         if safe_point::safe_point(&self.run, observed, &run_state.history, one_way) {
             return Some(End::Stopped { why, safe: true });
+        }
+        // A process before this one has left it so. To go on to a safe point would be to
+        // begin, which is what whoever asks does not want.
+        let is_locked = |cluster| is_only_locked(&self.run, cluster);
+        if !run_state.history.begun && !cluster.is_some_and(is_locked) {
+            return Some(End::Stopped { why, safe: false });
         }
         if !run_state.stopping_told {
             run_state.stopping_told = true;

@@ -113,7 +113,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             None => not_looked(clock, &run_state),
         };
         if let (End::Halted(halt), Some(on)) = (&mut end, run_state.halted_on.take()) {
-            advise(halt, on, last, &self.run);
+            advise(halt, on, last, &self.run, self.start_timeout);
         }
         let outcome = Outcome {
             end,

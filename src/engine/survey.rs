@@ -288,6 +288,10 @@ async fn dry_runs<K: Kube, B: BaoNodes, C: Clock>(
         step_down: StepDownVia::Direct,
         ownership: None,
         stop: &stop,
+        answers: observed
+            .cluster
+            .known()
+            .and_then(|cluster| cluster.pause_requested.as_ref()),
     };
     join_all(
         planned_writes::writes(run, observed)

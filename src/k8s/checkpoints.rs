@@ -67,13 +67,18 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
         &self,
         cluster: &Cluster,
         record: &RunRecord,
+        answers: Option<&PauseRequest>,
         mode: WriteMode,
     ) -> Result<(), PortError> {
+        let answered = cluster.pause_requested.as_ref();
+        let answered = answered.filter(|request| Some(*request) == answers);
         if cluster.chart.is_some() {
-            let answered = cluster.pause_requested.as_ref();
             return self.note_beginning(record, answered, mode).await;
         }
-        let annotations = json!({ RunRecord::ANNOTATION: to_text(record)?, PAUSE_REQUESTED: null });
+        let mut annotations = json!({ RunRecord::ANNOTATION: to_text(record)? });
+        if answered.is_some() {
+            annotations[PAUSE_REQUESTED] = Value::Null;
+        }
         let body = body(cluster, Some(annotations), Some(json!({ "paused": true })));
         self.patch_main(&body, mode).await
     }

@@ -161,6 +161,20 @@ pub enum HaltReason {
 }
 
 impl HaltReason {
+    /// Whether it is what a pod needs around it that fails, whichever version it runs.
+    #[must_use]
+    pub const fn is_of_the_surroundings(self) -> bool {
+        matches!(
+            self,
+            Self::Unschedulable
+                | Self::PodRefused
+                | Self::VolumeFailed
+                | Self::NetworkFailed
+                | Self::NodeLost
+                | Self::Sealed
+        )
+    }
+
     /// The reason as conditions spell it.
     #[must_use]
     pub fn code(self) -> String {

@@ -160,12 +160,13 @@ pub trait Checkpoints {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// The run record and `spec.paused=true`, in one write. Removes a pause
-    /// request, which the start of a run answers.
+    /// The run record and `spec.paused=true`, in one write. Removes the pause request that
+    /// the start of a run answers, and no other.
     async fn begin(
         &self,
         cluster: &Cluster,
         record: &RunRecord,
+        answers: Option<&PauseRequest>,
         mode: WriteMode,
     ) -> Result<(), PortError>;
 

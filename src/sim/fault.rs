@@ -127,6 +127,8 @@ pub enum Fault {
     },
     /// F29: somebody un-pauses the operator.
     Unpause {},
+    /// F62: somebody asks for a pause with `baoctl pause`.
+    RequestPause {},
     /// F30: somebody changes `spec.version`.
     SetVersion {
         /// To what.
@@ -312,6 +314,7 @@ impl Fault {
             Self::ControllerStalled { .. } => &[27],
             Self::SetPartition { .. } => &[28],
             Self::Unpause {} => &[29],
+            Self::RequestPause {} => &[62],
             Self::SetVersion { .. } => &[30],
             Self::Sealed { .. } => &[32],
             Self::RefuseTransfer { .. } => &[33],

@@ -111,7 +111,7 @@ pub const DRAWN: [u8; 30] = [
 /// Those that came later: each has a chance of its own beside the others, so
 /// that a seed that failed once stays the world it was, or one fault more.
 /// How many times in a thousand stands beside each.
-pub const ADDED: [(u8, u64); 9] = [
+pub const ADDED: [(u8, u64); 10] = [
     (52, 80),
     (53, 80),
     (55, 30),
@@ -121,6 +121,7 @@ pub const ADDED: [(u8, u64); 9] = [
     (59, 30),
     (60, 30),
     (61, 30),
+    (62, 30),
 ];
 
 /// The faults of these numbers that can be drawn.
@@ -227,6 +228,7 @@ fn fault(number: u8, scenario: &Scenario, rng: &mut SimRng) -> Fault {
         },
         60 => Fault::RestartRollout {},
         61 => Fault::IgnoreStepDowns { on },
+        62 => Fault::RequestPause {},
         _ => Fault::Crash {
             side: Side::ALL[usize::try_from(rng.below(3)).unwrap_or(0)],
             away: None,

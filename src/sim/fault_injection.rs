@@ -1,7 +1,6 @@
 //! Lets faults strike, and end.
 
-use http::{Method, Request};
-use hyper::body::Bytes;
+use http::Method;
 use serde_json::json;
 
 use super::{
@@ -9,16 +8,13 @@ use super::{
     fault::Fault,
     fault_end::FaultEnd,
     fault_target::FaultTarget,
-    kubernetes::{Caller, Handled, Injected, Key, Kind, WriteFault},
-    oracle::STRANGER,
+    kubernetes::{Injected, Kind, WriteFault},
     processes::Processes as _,
     sim_time::SimTime,
+    somebody::SOMEBODY,
     world::World,
     written_to::WrittenTo,
 };
-
-/// Somebody who meddles.
-const SOMEBODY: &str = "somebody";
 
 /// `--node-monitor-grace-period` of the controller manager.
 const HEARTBEATS_MISSED: std::time::Duration = std::time::Duration::from_secs(40);
@@ -104,6 +100,7 @@ impl World {
                 }
                 self.edit(Kind::OpenBaoCluster, json!({ "spec": { "paused": false } }));
             }
+            Fault::RequestPause {} => self.request_pause(),
             Fault::RestartRollout {} => {
                 let asked = json!({ "kubectl.kubernetes.io/restartedAt": now.wall().to_string() });
                 let template = json!({ "metadata": { "annotations": asked } });
@@ -301,50 +298,5 @@ impl World {
             .filter(|_| !there && replicas > 0)
             .and_then(|ordinal| pods.get(ordinal * pods.len() / replicas));
         one.map_or_else(|| name.to_owned(), Clone::clone)
-    }
-
-    pub(super) fn edit(&mut self, kind: Kind, change: serde_json::Value) {
-        let name = match kind {
-            Kind::StatefulSet => self.first_set(),
-            _ => &self.cluster,
-        };
-        let key = Key::new(kind, &self.namespace, name);
-        let now = self.now();
-        self.kubernetes.edit(&key, change, SOMEBODY, now);
-    }
-
-    /// Whether it was done: refused or not, that is somebody's own affair.
-    fn by_somebody(&mut self, method: Method, path: &str, body: Vec<u8>) -> bool {
-        let request = Request::builder()
-            .method(method)
-            .uri(path)
-            .header("content-type", "application/json")
-            .body(Bytes::from(body));
-        let Ok(request) = request else {
-            return false;
-        };
-        let (caller, now) = (Caller::masters(SOMEBODY), self.now());
-        match self.kubernetes.handle(&request, &caller, now) {
-            Handled::Whole(response) => response.status().is_success(),
-            Handled::Watch(_) => false,
-        }
-    }
-
-    /// Another baoctl begins: it takes the lease if nobody alive has it, and
-    /// then is gone, as one that crashed at once.
-    fn second_driver(&mut self) {
-        let now = self.now();
-        if self.lease_seen().is_some_and(|(_, left)| left > 0) {
-            self.missed("the lease was held");
-            return;
-        }
-        let name = format!("baoctl-{}", self.cluster);
-        let change = json!({ "spec": {
-            "holderIdentity": STRANGER,
-            "leaseDurationSeconds": 15,
-            "renewTime": now.wall().to_string(),
-        } });
-        let key = Key::new(Kind::Lease, &self.namespace, &name);
-        self.kubernetes.edit(&key, change, SOMEBODY, now);
     }
 }

@@ -84,6 +84,7 @@ impl Fault {
             }
             Self::SetPartition { to } => format!("somebody sets the partition to {to}"),
             Self::Unpause {} => "somebody un-pauses the operator".to_owned(),
+            Self::RequestPause {} => "somebody asks for a pause".to_owned(),
             Self::RestartRollout {} => "somebody has every pod restarted".to_owned(),
             Self::SetVersion { to } => format!("somebody asks for version {to}"),
             Self::Sealed { .. } => format!("{whom} stays sealed when it next starts"),

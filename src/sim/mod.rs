@@ -39,6 +39,7 @@ pub mod schedule;
 pub mod servers;
 pub mod sim_time;
 mod snapshot_seen;
+mod somebody;
 pub mod strategy;
 pub mod token;
 pub mod world;

@@ -4,7 +4,7 @@
 use std::{
     io,
     sync::mpsc::{Receiver, SyncSender, TrySendError, sync_channel},
-    thread::{self, JoinHandle},
+    thread,
 };
 
 use super::{Renderer, document::Document};
@@ -16,53 +16,54 @@ const WAITING: usize = 4096;
 
 /// The renderer, seen from the run.
 pub struct Background {
+    /// None once the result was given.
     parts: Option<SyncSender<Part>>,
-    thread: Option<JoinHandle<io::Result<()>>>,
+    result: SyncSender<Document>,
 }
 
 enum Part {
     Event(Box<Event>),
-    Result(Box<Document>),
     /// All before it is shown; answered by being dropped.
     Settled(SyncSender<()>),
 }
 
 impl Background {
-    /// Starts the thread.
+    /// Starts the thread. The other end tells how it ended, once all that was given is
+    /// shown: whoever leaves earlier takes the rest with them.
     ///
     /// # Errors
     /// There can be no further thread.
-    pub fn new(renderer: Box<dyn Renderer + Send>) -> io::Result<Self> {
+    pub fn new(renderer: Box<dyn Renderer + Send>) -> io::Result<(Self, Receiver<io::Result<()>>)> {
         let (parts, given) = sync_channel(WAITING);
-        let thread = thread::Builder::new()
+        let (result, closing) = sync_channel(1);
+        let (tell, ended) = sync_channel(1);
+        thread::Builder::new()
             .name("screen".to_owned())
-            .spawn(move || show(renderer, &given))?;
-        Ok(Self {
-            parts: Some(parts),
-            thread: Some(thread),
-        })
-    }
-
-    /// Waits for the thread; why it ended.
-    fn ended(&mut self) -> io::Result<()> {
-        self.parts = None;
-        match self.thread.take().map(JoinHandle::join) {
-            Some(Ok(ended)) => ended,
-            // It has ended before, or by a panic, which was told.
-            Some(Err(_)) | None => Err(io::ErrorKind::BrokenPipe.into()),
-        }
+            .spawn(move || {
+                // Nobody listens where the command has left already.
+                let _ = tell.send(show(renderer, &given, &closing));
+            })?;
+        let parts = Some(parts);
+        Ok((Self { parts, result }, ended))
     }
 }
 
-fn show(mut renderer: Box<dyn Renderer + Send>, given: &Receiver<Part>) -> io::Result<()> {
+fn show(
+    mut renderer: Box<dyn Renderer + Send>,
+    given: &Receiver<Part>,
+    closing: &Receiver<Document>,
+) -> io::Result<()> {
     for part in given {
         match part {
             Part::Event(event) => renderer.event(&event)?,
-            Part::Result(result) => return renderer.close(&result),
             Part::Settled(asked) => drop(asked),
         }
     }
-    Ok(())
+    match closing.try_recv() {
+        Ok(result) => renderer.close(&result),
+        // The command ended with an error, which is told elsewhere.
+        Err(_) => Ok(()),
+    }
 }
 
 impl Renderer for Background {
@@ -73,7 +74,7 @@ impl Renderer for Background {
         match parts.try_send(Part::Event(Box::new(event.clone()))) {
             Ok(()) => Ok(()),
             Err(TrySendError::Full(_)) => Err(io::ErrorKind::TimedOut.into()),
-            Err(TrySendError::Disconnected(_)) => self.ended(),
+            Err(TrySendError::Disconnected(_)) => Err(io::ErrorKind::BrokenPipe.into()),
         }
     }
 
@@ -87,21 +88,13 @@ impl Renderer for Background {
         }
     }
 
+    /// Waits for nothing: a reader that stands still would keep whoever asks the command
+    /// to end from being heard.
     fn close(&mut self, result: &Document) -> io::Result<()> {
-        if let Some(parts) = &self.parts {
-            // Where the thread has ended it says why.
-            let _ = parts.send(Part::Result(Box::new(result.clone())));
-        }
-        self.ended()
-    }
-}
-
-impl Drop for Background {
-    /// What was given is shown before an error is told.
-    fn drop(&mut self) {
-        if self.thread.is_some() {
-            let _ = self.ended();
-        }
+        // There is room for the one there is.
+        let _ = self.result.try_send(result.clone());
+        self.parts = None;
+        Ok(())
     }
 }
 
@@ -133,7 +126,9 @@ mod tests {
         }
     }
 
-    fn held() -> (Background, Sender<()>, Receiver<u64>) {
+    type Ended = Receiver<io::Result<()>>;
+
+    fn held() -> ((Background, Ended), Sender<()>, Receiver<u64>) {
         let (key, let_go) = channel();
         let (shown, seen) = channel();
         let held = Box::new(Held { let_go, shown });
@@ -154,23 +149,22 @@ mod tests {
 
     #[test]
     fn a_screen_that_is_held_keeps_nobody_waiting_and_shows_all_in_the_end() {
-        let (mut screen, key, seen) = held();
+        let ((mut screen, ended), key, seen) = held();
         for seq in 1..=100 {
             screen.event(&event(seq)).expect("room");
         }
+        screen.close(&result()).expect("given");
         assert!(seen.try_recv().is_err(), "nothing was let go");
         for _ in 1..=100 {
             key.send(()).expect("a screen");
         }
-        screen.settle();
-        assert!(seen.try_iter().eq(1..=100));
-        screen.close(&result()).expect("shown");
-        assert_eq!(seen.try_iter().collect::<Vec<_>>(), [0]);
+        ended.recv().expect("it ends").expect("all is shown");
+        assert!(seen.try_iter().eq((1..=100).chain([0])));
     }
 
     #[test]
     fn whoever_reads_no_more_is_told_of_as_gone() {
-        let (mut screen, _key, _seen) = held();
+        let ((mut screen, _ended), _key, _seen) = held();
         let full = (0..).find_map(|seq| screen.event(&event(seq)).err());
         assert_eq!(
             full.map(|error| error.kind()),
@@ -179,14 +173,15 @@ mod tests {
     }
 
     #[test]
-    fn a_closed_pipe_is_told_by_the_next_event_and_by_the_result() {
-        let (mut screen, key, _seen) = held();
+    fn a_closed_pipe_is_told_by_the_next_event_and_at_the_end() {
+        let ((mut screen, ended), key, _seen) = held();
         drop(key);
         screen.event(&event(1)).expect("nobody knows yet");
         screen.settle();
         let gone = screen.event(&event(2)).expect_err("nobody is there");
         assert_eq!(gone.kind(), io::ErrorKind::BrokenPipe);
-        let closed = screen.close(&result()).expect_err("nobody is there");
-        assert_eq!(closed.kind(), io::ErrorKind::BrokenPipe);
+        screen.close(&result()).expect("nobody waits for it");
+        let ended = ended.recv().expect("it ends").expect_err("nobody is there");
+        assert_eq!(ended.kind(), io::ErrorKind::BrokenPipe);
     }
 }

@@ -303,7 +303,7 @@
         }
     }
 
-- file: src/decide/operation_lock.rs
+- file: src/decide/pinned_target.rs
   rule: |
     let halt = |what: String| Some(Halt::new(HaltReason::TargetChanged, what));
   wrong: |
@@ -312,7 +312,7 @@
     }
     let halt = |what: String| Some(Halt::new(HaltReason::TargetChanged, what));
 
-- file: src/decide/operation_lock.rs
+- file: src/decide/pinned_target.rs
   rule: |
     if declared || (expected && !has_begun(run, cluster)) {
   wrong: |

@@ -345,6 +345,36 @@ fn a_run_begins_and_is_resumed_while_the_api_server_restarts() {
     fs::remove_file(&file).expect("the file is there");
 }
 
+/// The run before has left a pod away: it is not gone on with, nor the pause ended, by a
+/// command that still waits for the lease. Nor by a run that takes back an un-pause.
+#[test]
+fn a_pause_that_somebody_asks_for_outlasts_every_command() {
+    let file = std::env::temp_dir().join(format!("baoctl-paused-{}.yaml", std::process::id()));
+    let waits = "\
+- when: { event: podReplaced, pod: prod-2 }
+  what: { crash: {} }
+- when: { event: podReplaced, pod: prod-2, after: 8s }
+  what: { requestPause: {} }
+expect: { exit: 7 }
+";
+    let runs = "\
+- when: { event: podReplaced, pod: prod-2 }
+  what: { requestPause: {} }
+- when: { event: podReplaced, pod: prod-2, after: 2s }
+  what: { unpause: {} }
+expect: { exit: 5 }
+";
+    for faults in [waits, runs] {
+        let scenario = format!(
+            "name: a pause\nto: 2.7.2\nfaults:\n- when: {{ event: leaseAcquired }}\n  \
+             what: {{ slowStart: {{ by: 60s }} }}\n{faults}"
+        );
+        fs::write(&file, scenario).expect("a file");
+        sound(&format!("--scenario {} --seeds 0..3", file.display()), 3);
+    }
+    fs::remove_file(&file).expect("the file is there");
+}
+
 /// The leader hangs for an hour at the moment its token is to be revoked: the
 /// run may halt at a pod that does not answer, but it waits for no answer.
 #[test]

@@ -103,6 +103,26 @@ fn an_account_by_name_and_the_override_are_carried_where_they_are_taken() {
     );
 }
 
+/// A database of gigabytes takes as long the second time.
+#[test]
+fn how_a_run_is_to_go_is_said_again_to_whoever_goes_on() {
+    let line = "baoctl upgrade rolling prod -n vault --to 2.7.2 --start-timeout 30m";
+    let typed = typed(&format!("{line} --step-down-via job"));
+    for (printed, pasted) in [
+        (
+            "baoctl resume prod -n vault",
+            "baoctl resume prod -n vault --step-down-via job --start-timeout 1800s",
+        ),
+        (
+            "baoctl resume prod -n vault --start-timeout 60m",
+            "baoctl resume prod -n vault --step-down-via job --start-timeout 60m",
+        ),
+        ("baoctl status prod -n vault", "baoctl status prod -n vault"),
+    ] {
+        assert_eq!(typed.text(printed), pasted);
+    }
+}
+
 /// A key that is typed into another cluster's pod is lost to both.
 #[test]
 fn keys_are_asked_for_where_the_run_is() {

@@ -32,7 +32,7 @@ pub(super) use self::unsafe_to_stop::is_changing_over;
 
 use self::colours::Colours;
 use super::{
-    Decision, gates, leadership, operation_lock::taken_back, start_steps_done::is_declared,
+    Decision, gates, leadership, pinned_target::taken_back, start_steps_done::is_declared,
     world::World,
 };
 

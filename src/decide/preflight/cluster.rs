@@ -1,7 +1,7 @@
 //! Checks of the resource.
 
 use crate::{
-    decide::operation_lock,
+    decide::pinned_target,
     model::{cluster::Cluster, fact::Fact, finding::Finding, node::NodeView},
 };
 
@@ -184,10 +184,10 @@ fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     }
     let run = preflight.run;
     if preflight.resuming
-        && let Some(what) = operation_lock::version_changed(run, cluster)
-            .or_else(|| operation_lock::taken_back(run, cluster))
+        && let Some(what) = pinned_target::version_changed(run, cluster)
+            .or_else(|| pinned_target::taken_back(run, cluster))
     {
-        let asked = operation_lock::ask_for_target(run, &cluster.reference);
+        let asked = pinned_target::ask_for_target(run, &cluster.reference);
         return Finding::fail(ID, what)
             .remedy(format!("to go on: {asked}\nthen the same command again"));
     }

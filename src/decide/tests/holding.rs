@@ -6,6 +6,7 @@ use super::{codes, released};
 use crate::decide::{Decision, example::Example, rollout_hold, safe_to_unpause};
 use crate::model::{
     action::{Action, Hold, ReleaseBy},
+    fact::Fact,
     halt::HaltReason,
     intent::Order,
     names::Pool,
@@ -84,6 +85,23 @@ fn an_operator_that_is_un_paused_finds_a_partition_and_is_paused_again() {
     assert!(halt.message.starts_with("kubectl-edit un-paused"));
 }
 
+/// `kubectl replace` and Argo CD's `Replace=true` write what stands in Git: neither the run's
+/// record is in it nor `spec.paused`.
+#[test]
+fn a_resource_that_is_replaced_as_a_whole_leaves_its_pods_held() {
+    let mut world = one_away();
+    let cluster = world.cluster();
+    cluster.run = Fact::Known(None);
+    cluster.spec.paused = None;
+    assert_eq!(world.decide(), hold(Hold::Partition(3)));
+    world.voters_mut().strategy = partition(3);
+    let decision = world.decide();
+    assert!(
+        matches!(&decision, Decision::Halt(halt) if halt.reason == HaltReason::RecordLost),
+        "{decision:?}"
+    );
+}
+
 #[test]
 fn a_pod_that_was_let_go_by_the_partition_may_go_on_going() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
@@ -99,6 +117,40 @@ fn a_pod_that_was_let_go_by_the_partition_may_go_on_going() {
     ));
     world.voters_mut().strategy = partition(1);
     assert_eq!(world.decide(), hold(Hold::Partition(3)));
+}
+
+/// Git has changed the version: an operator would write another template, and Kubernetes would
+/// take the new pods first.
+#[test]
+fn a_version_that_was_changed_holds_the_new_pods_as_well() {
+    let mut world = Example::under_way("2.6.2", Order::LeaderLast);
+    world.finish(2);
+    world.finish(1);
+    let replaced = |world: &mut Example| {
+        let cluster = world.cluster().clone();
+        safe_to_unpause::replaced_by_unpausing(&cluster, world.voters()).len()
+    };
+    assert_eq!(safe_to_unpause::before_leaving(&world.world()), None);
+    assert_eq!(replaced(&mut world), 0);
+    let changes: [fn(&mut Example); 2] = [
+        |world| world.cluster().spec.version = "2.7.3".to_owned(),
+        |world| world.cluster().spec.image = Some(crate::decide::example::image("2.7.3")),
+    ];
+    for change in changes {
+        let mut world = world.clone();
+        change(&mut world);
+        assert_eq!(replaced(&mut world), 2, "those past the partition");
+        assert_eq!(
+            safe_to_unpause::before_leaving(&world.world()),
+            Some(Action::Hold {
+                pool: Pool::Voters,
+                hold: Hold::Partition(3)
+            })
+        );
+        world.voters_mut().strategy = partition(3);
+        assert_eq!(replaced(&mut world), 0);
+        assert_eq!(safe_to_unpause::before_leaving(&world.world()), None);
+    }
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::decide::{Decision, advice::advice, example::Example};
+use crate::decide::{Decision, advice::advice, example::Example, limits::START_TIMEOUT};
 use crate::model::{action::Action, fact::Fact, halt::HaltReason};
 
 /// A run that is about to move leadership where its order wants it.
@@ -70,6 +70,6 @@ fn reverse_ordinal_brings_the_leader_to_ordinal_0_or_gives_up_before_any_change(
     assert_eq!(halt.reason, HaltReason::LeaderNotFirst);
     let on = world.cluster().reference.clone();
     let line = "baoctl upgrade rolling prod -n vault --to 2.7.2 --order leader-last";
-    let next = advice(&halt, true, &on, &world.run, &world.observed).join("\n");
+    let next = advice(&halt, true, &on, &world.run, &world.observed, START_TIMEOUT).join("\n");
     assert!(next.contains(line), "{next}");
 }

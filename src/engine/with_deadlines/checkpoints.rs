@@ -36,9 +36,15 @@ impl<P: Checkpoints, C: Clock> Checkpoints for WithDeadlines<'_, P, C> {
         &self,
         cluster: &Cluster,
         record: &RunRecord,
+        answers: Option<&PauseRequest>,
         mode: WriteMode,
     ) -> Result<(), PortError> {
-        within(self.clock, self.api, self.port.begin(cluster, record, mode)).await
+        within(
+            self.clock,
+            self.api,
+            self.port.begin(cluster, record, answers, mode),
+        )
+        .await
     }
 
     async fn record(

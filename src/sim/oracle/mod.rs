@@ -139,6 +139,8 @@ pub struct Oracle {
     back: bool,
     /// The operator finishes the upgrade.
     handed_over: bool,
+    /// Somebody else has asked for a pause, which is theirs to end.
+    asked_to_pause: bool,
     /// The run uses no token.
     tokenless: bool,
     /// Since when no node from before a one-way door can lead.

@@ -50,6 +50,11 @@ impl Oracle {
         self.restarts = uids.collect();
     }
 
+    /// Somebody else asks for a pause, and nobody ends it.
+    pub const fn asked_to_pause(&mut self) {
+        self.asked_to_pause = true;
+    }
+
     /// From here on the upgrade is the operator's to finish.
     pub const fn hand_over(&mut self) {
         self.handed_over = true;

@@ -41,11 +41,11 @@ pub struct Traffic {
     pub misled: u64,
 }
 
-/// Fields of the resource that are the operator's to own.
-const ANNOTATIONS: [&str; 2] = [
-    "baoctl.openbao.org/run",
-    "baoctl.openbao.org/pause-requested",
-];
+/// What a run leaves on nothing.
+const RUN: &str = "baoctl.openbao.org/run";
+
+/// The same, but for a request of somebody else's.
+const PAUSE_REQUESTED: &str = "baoctl.openbao.org/pause-requested";
 
 impl Oracle {
     /// The verdict. `finished` says that baoctl called the run done.
@@ -76,6 +76,7 @@ impl Oracle {
         if finished {
             self.at_rest(view, left, now);
         }
+        self.pause(left, now);
         self.receipts(left, now);
         self.secrets(left, now);
         Verdict {
@@ -92,7 +93,9 @@ impl Oracle {
         let mut wrong = self.left_behind(left);
         // Whoever asked for another version once the run was over has set the
         // operator to work: what it does is its own.
-        if view.declared == self.target {
+        // Nor does an operator that is paused finish what it was given.
+        let waits = self.handed_over && self.asked_to_pause;
+        if view.declared == self.target && !waits {
             wrong.extend(self.unfinished(view, left));
         }
         for id in ["S8", "L7"] {
@@ -114,7 +117,7 @@ impl Oracle {
         }
         let paused = left.cluster.pointer("/spec/paused");
         let paused = paused.and_then(Value::as_bool);
-        if paused.unwrap_or(false) != left.paused_before.unwrap_or(false) {
+        if !self.asked_to_pause && paused.unwrap_or(false) != left.paused_before.unwrap_or(false) {
             self.violated("L7", now, format!("spec.paused is {paused:?}"));
         }
     }
@@ -192,13 +195,15 @@ impl Oracle {
         let mut wrong = Vec::new();
         for object in [Some(left.cluster), left.lease].into_iter().flatten() {
             let annotations = object.pointer("/metadata/annotations");
-            for key in ANNOTATIONS {
-                if annotations.and_then(|all| all.get(key)).is_some() {
+            for key in [RUN, PAUSE_REQUESTED] {
+                let theirs = self.asked_to_pause && key == PAUSE_REQUESTED;
+                if !theirs && annotations.and_then(|all| all.get(key)).is_some() {
                     wrong.push(format!("annotation {key} is there"));
                 }
             }
         }
-        let managers = managers(left.cluster);
+        // `baoctl pause` leaves one as well.
+        let managers = managers(left.cluster).filter(|_| !self.asked_to_pause);
         wrong.extend(managers.map(|manager| format!("managedFields has an entry of {manager}")));
         let holder = left
             .lease
@@ -212,6 +217,16 @@ impl Oracle {
             wrong.push(format!("the lease is held by {holder}"));
         }
         wrong
+    }
+
+    /// Whoever asked for a pause has not ended it.
+    fn pause(&mut self, left: &Left<'_>, now: SimTime) {
+        let annotations = left.cluster.pointer("/metadata/annotations");
+        let stands = annotations.is_some_and(|all| all.get(PAUSE_REQUESTED).is_some());
+        if self.asked_to_pause && !stands {
+            let text = "the pause that somebody asked for is gone".to_owned();
+            self.violated("L7", now, text);
+        }
     }
 
     /// A request without its receipt is a new one: un-paused, an operator

@@ -49,13 +49,26 @@ fn record() -> RunRecord {
     }
 }
 
+fn request() -> PauseRequest {
+    PauseRequest {
+        by: "jane".to_owned(),
+        at: "2026-11-23T10:00:00Z".parse().expect("a time"),
+        reason: None,
+        paused_before: None,
+    }
+}
+
 #[tokio::test]
 async fn the_start_of_a_run_is_one_write() {
     let api = Api::default();
     let kube = api.kube();
-    let cluster = cluster(&api, &kube, "at-rest-2.6.2").await;
+    let mut cluster = cluster(&api, &kube, "at-rest-2.6.2").await;
+    let request = request();
+    cluster.pause_requested = Some(request.clone());
     api.answer(200, stored("at-rest-2.6.2", "9001", |_| {}));
-    kube.begin(&cluster, &record(), Real).await.expect("begun");
+    kube.begin(&cluster, &record(), Some(&request), Real)
+        .await
+        .expect("begun");
     let asked = api.only();
     assert_eq!(asked.line, format!("PATCH {CR}?fieldManager=baoctl"));
     assert_eq!(asked.kind, MERGE);
@@ -66,8 +79,8 @@ async fn the_start_of_a_run_is_one_write() {
     );
     let annotations = &asked.body["metadata"]["annotations"];
     assert_eq!(
-        annotations["baoctl.openbao.org/pause-requested"],
-        Value::Null
+        annotations.get("baoctl.openbao.org/pause-requested"),
+        Some(&Value::Null)
     );
     let text = annotations["baoctl.openbao.org/run"]
         .as_str()
@@ -78,6 +91,29 @@ async fn the_start_of_a_run_is_one_write() {
     );
 }
 
+/// A colleague asked for it after this command had looked.
+#[tokio::test]
+async fn a_pause_that_the_start_of_a_run_does_not_answer_stays() {
+    let api = Api::default();
+    let kube = api.kube();
+    let mut cluster = cluster(&api, &kube, "at-rest-2.6.2").await;
+    let mine = request();
+    cluster.pause_requested = Some(PauseRequest {
+        by: "joe".to_owned(),
+        ..mine.clone()
+    });
+    for answers in [None, Some(&mine)] {
+        api.answer(200, stored("at-rest-2.6.2", "9001", |_| {}));
+        kube.begin(&cluster, &record(), answers, Real)
+            .await
+            .expect("begun");
+        let asked = api.only();
+        let annotations = &asked.body["metadata"]["annotations"];
+        assert!(annotations.get("baoctl.openbao.org/run").is_some());
+        assert_eq!(annotations.get("baoctl.openbao.org/pause-requested"), None);
+    }
+}
+
 #[tokio::test]
 async fn the_other_writes_on_the_main_resource() {
     let api = Api::default();
@@ -86,12 +122,7 @@ async fn the_other_writes_on_the_main_resource() {
     for _ in 0..4 {
         api.answer(200, one("at-rest-2.6.2/openbaoclusters"));
     }
-    let request = PauseRequest {
-        by: "jane".to_owned(),
-        at: "2026-11-23T10:00:00Z".parse().expect("a time"),
-        reason: None,
-        paused_before: None,
-    };
+    let request = request();
     kube.declare(&cluster, "2.7.2", "i:2.7.2", DryRun)
         .await
         .expect("declared");

@@ -112,7 +112,7 @@ async fn a_whole_leader_last_upgrade_leaves_the_operator_its_own() {
         "{stale:?}"
     );
     let seen = cluster(&kube).await;
-    kube.begin(&seen, &record(&seen), Real)
+    kube.begin(&seen, &record(&seen), None, Real)
         .await
         .expect("begun");
     let seen = cluster(&kube).await;

@@ -1,0 +1,94 @@
+//! What somebody else does to the cluster meanwhile: by hand, or with a baoctl of theirs.
+
+use http::{Method, Request};
+use hyper::body::Bytes;
+use serde_json::{Value, json};
+
+use super::{
+    kubernetes::{Caller, Handled, Key, Kind},
+    oracle::STRANGER,
+    world::World,
+};
+use crate::model::pause::PauseRequest;
+
+/// Who it is, among the managers of fields too.
+pub(super) const SOMEBODY: &str = "somebody";
+
+impl World {
+    pub(super) fn edit(&mut self, kind: Kind, change: Value) {
+        self.edit_as(SOMEBODY, kind, change);
+    }
+
+    fn edit_as(&mut self, manager: &str, kind: Kind, change: Value) {
+        let name = match kind {
+            Kind::StatefulSet => self.first_set(),
+            _ => &self.cluster,
+        };
+        let key = Key::new(kind, &self.namespace, name);
+        let now = self.now();
+        self.kubernetes.edit(&key, change, manager, now);
+    }
+
+    /// Whether it was done: refused or not, that is somebody's own affair.
+    pub(super) fn by_somebody(&mut self, method: Method, path: &str, body: Vec<u8>) -> bool {
+        let request = Request::builder()
+            .method(method)
+            .uri(path)
+            .header("content-type", "application/json")
+            .body(Bytes::from(body));
+        let Ok(request) = request else {
+            return false;
+        };
+        let (caller, now) = (Caller::masters(SOMEBODY), self.now());
+        match self.kubernetes.handle(&request, &caller, now) {
+            Handled::Whole(response) => response.status().is_success(),
+            Handled::Watch(_) => false,
+        }
+    }
+
+    /// A colleague types `baoctl pause`.
+    pub(super) fn request_pause(&mut self) {
+        let Some(resource) = self.resource() else {
+            self.missed("there is no operator");
+            return;
+        };
+        // What a run has set is not what was there before.
+        let before = match self.recorded() {
+            Some(_) => self.paused_before,
+            None => resource.pointer("/spec/paused").and_then(Value::as_bool),
+        };
+        let request = PauseRequest {
+            by: SOMEBODY.to_owned(),
+            at: self.now().wall(),
+            reason: None,
+            paused_before: before,
+        };
+        let Ok(request) = serde_json::to_string(&request) else {
+            return;
+        };
+        let change = json!({
+            "metadata": { "annotations": { "baoctl.openbao.org/pause-requested": request } },
+            "spec": { "paused": true },
+        });
+        self.edit_as("baoctl", Kind::OpenBaoCluster, change);
+        self.oracle.asked_to_pause();
+    }
+
+    /// Another baoctl begins: it takes the lease if nobody alive has it, and
+    /// then is gone, as one that crashed at once.
+    pub(super) fn second_driver(&mut self) {
+        let now = self.now();
+        if self.lease_seen().is_some_and(|(_, left)| left > 0) {
+            self.missed("the lease was held");
+            return;
+        }
+        let name = format!("baoctl-{}", self.cluster);
+        let change = json!({ "spec": {
+            "holderIdentity": STRANGER,
+            "leaseDurationSeconds": 15,
+            "renewTime": now.wall().to_string(),
+        } });
+        let key = Key::new(Kind::Lease, &self.namespace, &name);
+        self.kubernetes.edit(&key, change, SOMEBODY, now);
+    }
+}
