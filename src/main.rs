@@ -1,5 +1,8 @@
 //! The program: arguments in, exit code out.
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> std::process::ExitCode {
     baoctl::commands::defect::tell_panics_as_errors();
     let arguments: Vec<_> = std::env::args_os().collect();

@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use http::{HeaderValue, Method, Request, Response, StatusCode, header::CONTENT_TYPE};
+use http::{HeaderName, HeaderValue, Method, Request, Response, StatusCode, header::CONTENT_TYPE};
 use hyper::body::Bytes;
 use secrecy::{ExposeSecret, SecretString};
 use serde::{Serialize, de::DeserializeOwned};
@@ -15,6 +15,11 @@ use crate::{
     model::workload::Pod,
     ports::PortError,
 };
+
+const REQUEST: HeaderName = HeaderName::from_static("x-vault-request");
+const NO_FORWARDING: HeaderName = HeaderName::from_static("x-vault-no-request-forwarding");
+const TOKEN: HeaderName = HeaderName::from_static("x-vault-token");
+const WRAP_TTL: HeaderName = HeaderName::from_static("x-vault-wrap-ttl");
 
 /// What is asked. Not `Debug`: a login's body carries a token.
 #[derive(Clone)]
@@ -32,7 +37,7 @@ impl Call {
     pub(super) fn read(path: &str) -> Self {
         Self {
             method: Method::GET,
-            path: format!("/v1/{path}"),
+            path: ["/v1/", path].concat(),
             forwarded: false,
             wrapped: None,
             body: None,
@@ -90,18 +95,18 @@ impl Call {
         let mut request = Request::builder()
             .method(self.method)
             .uri(self.path)
-            .header("x-vault-request", "true");
+            .header(REQUEST, HeaderValue::from_static("true"));
         if !self.forwarded {
-            request = request.header("x-vault-no-request-forwarding", "1");
+            request = request.header(NO_FORWARDING, HeaderValue::from_static("1"));
         }
         if let Some(token) = token {
             let mut value = HeaderValue::from_str(token.expose_secret())
                 .map_err(|_| PortError::Invalid("the token is no header value".to_owned()))?;
             value.set_sensitive(true);
-            request = request.header("x-vault-token", value);
+            request = request.header(TOKEN, value);
         }
         if let Some(ttl) = self.wrapped {
-            request = request.header("x-vault-wrap-ttl", ttl);
+            request = request.header(WRAP_TTL, ttl);
         }
         if self.body.is_some() {
             request = request.header(CONTENT_TYPE, "application/json");

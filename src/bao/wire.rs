@@ -18,6 +18,10 @@ const LONGEST_TEXT: usize = 300;
 /// A server's text made fit for a terminal: one line, no control or
 /// direction-changing characters, not endless.
 pub(super) fn clean(text: &str) -> String {
+    // Names, addresses and versions: nearly all that a node says.
+    if text.len() <= LONGEST_TEXT && text.bytes().all(|byte| byte.is_ascii_graphic()) {
+        return text.to_owned();
+    }
     let mut line = String::new();
     for word in text.split(|c: char| c.is_whitespace() || is_hostile(c)) {
         if !line.is_empty() && !word.is_empty() {

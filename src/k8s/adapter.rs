@@ -23,6 +23,7 @@ use super::{
     schema::Schema,
     watch::{Kinds, Watch, Watches, pause_with},
     wire::{self, version_of},
+    workload_cache::WorkloadCache,
 };
 use crate::{
     model::{chart::Chart, cluster::Cluster, names::ClusterRef},
@@ -64,6 +65,7 @@ pub struct Kube<C> {
     /// What was read last, and what it is in the model: most looks find the
     /// same object again.
     read: RefCell<Option<(Rc<DynamicObject>, Cluster)>>,
+    pub(super) workloads: WorkloadCache,
     schema: OnceCell<Schema>,
     /// What is gone by in place of the resource.
     pub(super) by_name: OnceCell<Cluster>,
@@ -96,6 +98,7 @@ impl<C: Clock + 'static> Kube<C> {
             operator: OnceCell::new(),
             views: RefCell::default(),
             read: RefCell::default(),
+            workloads: WorkloadCache::default(),
             schema: OnceCell::new(),
             by_name: OnceCell::new(),
             chart: OnceCell::new(),
@@ -292,7 +295,7 @@ impl<C: Clock + 'static> Kube<C> {
     fn keep(&self, object: &Rc<DynamicObject>) {
         let mut views = self.views.borrow_mut();
         let version = version_of(object);
-        if views.iter().any(|view| version_of(view) == version) {
+        if views.iter().rev().any(|view| version_of(view) == version) {
             return;
         }
         if views.len() == VIEWS {

@@ -70,7 +70,7 @@ impl<C: Clock + 'static> Colours for Kube<C> {
         };
         self.is_ours(&*set, &format!("statefulset {name}"), cluster)?;
         let pods = self.pods(freshness).await?;
-        statefulsets::parse(&set, pods.iter().map(|pod| &**pod)).map(Some)
+        self.workloads.of(set, pods).map(Some)
     }
 
     async fn pattern(

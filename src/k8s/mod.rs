@@ -51,6 +51,7 @@ mod status_writes;
 mod watch;
 mod watch_cache;
 mod wire;
+mod workload_cache;
 mod workloads;
 
 pub use access::{serves_clusters, user};

@@ -143,7 +143,7 @@ impl Watches {
         let mut slot = self.kinds.borrow_mut();
         if slot.is_none() {
             *slot = Some(kinds());
-            self.wakers.called.store(true, Ordering::Relaxed);
+            self.wakers.called.store(true, Ordering::Release);
             self.wakers.wake_all();
         }
     }
@@ -166,22 +166,18 @@ impl Watches {
     /// piece at a time, and only when their own tasks get to run.
     pub(super) async fn catch_up(&self) {
         let mut quiet = 0;
-        for round in 0..CATCH_UP_ROUNDS {
+        for _ in 0..CATCH_UP_ROUNDS {
             if self.kinds.borrow().is_none() || quiet == QUIET_ROUNDS {
                 return;
             }
-            // No time passes between the rounds: what has not called since the
-            // last one has nothing.
-            let called = round == 0 || self.wakers.called();
-            quiet = if called && self.drain() { 0 } else { quiet + 1 };
+            quiet = if self.drain() { 0 } else { quiet + 1 };
             tokio::task::yield_now().await;
         }
     }
 
     /// Uses the copies as of now, if there are watches.
     pub(super) fn read<T>(&self, look: impl FnOnce(&Kinds) -> Option<T>) -> Option<T> {
-        // Who reads has caught up first: what has not called since has nothing.
-        if self.wakers.called() && self.drain() {
+        if self.drain() {
             self.wakers.wake_all();
         }
         self.kinds.borrow().as_ref().and_then(look)
@@ -198,14 +194,16 @@ impl Watches {
     /// waker, which wakes every waiter: a read must not take the wake-up away
     /// from a `changed` that waits at the same time.
     fn drain(&self) -> bool {
+        // What has not called has nothing. Who calls from here on is polled again.
+        if !self.wakers.called.swap(false, Ordering::AcqRel) {
+            return false;
+        }
         let waker = Waker::from(Arc::clone(&self.wakers));
         let mut cx = Context::from_waker(&waker);
         let mut slot = self.kinds.borrow_mut();
         let Some(kinds) = slot.as_mut() else {
             return false;
         };
-        // Before they are polled: who calls meanwhile is polled again.
-        self.wakers.called.store(false, Ordering::Relaxed);
         let mut changed = kinds.clusters.advance(&mut cx);
         changed |= kinds.statefulsets.advance(&mut cx);
         changed |= kinds.pods.advance(&mut cx);
@@ -234,10 +232,6 @@ impl Wakers {
         }
     }
 
-    fn called(&self) -> bool {
-        self.called.load(Ordering::Relaxed)
-    }
-
     fn wake_all(&self) {
         let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
         let wakers = std::mem::take(&mut *waiting);
@@ -250,7 +244,7 @@ impl Wakers {
 
 impl Wake for Wakers {
     fn wake(self: Arc<Self>) {
-        self.called.store(true, Ordering::Relaxed);
+        self.called.store(true, Ordering::Release);
         self.wake_all();
     }
 }

@@ -140,13 +140,13 @@ impl<K: ResourceExt> LocalCopy<K> {
             Some((version, objects)) if *version > self.newest => (*version, objects),
             _ => (self.newest, &self.objects),
         };
-        let mut objects = base.clone();
+        let mut objects: BTreeMap<&String, &Rc<K>> = base.iter().collect();
         for (name, (version, object)) in &self.newer {
             if *version > base_version {
-                objects.insert(name.clone(), Rc::clone(object));
+                objects.insert(name, object);
             }
         }
-        Some(objects.into_values().collect())
+        Some(objects.into_values().cloned().collect())
     }
 
     /// One object, `Some(None)` where there is none, or `None` when the copy is

@@ -58,7 +58,7 @@ impl<C: Clock + 'static> Workloads for Kube<C> {
         }
         self.is_ours(&*set, &format!("statefulset {name}"), cluster)?;
         let pods = self.pods(freshness).await?;
-        statefulsets::parse(&set, pods.iter().map(|pod| &**pod)).map(Some)
+        self.workloads.of(set, pods).map(Some)
     }
 
     async fn disruptions_allowed(&self, cluster: &Cluster) -> Result<Option<i32>, PortError> {

@@ -125,9 +125,11 @@ impl Observation {
         let pinned = run
             .filter(|run| run.blue_green.is_some())
             .and_then(|run| run.target.cluster_id.as_ref());
-        let health = self.node(&pod.pod.name).map(|node| &node.health);
-        let own = health.and_then(|health| health.known()?.cluster_id.as_ref());
-        matches!((pinned, own), (Some(pinned), Some(own)) if pinned != own)
+        pinned.is_some_and(|pinned| {
+            let health = self.node(&pod.pod.name).map(|node| &node.health);
+            let own = health.and_then(|health| health.known()?.cluster_id.as_ref());
+            own.is_some_and(|own| own != pinned)
+        })
     }
 
     /// The names of the pods that may be voters, whether they exist now or not.

@@ -71,13 +71,14 @@ impl Future for Sleep {
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         let this = &mut *self;
         let mut world = this.world.lock();
-        if let Some(alarm) = this.alarm.take() {
-            world.silence(alarm);
-        }
         if world.now() >= this.until {
             return Poll::Ready(());
         }
-        this.alarm = Some(world.alarm(this.until, cx.waker().clone()));
+        // Every deadline is polled whenever any request of the process is answered.
+        match this.alarm.and_then(|alarm| world.alarms.get_mut(&alarm)) {
+            Some(waker) => waker.clone_from(cx.waker()),
+            None => this.alarm = Some(world.alarm(this.until, cx.waker().clone())),
+        }
         Poll::Pending
     }
 }

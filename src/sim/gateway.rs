@@ -175,7 +175,9 @@ impl World {
         if self.still || self.crash.writes() > MOST_WRITES {
             return Poll::Ready(Death::Standstill);
         }
-        self.process_waker = Some(waker.clone());
+        self.process_waker
+            .get_or_insert_with(|| waker.clone())
+            .clone_from(waker);
         Poll::Pending
     }
 

@@ -8,11 +8,10 @@ use serde_json::Value;
 use crate::model::image;
 
 use super::{
-    kubernetes::{Key, Kind, PodNow},
-    oracle::{Left, NodeSeen, PodSeen, SetSeen, SnapshotSeen, Traffic, Verdict, View},
+    kubernetes::{Key, Kind},
+    oracle::{Left, SetSeen, Traffic, Verdict},
     scenario::Scenario,
     schedule::Schedule,
-    servers::Process,
     world::World,
 };
 
@@ -29,6 +28,8 @@ pub(super) struct Keys {
     set: Key,
     /// baoctl's lease.
     lease: Key,
+    /// The Service that clients go through.
+    pub(super) service: Key,
 }
 
 impl Keys {
@@ -38,73 +39,12 @@ impl Keys {
             resource: Key::new(Kind::OpenBaoCluster, namespace, cluster),
             set: Key::new(Kind::StatefulSet, namespace, set),
             lease: Key::new(Kind::Lease, namespace, &format!("baoctl-{cluster}")),
+            service: Key::new(Kind::Service, namespace, &format!("{cluster}-public")),
         }
     }
 }
 
 impl World {
-    /// The truth now.
-    pub(super) fn view(&mut self) -> View {
-        let set = self.set_seen();
-        let lease = self.lease_seen();
-        let declared = self.declared();
-        let (selected, wanted) = if self.sets.len() > 1 {
-            (self.selected(), self.replicas())
-        } else {
-            (None, set.replicas)
-        };
-        let sets = self.sets.iter();
-        let pods: Vec<PodNow<'_>> = sets.flat_map(|set| self.kubernetes.pods_of(set)).collect();
-        let ran = |pod: &PodNow<'_>| self.servers.has_run(pod.uid);
-        let ran: Vec<bool> = pods.iter().map(ran).collect();
-        let truth = self.servers.truth_view();
-        let nodes = truth.members().iter().map(|member| {
-            let process = truth.process(&member.id);
-            // One that is being replaced counts by what will run there.
-            let pod = pods.iter().find(|pod| pod.name == member.id);
-            let version = match (pod, &process) {
-                (Some(pod), _) => tag(pod.image),
-                (None, Some(process)) => process.release.to_string(),
-                (None, None) => String::new(),
-            };
-            let is = |what: fn(&Process) -> bool| process.as_ref().is_some_and(what);
-            NodeSeen {
-                pod: member.id.clone(),
-                voter: member.voter,
-                serving: is(|process| process.serving),
-                reached: is(|process| process.reached),
-                in_touch: is(|process| process.in_touch),
-                version,
-                active: is(|process| process.active),
-                cannot_lead: is(|process| process.cannot_lead),
-                applied: process.as_ref().map_or(0, |process| process.applied),
-            }
-        });
-        let nodes = nodes.collect();
-        let pods = pods.iter().zip(ran).map(|(pod, ran)| PodSeen {
-            name: pod.name.to_owned(),
-            uid: pod.uid.to_owned(),
-            ordinal: pod.ordinal,
-            version: tag(pod.image),
-            ready: pod.ready,
-            terminating: pod.terminating,
-            ran,
-        });
-        View {
-            set,
-            pods: pods.collect(),
-            nodes,
-            committed: truth.committed,
-            lease,
-            wanted,
-            selected,
-            declared,
-            snapshot: SnapshotSeen::default(),
-            hook_owed: false,
-            door_is_shut: truth.door_is_shut,
-        }
-    }
-
     /// `spec.version` of the resource; without one the template says what is wanted.
     pub(super) fn declared(&self) -> String {
         let Some(resource) = self.resource() else {
@@ -125,9 +65,7 @@ impl World {
 
     /// The StatefulSet whose pods the public Service's selector names.
     pub(super) fn selected(&self) -> Option<String> {
-        let service = format!("{}-public", self.cluster);
-        let key = Key::new(Kind::Service, &self.namespace, &service);
-        let service = self.kubernetes.object(&key)?;
+        let service = self.kubernetes.object(&self.keys.service)?;
         let revision = service["spec"]["selector"]["openbao.org/revision"].as_str()?;
         Some(format!("{}-{revision}", self.cluster))
     }
@@ -215,7 +153,7 @@ impl World {
             .filter(|name| !name.is_empty())?;
         let renewed: Timestamp = spec["renewTime"].as_str()?.parse().ok()?;
         let ends = renewed.as_second() + spec["leaseDurationSeconds"].as_i64().unwrap_or(0);
-        Some((holder.to_owned(), ends - self.now().wall().as_second()))
+        Some((holder.to_owned(), ends - self.now().unix_second()))
     }
 
     /// Lets the world go on for a while after the last process, then judges it.

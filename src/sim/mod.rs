@@ -26,6 +26,7 @@ mod hook_owed;
 pub mod injected_faults;
 pub mod kubernetes;
 mod link;
+mod look;
 mod network;
 pub mod nodes;
 pub mod operator;

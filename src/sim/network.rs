@@ -65,14 +65,15 @@ pub(super) enum Reply {
 /// Everything on its way, and who waits for what.
 #[derive(Default)]
 pub(super) struct Network {
-    arriving: BTreeMap<(SimTime, u64), Message>,
+    /// Boxed, as the replies are: a map moves its values whenever one comes or goes.
+    arriving: BTreeMap<(SimTime, u64), Box<Message>>,
     waiting: BTreeMap<u64, Slot>,
     next: u64,
 }
 
 #[derive(Default)]
 struct Slot {
-    reply: Option<Reply>,
+    reply: Option<Box<Reply>>,
     waker: Option<Waker>,
 }
 
@@ -88,13 +89,14 @@ impl Network {
     /// the order in which they were sent.
     pub(super) fn send(&mut self, arrives: SimTime, message: Message) {
         self.next += 1;
-        self.arriving.insert((arrives, self.next), message);
+        self.arriving
+            .insert((arrives, self.next), Box::new(message));
     }
 
     /// When the next one arrives.
     #[must_use]
     pub(super) fn due(&self) -> Option<SimTime> {
-        self.arriving.keys().next().map(|(at, _)| *at)
+        self.arriving.first_key_value().map(|((at, _), _)| *at)
     }
 
     /// The next one that has arrived by now.
@@ -102,14 +104,14 @@ impl Network {
         if self.due()? > now {
             return None;
         }
-        self.arriving.pop_first().map(|(_, message)| message)
+        self.arriving.pop_first().map(|(_, message)| *message)
     }
 
     /// Puts a reply where it is waited for; the one to wake.
     pub(super) fn deliver(&mut self, ticket: u64, reply: Reply) -> Option<Waker> {
         // Who gave up waiting gets nothing.
         let slot = self.waiting.get_mut(&ticket)?;
-        slot.reply = Some(reply);
+        slot.reply = Some(Box::new(reply));
         slot.waker.take()
     }
 
@@ -120,9 +122,11 @@ impl Network {
         };
         if let Some(reply) = slot.reply.take() {
             self.waiting.remove(&ticket);
-            return Poll::Ready(reply);
+            return Poll::Ready(*reply);
         }
-        slot.waker = Some(waker.clone());
+        slot.waker
+            .get_or_insert_with(|| waker.clone())
+            .clone_from(waker);
         Poll::Pending
     }
 

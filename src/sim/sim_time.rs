@@ -38,6 +38,12 @@ impl SimTime {
         Duration::from_micros(self.0.saturating_sub(earlier.0))
     }
 
+    /// The wall-clock time in whole seconds since 1970.
+    #[must_use]
+    pub const fn unix_second(self) -> i64 {
+        EPOCH_S + self.elapsed().as_secs().cast_signed()
+    }
+
     /// The wall-clock time, to the microsecond.
     #[must_use]
     pub fn wall(self) -> Timestamp {

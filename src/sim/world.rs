@@ -9,15 +9,13 @@ use std::{
 
 use super::{
     crash::Crash, fault_end::FaultEnd, ground_truth::Keys, injected_faults::InjectedFaults,
-    kubernetes::Kubernetes, link::Link, network::Network, operator::Operator, oracle::Oracle,
-    rng::SimRng, scenario::Planned, schedule::Schedule, servers::Servers, sim_time::SimTime,
+    kubernetes::Kubernetes, link::Link, look::Look, network::Network, operator::Operator,
+    oracle::Oracle, rng::SimRng, scenario::Planned, schedule::Schedule, servers::Servers,
+    sim_time::SimTime,
 };
 
 /// Until a change of the store has reached a watcher.
 const WATCH_LAG: Duration = Duration::from_millis(3);
-
-/// How often the oracle looks when nothing changes on Kubernetes.
-const LOOK_EVERY: Duration = Duration::from_millis(500);
 
 /// Everything there is.
 pub struct World {
@@ -55,9 +53,7 @@ pub struct World {
     pub(super) fault_ends: BTreeMap<(SimTime, u64), FaultEnd>,
     /// Servers that are stopped, by UID, and until when.
     pub(super) frozen: BTreeMap<String, SimTime>,
-    judged_at: SimTime,
-    /// Revision and generation of what was judged last.
-    judged: (u64, u64),
+    pub(super) look: Look,
     pub(super) network: Network,
     pub(super) alarms: BTreeMap<(SimTime, u64), Waker>,
     pub(super) next_alarm: u64,
@@ -181,8 +177,7 @@ impl World {
             link: Link::default(),
             fault_ends: BTreeMap::new(),
             frozen: BTreeMap::new(),
-            judged_at: SimTime::START,
-            judged: (0, 0),
+            look: Look::default(),
             rng: parts.rng,
             network: Network::default(),
             alarms: BTreeMap::new(),
@@ -205,15 +200,7 @@ impl World {
     /// When something next happens.
     #[must_use]
     pub fn due(&self) -> Option<SimTime> {
-        let process = [
-            self.alarms.keys().next().map(|(at, _)| *at),
-            self.watches_go_on_at,
-        ];
-        // A process that stands still does nothing before it goes on.
-        let process = process
-            .into_iter()
-            .flatten()
-            .map(|at| at.max(self.link.suspended_until));
+        let alarm = self.alarms.first_key_value().map(|((at, _), _)| *at);
         [
             self.network.due(),
             self.kubernetes.due(),
@@ -223,11 +210,14 @@ impl World {
                 .due()
                 .map(|at| at.max(self.link.api_down_until)),
             self.schedule.due(),
-            self.fault_ends.keys().next().map(|(at, _)| *at),
+            self.fault_ends.first_key_value().map(|((at, _), _)| *at),
+            // A process that stands still does nothing before it goes on.
+            alarm.map(|at| at.max(self.link.suspended_until)),
+            self.watches_go_on_at
+                .map(|at| at.max(self.link.suspended_until)),
         ]
         .into_iter()
         .flatten()
-        .chain(process)
         .min()
     }
 
@@ -312,20 +302,13 @@ impl World {
             self.end_fault(&end);
         }
         self.operator.notice(now, &self.kubernetes);
-        let present = (self.kubernetes.revision(), self.servers.generation());
-        if present != self.judged || now.since(self.judged_at) >= LOOK_EVERY {
-            self.judged_at = now;
-            self.judged = present;
-            let view = self.view();
-            self.oracle.judge(&view, now);
-        }
+        self.judge();
     }
 
     /// The client goes where the public Service leads, where there is one.
     fn lead_clients(&mut self) {
         if self.sets.len() > 1 {
-            let service = format!("{}-public", self.cluster);
-            let pods = self.kubernetes.endpoints(&self.namespace, &service);
+            let pods = self.kubernetes.endpoints(&self.keys.service);
             self.servers.lead_clients_to(pods, self.now);
         }
     }

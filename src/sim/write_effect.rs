@@ -196,8 +196,8 @@ impl World {
                 _ if path.contains("/statefulsets/") => {
                     let key = Key::new(Kind::StatefulSet, &self.namespace, name);
                     let gone = self.kubernetes.object(&key).is_none();
-                    let pods = self.kubernetes.pods_of(name);
-                    let going = pods.iter().any(|pod| pod.terminating);
+                    let mut pods = self.kubernetes.pods_of(name);
+                    let going = pods.any(|pod| pod.terminating);
                     Some(if gone && going {
                         let set = name.to_owned();
                         WriteEffect::Emptied { set }

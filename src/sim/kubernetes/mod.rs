@@ -62,7 +62,6 @@ use std::{collections::BTreeMap, sync::Arc};
 use hyper::body::Bytes;
 use serde_json::Value;
 
-pub(in crate::sim) use self::truth::PodNow;
 pub use self::{
     admission::Lock,
     answer::Handled,

@@ -98,9 +98,10 @@ impl Owners {
                 "operation": if writer.apply { "Apply" } else { "Update" },
                 "apiVersion": writer.api_version,
                 "fieldsType": "FieldsV1",
-                "fieldsV1": owner.fields.write(),
                 "time": owner.time,
             });
+            // `json!` would copy the whole tree.
+            entry["fieldsV1"] = owner.fields.write();
             if !writer.sub.is_empty() {
                 entry["subresource"] = json!(writer.sub);
             }

@@ -182,9 +182,8 @@ impl Kubernetes {
 
     /// The pods that connections to a Service go to.
     #[must_use]
-    pub fn endpoints(&self, namespace: &str, service: &str) -> &[String] {
-        let key = Key::new(Kind::Service, namespace, service);
-        let service = self.slices.services.get(&key);
+    pub fn endpoints(&self, service: &Key) -> &[String] {
+        let service = self.slices.services.get(service);
         service.map_or(&[], |service| &service.ready)
     }
 }

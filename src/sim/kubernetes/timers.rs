@@ -36,7 +36,7 @@ impl Timers {
     }
 
     pub(super) fn next(&self) -> Option<SimTime> {
-        self.tasks.keys().next().map(|(at, _)| *at)
+        self.tasks.first_key_value().map(|((at, _), _)| *at)
     }
 
     /// The next task that is due.

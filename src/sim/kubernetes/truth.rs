@@ -79,12 +79,11 @@ pub(in crate::sim) struct PodNow<'a> {
 }
 
 impl Kubernetes {
-    /// The pods of the StatefulSets of this name, in their order.
-    pub(in crate::sim) fn pods_of(&self, set: &str) -> Vec<PodNow<'_>> {
-        let pods = self.pods.values().filter(|pod| pod.set.name == set);
-        let mut pods: Vec<&PodWork> = pods.collect();
-        pods.sort_by(|one, other| one.key.cmp(&other.key));
-        pods.into_iter()
+    /// The pods of the StatefulSets of this name, by their UIDs.
+    pub(in crate::sim) fn pods_of(&self, set: &str) -> impl Iterator<Item = PodNow<'_>> {
+        self.pods
+            .values()
+            .filter(move |pod| pod.set.name == set)
             .map(|pod| PodNow {
                 name: &pod.key.name,
                 uid: &pod.uid,
@@ -93,7 +92,6 @@ impl Kubernetes {
                 ready: pod.ready,
                 terminating: pod.terminating(),
             })
-            .collect()
     }
 
     /// All StatefulSets, by namespace and name.

@@ -41,7 +41,7 @@ pub struct PodSeen {
     clippy::struct_excessive_bools,
     reason = "what is true of a node, each by itself"
 )]
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct NodeSeen {
     /// Its pod.
     pub pod: String,

@@ -13,6 +13,9 @@ use super::Servers;
 /// As many headers as most answers have.
 const HEADERS: usize = 6;
 
+/// As many bytes as most bodies have at most.
+const BODY: usize = 1024;
+
 /// What becomes of a request for now.
 pub(super) enum Outcome {
     /// An answer, after so many milliseconds.
@@ -75,7 +78,8 @@ impl Servers {
     ) -> Response<Bytes> {
         let mut answer = self.bare(node, status);
         // What is answered always serialises.
-        let mut text = serde_json::to_vec(body).unwrap_or_default();
+        let mut text = Vec::with_capacity(BODY);
+        let _ = serde_json::to_writer(&mut text, body);
         text.push(b'\n');
         let headers = answer.headers_mut();
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));

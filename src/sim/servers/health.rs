@@ -86,7 +86,7 @@ impl Servers {
             replication_dr_mode: modes[1],
             replication_performance_mode: modes[0],
             sealed,
-            server_time_utc: asked.at.wall().as_second(),
+            server_time_utc: asked.at.unix_second(),
             standby: standby || sealed,
             version: one.release.to_string(),
         };

@@ -205,7 +205,7 @@ impl Servers {
         let event = events
             .find(|(_, event)| !quiet(event))
             .map(|(key, _)| key.0);
-        let leaving = self.leaving.keys().next().map(|key| key.0);
+        let leaving = self.leaving.first_key_value().map(|(key, _)| key.0);
         event.into_iter().chain(leaving).min()
     }
 

@@ -60,15 +60,21 @@ impl Servers {
 
     /// Whether this leader's entries reach this node.
     pub(super) fn follows(&self, leader: usize, node: usize) -> bool {
-        self.nodes[node].reachable
+        self.follower_votes(leader, node).is_some()
+    }
+
+    /// Whether a follower of this leader has a vote; `None` for a node that is none.
+    fn follower_votes(&self, leader: usize, node: usize) -> Option<bool> {
+        let reached = self.nodes[node].reachable
             && self.nodes[node].role != Role::Leader
             && self.linked(leader, node)
-            && self.volume(node).term <= self.volume(leader).term
-            && self
-                .volume(leader)
-                .log
-                .configuration()
-                .is_some_and(|list| list.voter(&self.nodes[node].pod).is_some())
+            && self.volume(node).term <= self.volume(leader).term;
+        let list = self
+            .volume(leader)
+            .log
+            .configuration()
+            .filter(|_| reached)?;
+        list.voter(&self.nodes[node].pod)
     }
 
     /// How many voters, itself among them, acknowledge at once; and how many
@@ -79,8 +85,7 @@ impl Servers {
         };
         let own = usize::from(list.voter(&self.nodes[leader].pod) == Some(true));
         let others = (0..self.nodes.len()).filter(|node| {
-            list.voter(&self.nodes[*node].pod) == Some(true)
-                && self.follows(leader, *node)
+            self.follower_votes(leader, *node) == Some(true)
                 && (slow_count || !self.faults.is_slow(&self.nodes[*node].pod))
         });
         (own + others.count(), list.quorum())
@@ -100,12 +105,18 @@ impl Servers {
 
     /// Spreads a leader's log and commits what a majority has.
     pub(super) fn replicate(&mut self, leader: usize, at: SimTime) {
-        for node in 0..self.nodes.len() {
-            if self.follows(leader, node) && !self.faults.is_slow(&self.nodes[node].pod) {
+        let followers: Vec<(usize, bool)> = (0..self.nodes.len())
+            .filter_map(|node| Some((node, self.follower_votes(leader, node)?)))
+            .collect();
+        for &(node, _) in &followers {
+            if !self.faults.is_slow(&self.nodes[node].pod) {
                 self.copy(leader, node);
             }
         }
-        self.advance_commit(leader);
+        let voters = followers
+            .iter()
+            .filter_map(|&(node, votes)| votes.then_some(node));
+        self.advance_commit(leader, voters);
         let told = at.since(self.nodes[leader].appended) >= COMMIT_TIMEOUT;
         let commit = self.volume(leader).committed;
         let known = if told {
@@ -113,12 +124,10 @@ impl Servers {
         } else {
             commit.saturating_sub(1)
         };
-        for node in 0..self.nodes.len() {
-            if self.follows(leader, node) {
-                let shared = self.volume(node).log.shared(&self.volume(leader).log);
-                let volume = self.volume_mut(node);
-                volume.committed = volume.committed.max(known.min(shared));
-            }
+        for (node, _) in followers {
+            let shared = self.volume(node).log.shared(&self.volume(leader).log);
+            let volume = self.volume_mut(node);
+            volume.committed = volume.committed.max(known.min(shared));
         }
     }
 
@@ -132,7 +141,8 @@ impl Servers {
         to.log.follow(&from.log);
     }
 
-    fn advance_commit(&mut self, leader: usize) {
+    /// Commits what a majority has, of the leader and the voters that follow it.
+    fn advance_commit(&mut self, leader: usize, voters: impl Iterator<Item = usize>) {
         let volume = self.volume(leader);
         let Some(list) = volume.log.configuration() else {
             return;
@@ -141,12 +151,7 @@ impl Servers {
         if list.voter(&self.nodes[leader].pod) == Some(true) {
             matches.push(volume.log.last());
         }
-        for node in 0..self.nodes.len() {
-            let votes = list.voter(&self.nodes[node].pod) == Some(true);
-            if votes && self.follows(leader, node) {
-                matches.push(self.volume(node).log.shared(&volume.log));
-            }
-        }
+        matches.extend(voters.map(|node| self.volume(node).log.shared(&volume.log)));
         matches.sort_unstable_by(|one, other| other.cmp(one));
         // Only entries of its own term are counted (raft 5.4.2).
         if let Some(index) = matches.get(list.quorum() - 1)
