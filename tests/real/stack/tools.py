@@ -11,6 +11,11 @@ from .progress import long_part
 
 _VERSION = "k8s.io/component-base/version"
 
+# Go gives a TLS handshake 10 s and never asks again; at idle priority beside a compiler it may
+# not get that far. What it has fetched is kept for the next try.
+_TIMED_OUT = re.compile(r"TLS handshake timeout|i/o timeout|connection reset|unexpected EOF")
+_TRIES = 10
+
 
 def _kubernetes_flags(version):
     # Without these the server calls itself v0.0.0 and clients misjudge the version skew.
@@ -67,7 +72,10 @@ def _build(name, module, packages, tags, cost):
         command += ["-o", target, *packages]
         environment = dict(os.environ, CGO_ENABLED="0", GOFLAGS="", GOWORK="off")
         with long_part(f"building {name} {version} from source ({cost})"):
-            done = subprocess.run(command, cwd=source, env=environment, capture_output=True, text=True)
+            for _ in range(_TRIES):
+                done = subprocess.run(command, cwd=source, env=environment, capture_output=True, text=True)
+                if not done.returncode or not _TIMED_OUT.search(done.stderr):
+                    break
         if done.returncode:
             raise StackError(f"building {name} failed:\n{done.stderr[-4000:]}")
 
