@@ -10,6 +10,7 @@ mod refusal;
 mod restart;
 mod rolling;
 mod set_image;
+mod stale_record;
 mod target_image;
 mod template;
 mod unfinished;
@@ -24,7 +25,7 @@ pub use self::{
     refusal::Refusal,
 };
 
-use crate::model::{fact::Fact, record::RunRecord};
+use crate::model::fact::Fact;
 
 /// Looks at the resource and decides.
 ///
@@ -36,18 +37,14 @@ pub fn choose(goal: &Goal, beginning: &Beginning<'_>) -> Result<RunChoice, Refus
         Fact::Known(stored) => stored.as_ref(),
         Fact::Unknown(why) => {
             let why = format!("the run record on the resource cannot be read: {why}");
-            let name = &cluster.reference.name;
-            let object = match cluster.chart {
-                Some(_) => format!("lease baoctl-{name}"),
-                None => format!("openbaocluster {name}"),
-            };
-            return Err(Refusal::new(why).hint(format!(
-                "it may be of a newer baoctl; to give it up: kubectl -n {} annotate {object} {}-",
-                cluster.reference.namespace,
-                RunRecord::ANNOTATION
-            )));
+            let remove = stale_record::remove(cluster);
+            let hint = format!("it may be of a newer baoctl; to give it up: {remove}");
+            return Err(Refusal::new(why).hint(hint));
         }
     };
+    if let Some(refusal) = stored.and_then(|run| stale_record::refusal(run, beginning)) {
+        return Err(refusal);
+    }
     match goal {
         Goal::Colours(goal) => colours::chosen(goal, stored, beginning),
         Goal::To { version, image } if cluster.chart.is_some() => {

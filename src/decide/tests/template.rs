@@ -210,6 +210,25 @@ fn chosen(world: &Example, asks_for: &str) -> Result<(String, String), String> {
 }
 
 #[test]
+fn a_cluster_that_was_installed_anew_does_not_inherit_a_run() {
+    let mut world = begun();
+    let found_another = |world: &mut Example, nodes| {
+        for node in world.observed.nodes.values_mut().take(nodes) {
+            if let Fact::Known(health) = &mut node.health {
+                health.cluster_id = Some("another".to_owned());
+            }
+        }
+    };
+    "anew".clone_into(&mut world.cluster().uid);
+    assert!(chosen(&world, "2.7.2").is_ok(), "over the same servers");
+    found_another(&mut world, 1);
+    assert!(chosen(&world, "2.7.2").is_ok(), "one has lost its volume");
+    found_another(&mut world, 3);
+    let why = chosen(&world, "2.7.2").expect_err("another cluster");
+    assert!(why.ends_with("vault/prod belong to another"), "{why}");
+}
+
+#[test]
 fn a_cluster_is_not_done_while_a_pod_is_away() {
     let mut world = begun();
     acts(&mut world);
