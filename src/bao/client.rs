@@ -266,7 +266,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
         let partial = snapshot::create(file, self.overwrites.get())?;
         let clock = self.tokens.clock();
         let opened = self.open(leader, Call::read(SNAPSHOT));
-        let answer = within(clock, snapshot::HEAD, opened).await?;
+        let answer = within(clock, snapshot::FIRST_BYTE, opened).await?;
         let (head, chunks) = answer.into_parts();
         if head.status != StatusCode::OK {
             let body = within(clock, snapshot::CHUNK, snapshot::short(chunks)).await?;

@@ -29,6 +29,7 @@ pub use archive::{ArchiveError, Verified, Verifier, verify};
 pub use auth::{Jwt, TokenSource};
 pub use client::BaoClient;
 pub use security::{Identity, NoIdentity, Security};
+pub(crate) use snapshot::FIRST_BYTE;
 pub use snapshot_tar::Member;
 pub use tls::{ServerNames, TlsTransport};
 pub use transport::{Chunks, Transport};

@@ -36,7 +36,7 @@ const SYNCED: Duration = Duration::from_secs(10 * 60);
 
 /// Until the first byte: the server reads its whole database before it, which takes minutes
 /// for tens of gigabytes.
-pub(super) const HEAD: Duration = Duration::from_secs(10 * 60);
+pub(crate) const FIRST_BYTE: Duration = Duration::from_secs(10 * 60);
 
 /// Between two pieces. A download that stands still blocks every step-down and
 /// change of leader (`docs/facts/openbao.md` O10), so it is not waited for.

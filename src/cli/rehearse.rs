@@ -160,8 +160,8 @@ pub struct RehearseArgs {
     #[arg(long, value_name = "WHICH", default_value = "none")]
     pub faults: Chance,
     /// Take the snapshot first, to this file, which is removed at the end; one
-    /// file for each of many seeds
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["crashes", "unpauses", "standstills"])]
+    /// file for each of many rehearsals
+    #[arg(long, value_name = "FILE")]
     pub snapshot: Option<PathBuf>,
     /// Waivers. Without one for it, a one-way door is accepted.
     #[command(flatten)]

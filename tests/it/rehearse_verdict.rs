@@ -8,7 +8,7 @@ use std::{
 
 use serde_json::Value;
 
-use crate::rehearse::{play, rehearse, report};
+use crate::rehearse::{play, rehearse, report, sound};
 
 /// Rehearses these faults.
 fn faulty(name: &str, faults: &str, flags: &str) -> Output {
@@ -220,6 +220,32 @@ fn a_snapshot_is_taken_first_and_its_file_taken_away() {
     assert_eq!(output.status.code(), Some(5));
     assert_eq!(fs::read_to_string(&file).expect("there"), "mine");
     fs::remove_file(&file).expect("the file is there");
+}
+
+/// It may be the only way back of a real cluster.
+#[test]
+fn a_file_that_was_there_is_not_overwritten_after_a_crash_either() {
+    let file = std::env::temp_dir().join(format!("baoctl-real-{}.snap", std::process::id()));
+    fs::write(&file, "mine").expect("written");
+    let crash = "- when: { write: 1 }\n  what: { crash: {} }\n";
+    let flags = format!("--snapshot {}", file.display());
+    let output = faulty("overwritten", crash, &flags);
+    assert_eq!(output.status.code(), Some(5));
+    assert_eq!(fs::read_to_string(&file).expect("there"), "mine");
+    fs::remove_file(&file).expect("the file is there");
+}
+
+/// One of these writes records the snapshot: killed before it, a run leaves a file behind.
+#[test]
+fn a_run_that_is_killed_over_its_snapshot_finishes_and_leaves_no_file() {
+    let folder = std::env::temp_dir().join(format!("baoctl-snaps-{}", std::process::id()));
+    fs::create_dir(&folder).expect("a folder");
+    let flags = format!("--to 2.7.2 --snapshot {}/prod.snap", folder.display());
+    for write in 4..=6 {
+        let report = sound(&format!("{flags} --crashes {write}"), 3);
+        assert_eq!(outcome(&report["invariants"], "S14"), "held");
+    }
+    fs::remove_dir(&folder).expect("it is empty");
 }
 
 #[test]

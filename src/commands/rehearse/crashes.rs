@@ -22,6 +22,7 @@ use super::{
     play::Rehearsed,
     repeat::repeat,
     seeds::count,
+    snapshot_file::with_own_file,
 };
 
 /// Runs them.
@@ -35,7 +36,7 @@ pub(super) fn run(
     let again = repeat(seed, arguments);
     let undisturbed = perform(
         Billing {
-            scenario: scenario.clone(),
+            scenario: with_own_file(scenario.clone(), 0),
             seed,
             repeat: again.clone(),
             patient: false,
@@ -66,12 +67,14 @@ pub(super) fn run(
         ..CrashTally::default()
     });
     let length = points.len() as u64;
-    let list = points.clone().into_iter().map(|(write, side)| Billing {
-        scenario: with_crash(scenario, write, side),
-        seed,
-        repeat: format!("{again} --crashes {write}"),
-        patient: true,
-    });
+    let list = (1..)
+        .zip(points.clone())
+        .map(|(number, (write, side))| Billing {
+            scenario: with_own_file(with_crash(scenario, write, side), number),
+            seed,
+            repeat: format!("{again} --crashes {write}"),
+            patient: true,
+        });
     // They come in the order of the list.
     let mut points = points.into_iter();
     let list = List {

@@ -32,6 +32,7 @@ use super::{
     command_line,
     event_tap::Told,
     process::{USER, process, reach, request},
+    snapshot_file::SnapshotFile,
 };
 
 /// These belong to no namespace, and baoctl does without them: nodes, and how the
@@ -85,7 +86,16 @@ impl Least {
         let (_stopper, stop) = Stop::new();
         let run = (1, command_line::Purpose::Upgrade);
         let screen = machine(Format::Json);
-        let process = process(&self.world, &self.scenario, run, screen, &told, &stop);
+        let file = SnapshotFile::of(&self.scenario);
+        let process = process(
+            &self.world,
+            &self.scenario,
+            run,
+            &file,
+            screen,
+            &told,
+            &stop,
+        );
         match self.stage.play(process) {
             Ended::With(ended) => ended.unwrap_or_else(|error| panic!("{:?}", error.body())),
             Ended::By(death) => panic!("{death:?}"),

@@ -23,7 +23,7 @@ use crate::{
     commands::shown,
     engine::{Stop, StopReason},
     error::Error,
-    model::exit_code::ExitCode,
+    model::{exit_code::ExitCode, halt::HaltReason},
     sim::{executor::Pace, scenario::Scenario},
     ui::{
         Screen,
@@ -66,6 +66,16 @@ pub(super) struct Played {
     pub(super) rehearsed: Rehearsed,
     /// What the last process said at its end.
     pub(super) result: Option<Document>,
+}
+
+impl Played {
+    /// Why the last process halted, if it did.
+    pub(super) fn halt(&self) -> Option<HaltReason> {
+        match &self.result {
+            Some(Document::UpgradeResult(result)) => Some(result.halt.as_ref()?.reason),
+            _ => None,
+        }
+    }
 }
 
 /// Plays one here and now.

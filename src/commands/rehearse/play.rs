@@ -190,7 +190,7 @@ pub(super) fn play(
     } = performance;
     let world = Shared::new(fixture::world(scenario, seed));
     let stage = Executor::new(world.clone(), pace, called)?;
-    let observed = SnapshotFile::of(scenario);
+    let snapshot = SnapshotFile::of(scenario);
     let (mut killed, mut again, mut promotes, mut forward) = (0, 0, false, false);
     let type_again = || {
         world.lock().oracle.begun_again();
@@ -204,8 +204,8 @@ pub(super) fn play(
             (false, false) => Purpose::Upgrade,
         };
         let run = (number, purpose);
-        let ended = stage.play(process(&world, scenario, run, screen, told, stop));
-        match ended {
+        let process = process(&world, scenario, run, &snapshot, screen, told, stop);
+        match stage.play(process) {
             Ended::With(result)
                 if patient && again < REFUSALS && code_of(&result) == ExitCode::PreflightFailed =>
             {
@@ -249,7 +249,7 @@ pub(super) fn play(
             Ended::By(_) => break (None, None),
         }
     };
-    drop(observed);
+    drop(snapshot);
     let ended_at = world.lock().now().wall();
     let strikes = world.lock().untold_strikes();
     // A screen that is gone shows no result either, and that is told.

@@ -32,6 +32,7 @@ use crate::{
 use super::{
     command_line::{Purpose, command_line},
     event_tap::{EventTap, Told, show_strikes},
+    snapshot_file::SnapshotFile,
 };
 
 /// The user who rehearses, as the embedded API server knows them.
@@ -51,6 +52,7 @@ pub(super) async fn process(
     world: &Shared,
     scenario: &Scenario,
     (number, purpose): (u32, Purpose),
+    snapshot: &SnapshotFile,
     screen: Screen,
     told: &Rc<RefCell<Told>>,
     stop: &Stop,
@@ -62,8 +64,9 @@ pub(super) async fn process(
         let _ = told.borrow_mut().show_typed(now, words.join(" "));
     }
     words.push("--yes".to_owned());
-    if number > 1 && words.iter().any(|word| word == "--snapshot") {
-        // In place of what the process before has left.
+    if number > 1 && snapshot.is_own() && words.iter().any(|word| word == "--snapshot") {
+        // In place of what the process before has left. Any other file may be the
+        // snapshot of a real cluster.
         words.push("--force".to_owned());
     }
     let words: Vec<OsString> = words.into_iter().map(OsString::from).collect();

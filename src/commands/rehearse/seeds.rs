@@ -20,6 +20,7 @@ use crate::{
 use super::{
     parallel::{Billing, List, Played, perform_all},
     repeat::repeat,
+    snapshot_file::with_own_file,
 };
 
 /// Runs them.
@@ -48,14 +49,6 @@ pub(super) fn run(
         rehearsals: list,
     };
     perform_all(list, report, screen, count)
-}
-
-/// Rehearsals that are played side by side write to no common file.
-fn with_own_file(mut scenario: Scenario, seed: u64) -> Scenario {
-    if let Some(file) = &mut scenario.snapshot {
-        file.as_mut_os_string().push(format!(".{seed}"));
-    }
-    scenario
 }
 
 /// The cluster of a seed, where each has its own.
@@ -115,9 +108,9 @@ pub(super) fn count(report: &mut RehearsalReport, played: &Played) {
     if let Some(Document::UpgradeResult(result)) = &played.result {
         report.longest_s = report.longest_s.max(result.seconds);
         report.most_leader_moves = report.most_leader_moves.max(result.leader_moves);
-        if let Some(halt) = &result.halt {
-            report.halted(&halt.reason.code(), rehearsed.seed);
-        }
+    }
+    if let Some(reason) = played.halt() {
+        report.halted(&reason.code(), rehearsed.seed);
     }
     if let Some(error) = rehearsed.error(&played.billing.scenario) {
         report.failed(SeedFailure {

@@ -18,6 +18,19 @@ impl SnapshotFile {
                 .cloned(),
         )
     }
+
+    /// Whether it is the rehearsal's to overwrite: nothing was there when it began.
+    pub(super) const fn is_own(&self) -> bool {
+        self.0.is_some()
+    }
+}
+
+/// Rehearsals that are played side by side write to no common file.
+pub(super) fn with_own_file(mut scenario: Scenario, number: u64) -> Scenario {
+    if let Some(file) = &mut scenario.snapshot {
+        file.as_mut_os_string().push(format!(".{number}"));
+    }
+    scenario
 }
 
 impl Drop for SnapshotFile {

@@ -4,10 +4,11 @@
 use std::time::Duration;
 
 use crate::{
+    bao::FIRST_BYTE,
     cli::rehearse::RehearseArgs,
     decide::limits::START_TIMEOUT,
     error::Error,
-    model::exit_code::ExitCode,
+    model::{exit_code::ExitCode, halt::HaltReason},
     sim::{
         fault::Fault,
         fault_target::FaultTarget,
@@ -16,7 +17,7 @@ use crate::{
     ui::{Screen, document::SeedFailure},
 };
 
-use super::sweep::Sweep;
+use super::{parallel::Played, sweep::Sweep};
 
 /// Longer than any run.
 const FOR_GOOD: Duration = Duration::from_secs(24 * 3600);
@@ -42,10 +43,14 @@ impl Still {
     /// How long a run may go on. Without the API server: until the lease was not
     /// renewed for 300 s. With it: until no pod has come for 300 s, or where
     /// somebody still leads, until one that hangs was waited for as long as for its
-    /// start. Each with a minute and more for the deadlines of what was asked
-    /// before and after.
-    fn longest(self, scenario: &Scenario) -> Duration {
+    /// start, or for the first byte of its snapshot. Each with a minute and more for
+    /// the deadlines of what was asked before and after.
+    fn longest(self, played: &Played) -> Duration {
+        let scenario = &played.billing.scenario;
         match self {
+            Self::Cluster if played.halt() == Some(HaltReason::SnapshotFailed) => {
+                FIRST_BYTE + OF_DEADLINES
+            }
             Self::Cluster if scenario.cluster.is_blue_green() => START_TIMEOUT + OF_DEADLINES,
             Self::Network | Self::Cluster => Duration::from_secs(300) + OF_DEADLINES,
         }
@@ -114,7 +119,7 @@ pub(super) fn run(
             };
             let lasted = Duration::try_from(rehearsed.ended_at.duration_since(began));
             let lasted = lasted.unwrap_or_default();
-            let longest = point.still.longest(scenario);
+            let longest = point.still.longest(played);
             if lasted > longest {
                 report.failed(SeedFailure {
                     seed: arguments.seed,

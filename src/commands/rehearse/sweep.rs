@@ -13,6 +13,7 @@ use super::{
     parallel::{Billing, List, Played, perform, perform_all},
     repeat::repeat,
     seeds::count,
+    snapshot_file::with_own_file,
 };
 
 /// What a sweep is called.
@@ -42,20 +43,24 @@ impl Sweep {
     ) -> Result<ExitCode, Error> {
         let seed = arguments.seed;
         let again = repeat(seed, arguments);
-        let billing = |scenario: Scenario| Billing {
-            scenario,
+        let billing = |scenario: Scenario, number| Billing {
+            scenario: with_own_file(scenario, number),
             seed,
             repeat: format!("{again} {}", self.flag),
             patient: self.patient,
         };
-        let writes = perform(billing(scenario.clone()), screen)?.rehearsed.writes;
+        let writes = perform(billing(scenario.clone(), 0), screen)?
+            .rehearsed
+            .writes;
         let points = points(writes);
         let report = RehearsalReport::new(format!("{}, {}", scenario.name, self.title));
         let list = List {
             length: points.len() as u64,
             done: self.done,
             within: None,
-            rehearsals: points.iter().map(|point| billing(at(scenario, *point))),
+            rehearsals: (1..)
+                .zip(&points)
+                .map(|(number, point)| billing(at(scenario, *point), number)),
         };
         // They come in the order of the list.
         let mut in_order = points.iter();
