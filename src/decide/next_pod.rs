@@ -219,13 +219,17 @@ fn passed_over(workload: &Workload, kind: Pool, pod: &Pod, eviction: Decision) -
 
 fn evict(world: &World<'_>, kind: Pool, pod: &Pod, healthy: bool) -> Decision {
     if world.history.times_replaced(&pod.pod.name) >= REPLACEMENTS_OF_ONE_POD {
+        let state = if pod.ready {
+            format!("it is Ready, with revision {}", pod.revision)
+        } else {
+            pod_state::state(pod)
+        };
         return Decision::Halt(
             Halt::new(
                 HaltReason::NotReplaced,
                 format!(
-                    "{} was replaced {REPLACEMENTS_OF_ONE_POD} times and is not on the target: {}",
-                    pod.pod.name,
-                    pod_state::state(pod)
+                    "{} was replaced {REPLACEMENTS_OF_ONE_POD} times and is not on the target: {state}",
+                    pod.pod.name
                 ),
             )
             .about(&pod.pod.name),

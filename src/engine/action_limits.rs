@@ -35,6 +35,8 @@ pub(super) struct ActionLimits {
     times: BTreeMap<String, u32>,
     /// When each act was first and last refused.
     refused: BTreeMap<String, (Duration, Duration)>,
+    /// Of the release that was refused last: since when it is, and for how long it may be.
+    release: Option<(Duration, Duration)>,
 }
 
 impl ActionLimits {
@@ -73,6 +75,9 @@ impl ActionLimits {
             }
         );
         let limit = if eviction { EVICTION_REFUSED } else { REFUSED };
+        if matches!(action, Action::Release { .. }) {
+            self.release = Some((*since, limit));
+        }
         let waited = now.saturating_sub(*since);
         (waited > limit).then(|| {
             let minutes = limit.as_secs() / 60;
@@ -81,6 +86,13 @@ impl ActionLimits {
                 format!("for {minutes} min it came to nothing: {action}: {error}"),
             )
         })
+    }
+
+    /// For how long the release that was refused last has been, and how much longer it may be.
+    pub(super) fn refused_release(&self, now: Duration) -> Option<(Duration, Duration)> {
+        let (since, limit) = self.release?;
+        let waited = now.saturating_sub(since);
+        Some((waited, limit.saturating_sub(waited)))
     }
 }
 

@@ -86,10 +86,17 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 .iter()
                 .zip(blockers)
                 .all(|(told, now)| told.same_wait(now));
-        let left_s = left.map(|left| left.as_secs());
-        // The longest of them: others may have come and gone beside it.
-        let waits = run_state.history.waits(now).map(|(_, waited)| waited);
-        let waiting_s = waits.max().unwrap_or_default().as_secs();
+        // Each try of an eviction begins a new wait, and all of them have one limit.
+        let is_refused = matches!(blockers, [Blocker::EvictionRefused { .. }]);
+        let (waited, left) = match run_state.action_limits.refused_release(now) {
+            Some((waited, left)) if is_refused => (waited, Some(left)),
+            _ => {
+                // The longest of them: others may have come and gone beside it.
+                let waits = run_state.history.waits(now).map(|(_, waited)| waited);
+                (waits.max().unwrap_or_default(), left)
+            }
+        };
+        let (waiting_s, left_s) = (waited.as_secs(), left.map(|left| left.as_secs()));
         if !same {
             run_state.troubles.clear();
         }

@@ -273,6 +273,30 @@ fn a_run_stops_before_the_new_version_leads_and_is_resumed() {
     assert_eq!(output.status.code(), Some(0), "{told}");
 }
 
+/// With this seed the disruption budget refuses an eviction for good.
+#[test]
+fn the_time_left_to_a_refused_eviction_runs_down() {
+    let output =
+        rehearse("--to 2.7.2 --any-cluster --faults all --seed 3986 --speed max -o ndjson");
+    let told = String::from_utf8_lossy(&output.stdout);
+    let left: Vec<u64> = told
+        .lines()
+        .filter(|line| line.contains("heartbeat") && line.contains("evictionRefused"))
+        .map(|line| serde_json::from_str::<Value>(line).expect("an event"))
+        .filter_map(|line| line["event"]["leftS"].as_u64())
+        .collect();
+    assert!(left.is_sorted_by(|one, next| one > next), "{left:?}");
+    assert!(left.last().is_some_and(|last| *last <= 30), "{left:?}");
+}
+
+/// With this seed somebody deletes a new pod, and later changes the template.
+#[test]
+fn a_pod_that_was_replaced_too_often_is_told_of_as_it_is() {
+    let result = report("--to 2.7.2 --any-cluster --faults all --seed 1786 --speed max");
+    let message = result["halt"]["message"].as_str().expect("a halt");
+    assert!(message.contains("it is Ready, with revision"), "{message}");
+}
+
 #[test]
 fn a_soak_is_waited_for() {
     let seconds = |flags: &str| {
