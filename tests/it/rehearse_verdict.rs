@@ -53,7 +53,7 @@ fn faults_are_told_as_they_strike_and_those_that_did_not_are_named() {
 
 #[test]
 fn machines_are_told_of_faults_in_the_stream_and_in_the_result() {
-    let output = faulty("told", FAULTS, "-o ndjson");
+    let output = faulty("streamed", FAULTS, "-o ndjson");
     let lines = String::from_utf8(output.stdout).expect("UTF-8");
     let lines: Vec<Value> = lines
         .lines()
