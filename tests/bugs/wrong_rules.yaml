@@ -46,6 +46,13 @@
   wrong: |
     if is_there(object, "/operationLock") && !bugs::has(Bug::KeepsTheLock) {
 
+- file: src/engine/leaving.rs
+  rule: |
+    .is_some_and(|cluster| is_held_by(&self.run, cluster));
+  wrong: |
+    .filter(|cluster| cluster.spec.paused == Some(true) || !bugs::has(Bug::LeavesUnpaused))
+    .is_some_and(|cluster| is_held_by(&self.run, cluster));
+
 - file: src/engine/pass.rs
   rule: |
     Decision::Halt(halt) => halt,
