@@ -1,6 +1,8 @@
 //! A cluster of the plain Helm chart: recognised by its StatefulSet, and read into the
 //! model as if it had a resource.
 
+use std::rc::Rc;
+
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Container};
 use kube::ResourceExt;
 use serde_json::json;
@@ -10,7 +12,7 @@ use super::{
     cluster,
     fields::LONGEST,
     lease_record::Notes,
-    statefulsets::{self, image, server},
+    statefulsets::{image, server},
 };
 use crate::{
     model::{
@@ -42,7 +44,7 @@ impl<C: Clock + 'static> Kube<C> {
             Some(_) => self.pods(freshness).await?,
             None => self.list("pods", &chart.selector).await?.0,
         };
-        let workload = statefulsets::parse(&set, pods.iter().map(|pod| &**pod))?;
+        let workload = self.workloads.of(Rc::clone(&set), pods)?;
         let notes = self.notes(freshness).await?;
         cluster_of(&set, chart, &self.reference, (&workload.pods, &notes)).map(Some)
     }
