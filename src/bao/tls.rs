@@ -1,7 +1,7 @@
 //! The production transport: HTTP/1.1 over a dialled stream, with TLS wherever the
 //! listeners have it.
 
-use std::{pin::pin, rc::Rc, time::Duration};
+use std::{error::Error, io, pin::pin, rc::Rc, time::Duration};
 
 use futures::{
     StreamExt,
@@ -10,15 +10,19 @@ use futures::{
 };
 use http::{HeaderValue, Method, Request, Response, header::HOST};
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
-use hyper::body::{Body, Bytes, Incoming};
-use rustls_pki_types::ServerName;
+use hyper::{
+    body::{Body, Bytes, Incoming},
+    client::conn::http1,
+};
+use hyper_util::rt::TokioIo;
+use rustls::{AlertDescription, CertificateError};
+use rustls_pki_types::{CertificateDer, ServerName};
+use tokio_rustls::TlsConnector;
 
 use crate::{
     bao::{
         certificate,
-        connections::{Connection, Connections},
-        dialling::{self, Dialling},
-        handshake::{demands_certificate, handshake},
+        connections::{self, Connection, Connections, Dialling},
         security::{Connector, Security},
         transport::{Chunks, Transport},
         wire::clean,
@@ -28,7 +32,7 @@ use crate::{
         names::{PodName, PodRef},
         workload::Pod,
     },
-    ports::{Clock, Dial, PortError},
+    ports::{Clock, Dial, PortError, Stream},
 };
 
 /// The largest answer that is read into memory. The longest one asked for, a
@@ -99,7 +103,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
             return Err(PortError::NoAnswer(format!("not dialled again yet: {why}")));
         }
         let earlier = self.connections.take_dialling(&pod.pod);
-        let patience = earlier.as_ref().map(|_| dialling::AGAIN);
+        let patience = earlier.as_ref().map(|_| connections::AGAIN);
         let mut attempt = Attempt {
             connections: &self.connections,
             pod: &pod.pod,
@@ -120,8 +124,8 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         };
         match waited {
             Some(connected) => self.connected(attempt, connected),
-            None if age >= dialling::LONGEST => {
-                let why = format!("no connection within {} s", dialling::LONGEST.as_secs());
+            None if age >= connections::LONGEST => {
+                let why = format!("no connection within {} s", connections::LONGEST.as_secs());
                 self.connected(attempt, Err(PortError::NoAnswer(why)))
             }
             None => Err(PortError::NoAnswer(format!(
@@ -286,12 +290,12 @@ async fn next_chunk(download: Download) -> Option<(Result<Bytes, PortError>, Dow
 }
 
 /// A connection that broke.
-pub(super) fn lost(error: &hyper::Error) -> PortError {
+fn lost(error: &hyper::Error) -> PortError {
     demands_certificate(error).unwrap_or_else(|| PortError::NoAnswer(clean(&chain(error))))
 }
 
 /// An error with its causes, which hyper's own text leaves out.
-pub(super) fn chain(error: &dyn std::error::Error) -> String {
+fn chain(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();
     while let Some(error) = cause {
@@ -300,4 +304,91 @@ pub(super) fn chain(error: &dyn std::error::Error) -> String {
         cause = error.source();
     }
     text
+}
+
+/// Dials a pod and shakes hands with the server of this name; with any, where
+/// there is no TLS to tell by.
+async fn handshake<D: Dial>(
+    dial: Rc<D>,
+    tls: Option<(TlsConnector, ServerName<'static>)>,
+    pod: Pod,
+) -> Result<Connection, PortError> {
+    let stream = dial.dial(&pod).await?;
+    let Some((connector, name)) = tls else {
+        return over(stream, None).await;
+    };
+    let stream = connector
+        .connect(name, stream)
+        .await
+        .map_err(|error| no_tls(&error))?;
+    let presented = stream.get_ref().1.peer_certificates();
+    let certificate = presented.and_then(<[_]>::first).cloned();
+    over(stream, certificate).await
+}
+
+/// HTTP/1.1 over what is there.
+async fn over<S: Stream + 'static>(
+    stream: S,
+    certificate: Option<CertificateDer<'static>>,
+) -> Result<Connection, PortError> {
+    let (sender, connection) = http1::handshake(TokioIo::new(stream))
+        .await
+        .map_err(|error| lost(&error))?;
+    let driver = tokio::spawn(async move {
+        if let Err(error) = connection.await {
+            tracing::debug!("connection ended: {}", chain(&error));
+        }
+    });
+    Ok(Connection::new(sender, certificate, driver))
+}
+
+/// A handshake that failed. What waiting does not mend is told apart.
+fn no_tls(error: &io::Error) -> PortError {
+    if let Some(demanded) = demands_certificate(error) {
+        return demanded;
+    }
+    match refused(error) {
+        Some(rustls::Error::InvalidCertificate(why)) => {
+            let of_another_name = matches!(
+                why,
+                CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. }
+            );
+            let way = if of_another_name {
+                "; one that all servers share is accepted by its name: --tls-server-name NAME"
+            } else {
+                ""
+            };
+            let seen = clean(&format!("its certificate is not accepted: {error}"));
+            PortError::Other(format!("{seen}{way}"))
+        }
+        Some(rustls::Error::InvalidMessage(_)) => {
+            PortError::Other(clean(&format!("what answers does not speak TLS: {error}")))
+        }
+        _ => PortError::NoAnswer(clean(&format!("tls handshake: {error}"))),
+    }
+}
+
+/// The server wants to be shown a certificate. Under TLS 1.3 it says so only after
+/// the handshake, in answer to the first request.
+fn demands_certificate(error: &(dyn Error + 'static)) -> Option<PortError> {
+    let mut next = Some(error);
+    while let Some(cause) = next {
+        let demanded = cause.downcast_ref().and_then(refused);
+        if let Some(rustls::Error::AlertReceived(
+            AlertDescription::CertificateRequired | AlertDescription::BadCertificate,
+        )) = demanded
+        {
+            return Some(PortError::Other(
+                "its listener demands a client certificate that it accepts: give one with \
+                 --client-cert FILE --client-key FILE"
+                    .to_owned(),
+            ));
+        }
+        next = cause.source();
+    }
+    None
+}
+
+fn refused(error: &io::Error) -> Option<&rustls::Error> {
+    error.get_ref()?.downcast_ref()
 }

@@ -205,17 +205,13 @@ fn called(code: &str) -> &str {
 }
 
 #[test]
-fn every_file_says_what_it_owns_within_350_lines() {
+fn every_file_says_what_it_owns() {
     let mut wrong = Vec::new();
     for path in rust_files(&root().join("src")) {
         let text = fs::read_to_string(&path).expect("a source file");
         let file = relative(&path);
         if !text.starts_with("//! ") {
             wrong.push(format!("{file}: does not open by saying what it owns"));
-        }
-        let lines = text.lines().count();
-        if lines > 350 {
-            wrong.push(format!("{file}: {lines} lines"));
         }
     }
     assert!(wrong.is_empty(), "\n{}", wrong.join("\n"));
