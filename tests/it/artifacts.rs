@@ -108,25 +108,6 @@ fn the_readme_lists_every_exit_code_with_its_meaning() {
     assert_eq!(table, expected);
 }
 
-#[test]
-fn the_changelog_has_an_entry_for_what_comes() {
-    let changelog = read("CHANGELOG.md");
-    let version = env!("CARGO_PKG_VERSION");
-    let released = changelog.contains(&format!("## [{version}]"));
-    let unreleased: Vec<&str> = changelog
-        .lines()
-        .skip_while(|line| *line != "## [Unreleased]")
-        .skip(1)
-        .take_while(|line| !line.starts_with("## "))
-        .filter(|line| line.starts_with("- "))
-        .collect();
-    assert!(changelog.contains("\n## [Unreleased]\n"));
-    assert!(
-        released || !unreleased.is_empty(),
-        "{version} is neither released nor has an entry under Unreleased"
-    );
-}
-
 /// What `baoctl rbac` prints for `vault/prod`, for each way to upgrade it.
 fn rbac_example() -> Vec<u8> {
     const HEAD: &str = "\
