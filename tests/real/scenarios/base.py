@@ -27,7 +27,8 @@ __all__ = ["Audit", "Baoctl", "Before", "Beside", "NAME", "NAMESPACE", "ON", "PL
 class Scenario:
     """One scenario. `body(ctx)` returns its entry for the report, or raises.
 
-    `ci`: runs when nothing is named, too. `alone`: it measures times, nothing runs beside it.
+    `ci`: runs when nothing is named, too. `alone`: it measures times for --bench, nothing runs
+    beside it.
     """
 
     name: str
@@ -40,7 +41,9 @@ class Scenario:
     def run(self, ctx):
         """Run it, and remove what it made, whatever comes of it."""
         try:
-            return {"group": self.group, **self.body(ctx)}
+            found = self.body(ctx)
+            check(not found.get("lost"), f"{found.get('lost')} acknowledged writes are lost")
+            return {"group": self.group, **found}
         except Exception:
             for cluster in _clusters.made:
                 _describe(ctx, cluster)

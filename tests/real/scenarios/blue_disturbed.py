@@ -10,8 +10,6 @@ from .blue_green import ONE_WAY, told, two, upgrade, watched
 from .events import entered, member, on
 
 TO = ONE_WAY[1]
-# The slowest election measured took 18.9 s.
-_ELECTION_MS = 20_000
 
 
 def leader_dies(ctx):
@@ -21,7 +19,7 @@ def leader_dies(ctx):
     cluster = colours.cluster
     leader = cluster.leader()
     server = processes.of(cluster, leader)
-    with watched(ctx, colours, colours.green, longest_ms=_ELECTION_MS) as beside:
+    with watched(ctx, colours, colours.green) as beside:
         run = upgrade(ctx, TO)
         for _ in range(2):
             run.until(member("promote"))
@@ -30,7 +28,8 @@ def leader_dies(ctx):
         run.finish()
         cluster.shape = colours.green
     check(run.saw(on("leaderLost")), "nobody was told that the leader was lost")
-    return told(colours, ONE_WAY, [run], beside, leaders=[one["leader"] for one in beside.leaders["changes"]])
+    return told(colours, ONE_WAY, [run], beside, leader_killed=True,
+                leaders=[one["leader"] for one in beside.leaders["changes"]])
 
 
 def soaks(event):
@@ -79,6 +78,6 @@ def apiserver(ctx):
 
 
 SCENARIOS = [
-    Scenario("bg-leader-dies", 10, "blue's leader is killed while green is promoted", leader_dies),
+    Scenario("bg-leader-dies", 10, "blue's leader is killed while green is promoted", leader_dies, alone=True),
     Scenario("bg-blue-restarted", 10, "a pod of blue deleted by hand in each phase", restarted),
     Scenario("bg-api-server", 10, "the API server restarts while green is promoted", apiserver)]

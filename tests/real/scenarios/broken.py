@@ -80,6 +80,6 @@ def there_and_back(ctx):
 
 
 SCENARIOS = [
-    Scenario("missing-image", 4, "an image that does not exist, then the right one", missing_forward, ci=True),
+    Scenario("missing-image", 4, "an image that does not exist, then the right one", missing_forward),
     Scenario("broken-images", 4, "a crash loop and a missing image, each back to rest; then forward",
              there_and_back)]

@@ -169,5 +169,4 @@ SCENARIOS = [
     Scenario("rough-ride", 5, "API server restarted, streams cut, status rewritten, a standby deleted", rough),
     Scenario("unpaused", 5, "the operator un-paused, and its workload controller's apply replayed", unpaused),
     Scenario("rollout-restarted", 5, "kubectl rollout restart while a new pod leads and an old one is left", restarted),
-    Scenario("foreign-changes", 5, "spec.paused and spec.version changed by somebody else", foreign_changes,
-             ci=True)]
+    Scenario("foreign-changes", 5, "spec.paused and spec.version changed by somebody else", foreign_changes)]

@@ -1,6 +1,7 @@
 """Owns one line of baoctl's event stream, and the questions asked of it."""
 
 import json
+from datetime import datetime
 
 
 class Event:
@@ -11,11 +12,18 @@ class Event:
 
     def __init__(self, line, seen):
         self.seq, self.seen, self.body = line["seq"], seen, line["event"]
+        self._at = line["at"]
         self.type = self.body["type"]
         action = self.body.get("action") or {}
         self.action = action.get("kind")
         where = action.get("pod") or action.get("node") or {}
         self.pod = self.body.get("pod") or where.get("name")
+
+    @property
+    def emitted(self) -> float:
+        """When baoctl emitted the event, in Unix seconds. Unlike `seen`, this excludes the reader's delay."""
+        minute, _, seconds = self._at.rstrip("Z").rpartition(":")
+        return datetime.fromisoformat(f"{minute}+00:00").timestamp() + float(seconds)
 
     @property
     def label(self):

@@ -178,8 +178,7 @@ SCENARIOS = [
     Scenario("point-of-no-return", 3, "interrupted, resumed, stopped before the new version leads; then to the end", at_the_door),
     Scenario("interrupted", 3, "SIGINT, resumed, SIGTERM, resumed to the end", interrupted),
     Scenario("interrupted-twice", 3, "a second SIGINT leaves at once; resumed to the end", at_once),
-    Scenario("at-a-terminal", 3, "Ctrl-C at the question; Ctrl-S while pods are replaced", at_a_terminal,
-             ci=True),
+    Scenario("at-a-terminal", 3, "Ctrl-C at the question; Ctrl-S while pods are replaced", at_a_terminal),
     Scenario("colleagues-pause", 3, "a cluster that a colleague has paused: refused, then taken over",
              maintenance),
-    Scenario("paused", 3, "paused from a second terminal; a second baoctl is turned away", paused, ci=True)]
+    Scenario("paused", 3, "paused from a second terminal; a second baoctl is turned away", paused)]

@@ -41,10 +41,10 @@ def unbalanced(run):
     found, begin = [], None
     for event in run.events:
         if (event.type, event.action) == ("actionDone", "setImage"):
-            begin = event.seen
+            begin = event.emitted
         elif event.type == "podDone" and any(event.body["timings"].values()):
-            wall, told = (event.seen - begin) * 1000, sum(event.body["timings"].values())
+            wall, told = (event.emitted - begin) * 1000, sum(event.body["timings"].values())
             if abs(wall - told) > _TOLERANCE_MS:
                 found.append(f"{event.pod}: {wall:.0f} ms passed, {event.body['timings']} are {told} ms")
-            begin = event.seen
+            begin = event.emitted
     return found

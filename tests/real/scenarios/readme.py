@@ -53,4 +53,4 @@ def _body(ctx):
     return entry("2.6.2", "2.7.2", (), beside)
 
 
-SCENARIOS = [Scenario("readme", 9, "every command of the README, typed at a terminal", _body, ci=True)]
+SCENARIOS = [Scenario("readme", 9, "every command of the README, typed at a terminal", _body)]

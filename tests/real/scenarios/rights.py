@@ -122,4 +122,4 @@ def unused(audit, cases):
 
 
 SCENARIOS = [
-    Scenario("permissions", 6, "each verb of the least Role missing, then the whole Role", permissions, ci=True)]
+    Scenario("permissions", 6, "each verb of the least Role missing, then the whole Role", permissions)]

@@ -84,5 +84,5 @@ def in_order(run, cluster):
 
 SCENARIOS = [
     Scenario(name_of(frm, to, leader), 1, f"{frm} to {to}, ordinal {leader} leads, order auto",
-             partial(measured, frm=frm, to=to, leader=leader), ci=leader == 1, alone=True)
+             partial(measured, frm=frm, to=to, leader=leader), ci=(leader, to) == (1, "2.7.2"), alone=True)
     for leader in (1, 0, 2) for frm, to in PAIRS]

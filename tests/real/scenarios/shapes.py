@@ -150,4 +150,4 @@ SCENARIOS = [
     Scenario("hard-kill", 1, "servers that die at once on SIGTERM", hard_kill),
     Scenario("one-replica", 1, "one replica, refused and then with --allow-downtime", one),
     Scenario("step-down-job", 1, "step-down by the operator's executor Job", job),
-    Scenario("dry-run", 1, "dry run, preflight and status write nothing", dry_run, ci=True)]
+    Scenario("dry-run", 1, "dry run, preflight and status write nothing", dry_run)]

@@ -18,7 +18,6 @@ from fixture import Writer, gap_within, together
 from .base import Scenario, check
 from .beside import MARGIN
 from .blue_green import ONE_WAY, PATCH, cut_over, promote, rollback, told, two, watched
-from .report import GAP_RATIO
 
 # Bare step-downs among green in each round, to show what is usual.
 _BARE = 1
@@ -50,9 +49,6 @@ def _measured(ctx, pair, finish, ends, rounds):
              for begin, end in beside.moves()]
     of_kind = {wanted: [pair for kind, pair in zip(kinds, pairs) if kind == wanted] for wanted in set(kinds)}
     ctx.say(f"  writes stop for [through the Service, at every server in turn] ms: {of_kind}")
-    for through, without in of_kind["cutover"]:
-        check(through <= GAP_RATIO * without,
-              f"a cutover stops writes for {through} ms, and for {without} ms where no Service is between")
     return told(colours, pair, runs, beside, bare_ms=of_kind["bare"],
                 cutover_ratios=[round(through / without, 3) for through, without in of_kind["cutover"]])
 

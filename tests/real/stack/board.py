@@ -40,10 +40,10 @@ class Board:
         return found
 
 
-def write_report(entries, summary):
+def write_report(entries, figures):
     """target/real/report.json."""
     paths.TARGET.mkdir(parents=True, exist_ok=True)
-    _write(paths.TARGET / "report.json", {"scenarios": entries, "summary": summary})
+    _write(paths.TARGET / "report.json", {"scenarios": entries, "benchmark": figures})
 
 
 def _write(file, value):

@@ -21,13 +21,13 @@ def main(arguments):
             return _list(options.conformance)
         if options.embedded_only:
             return _embedded_only(options)
-        scenarios = scenarios_run.chosen(options.scenarios, options.all, options.conformance)
+        scenarios = scenarios_run.chosen(options.scenarios, options.all, options.conformance, options.bench)
         if not scenarios and not (options.keep or options.exec):
             raise StackError("there is no scenario to run")
         program.prepare()
         if options.kubeconfig:
             return _elsewhere(options, scenarios)
-        environment = _prepared()
+        environment = _prepared(options.kubernetes or "auto")
         if options.prepare:
             return 0
         if options.keep or options.exec:
@@ -62,6 +62,16 @@ def _parse(arguments):
         "--embedded-only", action="store_true",
         help="with --conformance: only print what it decides on the embedded cluster; needs no real one",
     )
+    parser.add_argument(
+        "--bench", action="store_true",
+        help="run one scenario at a time and print timings, API requests and memory; a missed target does not "
+        "fail the run; without names: the scenarios marked bench",
+    )
+    parser.add_argument(
+        "--kubernetes", choices=("auto", "prebuilt", "source"),
+        help="prebuilt: install from conda-forge; source: build the newest pinned version; "
+        "auto (default): prebuilt if available, otherwise source",
+    )
     parser.add_argument("--prepare", action="store_true", help="only install, build and fetch what it needs")
     parser.add_argument("--keep", action="store_true", help="leave a cluster running, and say how to use it")
     parser.add_argument("--kubeconfig", metavar="PATH", help="use this disposable cluster instead")
@@ -71,6 +81,10 @@ def _parse(arguments):
     options = parser.parse_args(arguments)
     if options.embedded_only and not options.conformance:
         parser.error("--embedded-only goes with --conformance")
+    if options.bench and (options.conformance or options.keep or options.exec):
+        parser.error("--bench cannot be combined with --conformance, --keep or --exec")
+    if options.kubernetes and options.kubeconfig:
+        parser.error("--kubernetes cannot be combined with --kubeconfig")
     return options
 
 
@@ -83,7 +97,8 @@ def _embedded_only(options):
 
 def _list(conformance):
     for scenario in scenarios_run.registered(conformance):
-        print(f"{scenario.name:40} {'ci' if scenario.ci else '  '}  {scenario.summary}")
+        marks = f"{'ci' if scenario.ci else '':2} {'bench' if scenario.alone else '':5}"
+        print(f"{scenario.name:40} {marks}  {scenario.summary}")
     return 0
 
 
@@ -94,15 +109,15 @@ def _elsewhere(options, scenarios):
     stack, board = ExternalStack(options.kubeconfig, folder), Board(folder / "board")
     stack.grant_plain_admin()
     code = scenarios_run.run(scenarios, stack, folder, board)
-    concluded = scenarios_run.conclude(scenarios, board, options.conformance)
+    concluded = scenarios_run.conclude(scenarios, board, options.conformance, options.bench)
     return code or concluded
 
 
-def _prepared():
+def _prepared(kubernetes):
     """Everything that is built and fetched before the first sandbox; returns its environment."""
     sandbox.sweep()
     packages.install_missing()
-    programs = tools.build_all()
+    programs = tools.build_all(kubernetes)
     images.prepare()
     find = {program.name: program for folder in programs for program in folder.iterdir()}
     environment = dict(os.environ)
@@ -133,13 +148,13 @@ def _all(scenarios, options, environment):
     holder = sandbox.Run()
     try:
         board = Board(holder.folder / "board")
-        alone = [scenario.name for scenario in scenarios if scenario.alone]
-        others = [scenario.name for scenario in scenarios if not scenario.alone]
+        alone = [scenario.name for scenario in scenarios if scenario.alone or options.bench]
+        others = [scenario.name for scenario in scenarios if scenario.name not in alone]
         plan = {"board": str(board.folder), "conformance": options.conformance, "script": None, "gateway": None}
         code = _lanes(alone, 1, plan, environment)
         if code != 130:
             code = _lanes(others, min(options.lanes, len(others)), plan, environment) or code
-        concluded = scenarios_run.conclude(scenarios, board, options.conformance)
+        concluded = scenarios_run.conclude(scenarios, board, options.conformance, options.bench)
         return code or concluded
     finally:
         holder.clean()

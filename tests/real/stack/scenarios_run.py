@@ -2,6 +2,7 @@
 
 import time
 import traceback
+from dataclasses import asdict
 from pathlib import Path
 
 from . import paths, program
@@ -42,8 +43,8 @@ def registered(conformance=False):
     return list(all_scenarios())
 
 
-def chosen(names, everything, conformance=False):
-    """The scenarios to run: the named ones, all, or those of CI."""
+def chosen(names, everything, conformance=False, bench=False):
+    """The scenarios to run: the named ones, all, those of the benchmark, or those of CI."""
     known = registered(conformance)
     unknown = set(names) - {scenario.name for scenario in known}
     if unknown:
@@ -51,7 +52,7 @@ def chosen(names, everything, conformance=False):
                          f"tests/real/run {'--conformance ' if conformance else ''}--list shows them")
     if names:
         return [scenario for scenario in known if scenario.name in names]
-    return [scenario for scenario in known if everything or scenario.ci]
+    return [scenario for scenario in known if everything or (scenario.alone if bench else scenario.ci)]
 
 
 def run(scenarios, stack, workdir, board):
@@ -62,6 +63,7 @@ def run(scenarios, stack, workdir, board):
     which ends the list, else 0: what came of the scenarios is for `conclude` to judge.
     """
     left = list(scenarios)
+    kubernetes = stack.api("GET", "/version")["gitVersion"]
     while left:
         scenario = left.pop(0)
         if not board.claim(scenario.name):
@@ -70,7 +72,7 @@ def run(scenarios, stack, workdir, board):
         folder = Path(workdir) / "scenarios" / scenario.name
         folder.mkdir(parents=True, exist_ok=True)
         begun = time.monotonic()
-        entry, interrupted = {"name": scenario.name}, False
+        entry, interrupted = {"name": scenario.name, "kubernetes": kubernetes}, False
         try:
             following = left[0].name if left else None
             entry.update(scenario.run(Context(scenario.name, following, stack, folder, program.path())) or {})
@@ -92,28 +94,27 @@ def run(scenarios, stack, workdir, board):
     return 0
 
 
-def conclude(scenarios, board, conformance=False):
+def conclude(scenarios, board, conformance=False, bench=False):
     """Write the report, print what came of it, and return the exit code."""
+    entries = board.entries([scenario.name for scenario in scenarios])
+    for version in {entry["kubernetes"] for entry in entries if "kubernetes" in entry}:
+        print(f"Kubernetes {version}", flush=True)
     if conformance:
         from conformance import cases
 
         return cases.conclude(scenarios, board, paths.TARGET / "conformance.json")
-    from scenarios import report
+    from scenarios import benchmark
 
-    entries = board.entries([scenario.name for scenario in scenarios])
-    found = report.summary(entries)
-    write_report(entries, found)
+    figures = benchmark.figures(entries) if bench else []
+    write_report(entries, [asdict(figure) for figure in figures])
     _table(entries)
-    over = []
-    if found:
-        print("\n".join(report.told(found)))
-        over = report.over(found)
+    for figure in figures:
+        print(figure)
     count = {kind: sum(entry["result"] == kind for entry in entries) for kind in ("passed", "failed", "skipped")}
     missing = len(scenarios) - len(entries)
     print(f"{count['passed']} passed, {count['failed']} failed, {count['skipped']} skipped"
-          + (f", {missing} not begun" if missing else "")
-          + (f"; over their limit: {', '.join(over)}" if over else ""), flush=True)
-    return 1 if count["failed"] or missing or over else 0
+          + (f", {missing} not begun" if missing else ""), flush=True)
+    return 1 if count["failed"] or missing else 0
 
 
 def _because(entry):

@@ -1,17 +1,18 @@
-"""The pinned programs: built from source by Go, once per pin."""
+"""The pinned programs: prebuilt, or built from source by Go, once per pin."""
 
 import os
 import re
 import subprocess
+from pathlib import Path
 
-from . import cache
+from . import cache, prebuilt
 from .errors import StackError
 from .paths import PINS
-from .progress import long_part
+from .progress import long_part, say
 
 _VERSION = "k8s.io/component-base/version"
 
-# Go gives a TLS handshake 10 s and never asks again; at idle priority beside a compiler it may
+# Go gives a TLS handshake 10 s and never asks again; on a busy machine it may
 # not get that far. What it has fetched is kept for the next try.
 _TIMED_OUT = re.compile(r"TLS handshake timeout|i/o timeout|connection reset|unexpected EOF")
 _TRIES = 10
@@ -51,9 +52,24 @@ _TOOLS = [
 ]
 
 
-def build_all():
-    """Build what the cache lacks; return the folders that hold the programs, in no special order."""
-    return [_build(*tool) for tool in _TOOLS]
+def build_all(kubernetes: str) -> list[Path]:
+    """Install or build what the cache lacks; return the folders that hold the programs, in no special order.
+
+    `kubernetes` is the value of --kubernetes.
+    """
+    return [_kubernetes(kubernetes, tool) if tool[0] == "kubernetes" else _build(*tool) for tool in _TOOLS]
+
+
+def _kubernetes(origin: str, tool: tuple) -> Path:
+    _, _, packages, *_ = tool
+    if origin != "source":
+        try:
+            return prebuilt.kubernetes([Path(package).name for package in packages])
+        except StackError as error:
+            if origin == "prebuilt":
+                raise
+            say(f"using a source build of Kubernetes: {error}")
+    return _build(*tool)
 
 
 def _build(name, module, packages, tags, cost):

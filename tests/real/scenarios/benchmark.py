@@ -1,0 +1,84 @@
+"""The figures of `tests/real/run --bench`. They depend on the machine, so a missed target never fails a run."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass
+from statistics import median
+from typing import Any
+
+Entry = dict[str, Any]
+
+_OWN_MS = 250
+_GAP_RATIO = 1.1
+_RSS_KIB = 40 * 1024
+_API_REQUESTS = 200
+# A manual cutover paused writes for at most 1.2 s. A lost election adds 5 s or more.
+_CUTOVER_GAP_MS = 4000
+# The slowest measured election took 18.9 s.
+_ELECTION_GAP_MS = 20_000
+
+
+@dataclass(frozen=True)
+class Figure:
+    """One statistic over the samples of a run, and its upper target if it has one."""
+
+    name: str
+    statistic: str
+    value: float
+    samples: list[float]
+    target: float | None
+
+    def __str__(self) -> str:
+        spread = f"{self.statistic} of {len(self.samples)}, {min(self.samples):g} to {max(self.samples):g}"
+        line = f"{self.name:52} {self.value:>8g}  ({spread})"
+        if self.target is None:
+            return line
+        return f"{line}  target {self.target:g}: {'met' if self.value <= self.target else 'MISSED'}"
+
+
+def figures(entries: Sequence[Entry]) -> list[Figure]:
+    """Compute every figure for which a passed scenario has a sample."""
+    passed = [entry for entry in entries if entry["result"] == "passed"]
+    rolling = [entry for entry in passed if entry.get("measured")]
+    pods = [pod for entry in rolling for pod in entry["pods"]]
+    gaps, manual = _samples(rolling, "gap_at_leader_move_ms"), _samples(passed, "by_hand_gap_ms")
+    blue_green = [entry for entry in passed if entry.get("order") == "bluegreen"]
+    # Only the undisturbed blue/green upgrades measure a bare step-down first.
+    undisturbed = [entry for entry in blue_green if entry.get("bare_step_down_gap_ms")]
+    cutovers = [_client_gap(entry) for entry in blue_green if not entry.get("leader_killed")]
+    elections = [_client_gap(entry) for entry in blue_green if entry.get("leader_killed")]
+    pinned = [entry["pinned"] for entry in passed if "pinned" in entry]
+    manual_ratios = [round(gap / median(manual), 3) for gap in gaps if manual]
+    rows: list[tuple[str, Callable[[list[float]], float], list[float], float | None]] = [
+        ("rolling: total time (s)", median, _samples(rolling, "baoctl_seconds"), None),
+        ("rolling: own time per pod, reported (ms)", median, _samples(pods, "own_ms"), _OWN_MS),
+        ("rolling: own time per pod, observed (ms)", median, _samples(pods, "own_seen_ms"), _OWN_MS),
+        ("rolling: write gap (ms)", median, gaps, None),
+        ("rolling: write gap of a bare step-down (ms)", median, _samples(rolling, "bare_step_down_gap_ms"), None),
+        ("rolling: write gap / bare step-down", median, _samples(rolling, "gap_ratio"), _GAP_RATIO),
+        ("rolling: write gap of a manual upgrade (ms)", median, manual, None),
+        ("rolling: write gap / manual upgrade", median, manual_ratios, _GAP_RATIO),
+        ("rolling: API requests", max, [sum(entry["api_requests"].values()) for entry in rolling], _API_REQUESTS),
+        ("blue/green: total time (s)", median, _samples(undisturbed, "baoctl_seconds"), None),
+        ("blue/green: write gap / bare step-down", max, _samples(passed, "cutover_ratios"), _GAP_RATIO),
+        ("blue/green: read or write gap (ms)", max, cutovers, _CUTOVER_GAP_MS),
+        ("blue/green: read or write gap, leader killed (ms)", max, elections, _ELECTION_GAP_MS),
+        ("blue/green: write gap of a pinned client (ms)", max, _samples(pinned, "longest_gap_ms"), _CUTOVER_GAP_MS),
+        ("peak memory (KiB)", max, _samples(passed, "peak_rss_kib"), _RSS_KIB),
+    ]
+    return [
+        Figure(name, statistic.__name__, round(statistic(samples), 3), samples, target)
+        for name, statistic, samples, target in rows
+        if samples
+    ]
+
+
+def _samples(entries: Iterable[Entry], key: str) -> list[float]:
+    """Collect a field that holds one number, a list of numbers, or nothing."""
+    values = [entry[key] for entry in entries if entry.get(key) is not None]
+    return [sample for value in values for sample in (value if isinstance(value, list) else [value])]
+
+
+def _client_gap(entry: Entry) -> float:
+    return max(entry["longest_gap_ms"], entry["reads"]["longest_gap_ms"])
