@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::{
     action::Action, blocker::Blocker, cluster_health::ClusterHealth, finding::Finding, halt::Halt,
-    names::PodName, plan::Plan, record::SnapshotRecord, version::Version,
+    health_fields, names::PodName, plan::Plan, record::SnapshotRecord, version::Version,
 };
 pub use timings::PodTimings;
 
@@ -133,6 +133,8 @@ pub enum EventKind {
     /// More or fewer voters serve than before, or another leads.
     HealthChanged {
         /// Leader, quorum, and how each voter fares.
+        #[serde(flatten, with = "health_fields")]
+        #[cfg_attr(test, schemars(with = "health_fields::HealthFields<ClusterHealth>"))]
         health: ClusterHealth,
     },
     /// No node says it is active.
@@ -259,11 +261,15 @@ pub enum EventKind {
         /// Why.
         halt: Halt,
         /// Leader, quorum, and how each voter fares.
+        #[serde(flatten, with = "health_fields")]
+        #[cfg_attr(test, schemars(with = "health_fields::HealthFields<ClusterHealth>"))]
         health: ClusterHealth,
     },
     /// The run is done.
     Finished {
         /// Leader, quorum, and how each voter fares.
+        #[serde(flatten, with = "health_fields")]
+        #[cfg_attr(test, schemars(with = "health_fields::HealthFields<ClusterHealth>"))]
         health: ClusterHealth,
         /// Leader moves during the run.
         leader_moves: u32,

@@ -20,6 +20,7 @@ pub mod fact;
 pub mod finding;
 pub mod green;
 pub mod halt;
+pub(crate) mod health_fields;
 pub mod hook;
 pub mod image;
 pub mod intent;

@@ -11,6 +11,7 @@ use crate::{
         exit_code::ExitCode,
         finding::{Finding, Verdict},
         halt::Halt,
+        health_fields,
         intent::Order,
         names::{ClusterRef, PodName},
         record::SnapshotRecord,
@@ -76,6 +77,15 @@ pub struct UpgradeResult {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub halted_at: Option<Timestamp>,
     /// How the cluster stands.
+    #[serde(
+        flatten,
+        serialize_with = "health_fields::serialize",
+        deserialize_with = "health_fields::deserialize_optional"
+    )]
+    #[cfg_attr(
+        test,
+        schemars(with = "health_fields::HealthFields<Option<ClusterHealth>>")
+    )]
     pub health: Option<ClusterHealth>,
     /// What to type next.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -10,6 +10,7 @@ use crate::model::{
     cluster_health::ClusterHealth,
     exit_code::ExitCode,
     fact::Fact,
+    health_fields,
     names::{ClusterRef, PodName},
     observation::Observation,
     pause::PauseRequest,
@@ -73,6 +74,15 @@ pub struct UpgradeStatus {
     /// Condition Degraded, when True.
     pub degraded: Option<Condition>,
     /// Leader and quorum.
+    #[serde(
+        flatten,
+        serialize_with = "health_fields::serialize",
+        deserialize_with = "health_fields::deserialize_optional"
+    )]
+    #[cfg_attr(
+        test,
+        schemars(with = "health_fields::HealthFields<Option<ClusterHealth>>")
+    )]
     pub health: Option<ClusterHealth>,
     /// The pods, voters first.
     pub pods: Vec<PodStatus>,
