@@ -2,7 +2,7 @@
 
 use std::{path::PathBuf, time::Duration};
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use super::{
     duration_text,
@@ -123,7 +123,10 @@ pub struct Shape {
     pub keys_after: Option<Duration>,
     /// The operator's admission lock is installed: locked writes go as its
     /// account.
-    #[serde(skip_serializing_if = "Lock::is_off")]
+    #[serde(
+        skip_serializing_if = "Lock::is_off",
+        deserialize_with = "lock_or_null"
+    )]
     pub lock: Lock,
     /// The operator is paused already, and stays so afterwards.
     pub paused: bool,
@@ -134,6 +137,11 @@ pub struct Shape {
     /// From baoctl to its API server and back, beside what both take anyway.
     #[serde(with = "duration_text::maybe", skip_serializing_if = "Option::is_none")]
     pub round_trip: Option<Duration>,
+}
+
+/// Release 001a41e accepted `lock: null`.
+fn lock_or_null<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Lock, D::Error> {
+    Option::deserialize(deserializer).map(Option::unwrap_or_default)
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "as serde calls it")]
@@ -167,10 +175,10 @@ impl Shape {
 pub enum OperatorState {
     /// It runs, in a release before 0.4.
     #[default]
-    #[serde(rename = "before0.4")]
+    #[serde(rename = "before0.4", alias = "january")]
     Before0_4,
     /// It runs, in a release since 0.4.
-    #[serde(rename = "since0.4")]
+    #[serde(rename = "since0.4", alias = "today")]
     Since0_4,
     /// It is gone.
     Absent,

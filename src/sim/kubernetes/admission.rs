@@ -18,11 +18,11 @@ pub enum Lock {
     #[serde(skip)]
     Off,
     /// That of operators before 0.4.
-    #[serde(rename = "before0.4")]
+    #[serde(rename = "before0.4", alias = "january")]
     Before0_4,
     /// That of later ones: budgets, ServiceAccounts and volume claims too, and the verb
     /// `maintenance`.
-    #[serde(rename = "since0.4")]
+    #[serde(rename = "since0.4", alias = "today")]
     Since0_4,
 }
 
