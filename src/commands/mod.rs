@@ -27,6 +27,7 @@ mod process_memory;
 mod rbac;
 mod reach;
 mod read_out;
+mod recorded_run;
 mod recording;
 mod refusal;
 mod rehearse;

@@ -123,6 +123,8 @@ impl ClusterHealth {
 
     fn how(&self, pod: &PodName, version: Option<&str>) -> String {
         let away = self.away.get(pod).map(String::as_str);
+        // Recordings from release 001a41e give no reason for a missing version.
+        let away = away.or(version.is_none().then_some("no answer"));
         let known: Vec<&str> = version.into_iter().chain(away).collect();
         let mut how = known.join(", ");
         if self.without_vote.contains(pod) {

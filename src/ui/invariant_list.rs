@@ -7,6 +7,10 @@ use super::{
 
 /// What was judged in few words; with a line for each where more is asked for.
 pub fn lines(invariants: &[Invariant], wordy: bool) -> Vec<String> {
+    // Recordings from release 001a41e have no list.
+    if invariants.is_empty() {
+        return vec!["no results per invariant".to_owned()];
+    }
     let held = of(invariants, Judgement::Held);
     let mut parts = vec![format!("{} held", count(held.len() as u64, "invariant"))];
     for (outcome, text) in [

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, de::Error as _};
 
 use crate::model::exit_code::ExitCode;
 
@@ -112,6 +112,7 @@ pub struct RehearsalReport {
     /// Those that were played: fewer, where somebody ended it.
     pub runs: u64,
     /// How many ended with each exit code.
+    #[serde(deserialize_with = "counts_by_exit_code")]
     pub exits: BTreeMap<u8, u64>,
     /// How many halted for each reason.
     pub halts: BTreeMap<String, u64>,
@@ -151,6 +152,25 @@ pub struct RehearsalReport {
     pub most_leader_moves: u32,
     /// How long all of it took, in real seconds.
     pub seconds: f64,
+}
+
+/// JSON keys are strings, and serde does not convert them to numbers inside a tagged enum.
+fn counts_by_exit_code<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<BTreeMap<u8, u64>, D::Error> {
+    #[derive(Deserialize, PartialEq, Eq, PartialOrd, Ord)]
+    #[serde(untagged)]
+    enum Key {
+        Number(u8),
+        Text(String),
+    }
+    let counts = BTreeMap::<Key, u64>::deserialize(deserializer)?.into_iter();
+    counts
+        .map(|(key, count)| match key {
+            Key::Number(code) => Ok((code, count)),
+            Key::Text(code) => Ok((code.parse().map_err(D::Error::custom)?, count)),
+        })
+        .collect()
 }
 
 #[expect(

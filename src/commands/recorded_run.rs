@@ -1,0 +1,194 @@
+//! Reads a recording that this or an earlier release wrote.
+
+use std::{fs, path::Path};
+
+use jiff::{civil::DateTime, tz::Offset};
+use serde::Deserialize as _;
+use serde_json::{Value, json};
+
+use crate::{
+    error::Error,
+    event::{Event, SCHEMA},
+    model::{exit_code::ExitCode, sanitize::sanitized},
+    ui::document::{API_VERSION, Document, UpgradeResult},
+};
+
+/// The longest text from the file that an error quotes.
+const LONGEST_QUOTE: usize = 200;
+
+enum Line {
+    Header,
+    Event(Box<Event>),
+    Result(Document),
+}
+
+/// Why a line cannot be read.
+#[derive(Debug, thiserror::Error)]
+enum LineError {
+    #[error("not part of a baoctl recording: {0}")]
+    Invalid(String),
+    #[error("written by a newer baoctl: the format is {found}, and this version reads {known}")]
+    NewerFormat { found: Value, known: &'static str },
+    /// Every released form of events and results is readable, so this is not an older one.
+    #[error("written by a newer baoctl, or edited: {0}")]
+    UnknownContent(#[from] serde_json::Error),
+}
+
+impl LineError {
+    fn at(&self, file: &Path, line: usize) -> Error {
+        let cause = sanitized(&self.to_string(), LONGEST_QUOTE);
+        let message = format!("{}, line {line}: {cause}", file.display());
+        Error::new(ExitCode::Usage, message).hint(match self {
+            Self::Invalid(_) => "pass a UTF-8 file written by --record or -o ndjson",
+            _ => "upgrade baoctl, then run this command again",
+        })
+    }
+}
+
+/// Returns the events and the result. If the run wrote no result, it is derived from the events.
+pub(super) fn read(file: &Path) -> Result<(Vec<Event>, Document), Error> {
+    let lines = json_lines(file)?;
+    let mut events = Vec::new();
+    let mut derived = UpgradeResult::new(ExitCode::Ok);
+    let mut result = None;
+    for (number, line) in &lines {
+        match parse(&migrated(line, &lines)).map_err(|error| error.at(file, *number))? {
+            Line::Header => {}
+            Line::Event(event) => {
+                // A resumed run appends to the same file.
+                result = None;
+                derived.record(&event);
+                events.push(*event);
+            }
+            Line::Result(document) => result = Some(document),
+        }
+    }
+    if let Some(Document::UpgradeResult(result)) = &mut result {
+        // This field is not serialized, and it decides whether the run is shown as resumable.
+        result.recorded = derived.recorded;
+    }
+    let result = result.unwrap_or_else(|| {
+        derived.ended(ExitCode::Unexpected);
+        derived.message =
+            Some("the record ends here: baoctl was killed or is still running".to_owned());
+        Document::UpgradeResult(Box::new(derived))
+    });
+    Ok((events, result))
+}
+
+/// Returns each non-blank line with its number.
+fn json_lines(file: &Path) -> Result<Vec<(usize, Value)>, Error> {
+    let bytes = fs::read(file).map_err(|error| {
+        let message = format!("{} cannot be read", file.display());
+        Error::new(ExitCode::Usage, message).because(error)
+    })?;
+    let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes);
+    let lines = (1..).zip(bytes.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii));
+    let mut lines = lines.filter(|(_, line)| !line.is_empty()).peekable();
+    let mut values = Vec::new();
+    while let Some((number, line)) = lines.next() {
+        let is_last = lines.peek().is_none() && !values.is_empty();
+        match serde_json::from_slice(line) {
+            Ok(value) => values.push((number, value)),
+            // A crash can leave the last line incomplete.
+            Err(error) if is_last && (error.is_eof() || !bytes.ends_with(b"\n")) => {}
+            Err(error) => {
+                let cause = format!("invalid JSON at column {}", error.column());
+                return Err(LineError::Invalid(cause).at(file, number));
+            }
+        }
+    }
+    if values.is_empty() {
+        return Err(LineError::Invalid("the file is empty".to_owned()).at(file, 1));
+    }
+    Ok(values)
+}
+
+fn parse(line: &Value) -> Result<Line, LineError> {
+    if line["event"].is_object() && line["seq"].is_number() {
+        Ok(Line::Event(Box::deserialize(line)?))
+    } else if let Some(result) = line.get("result") {
+        check_format(&result["apiVersion"], API_VERSION)?;
+        Ok(Line::Result(Document::deserialize(result)?))
+    } else if let Some(schema) = line.get("schema") {
+        check_format(schema, SCHEMA).map(|()| Line::Header)
+    } else {
+        Err(LineError::Invalid(
+            "expected a schema, an event or a result".to_owned(),
+        ))
+    }
+}
+
+fn check_format(found: &Value, known: &'static str) -> Result<(), LineError> {
+    let family = known.trim_end_matches(|c: char| c.is_ascii_digit());
+    match found.as_str() {
+        Some(format) if format == known => Ok(()),
+        Some(format) if format.starts_with(family) => Err(LineError::NewerFormat {
+            found: found.clone(),
+            known,
+        }),
+        _ => Err(LineError::Invalid(format!("unknown format {found}"))),
+    }
+}
+
+/// Adds the values that release 001a41e did not write.
+fn migrated(line: &Value, recording: &[(usize, Value)]) -> Value {
+    let (event, result) = (&line["event"], &line["result"]);
+    let mut migrated = line.clone();
+    let mut add = |pointer: &str, field: &str, value: Value| {
+        if let Some(Value::Object(fields)) = migrated.pointer_mut(pointer) {
+            fields.entry(field).or_insert(value);
+        }
+    };
+    if event["type"] == "runStarted" {
+        add(
+            "/event",
+            "startedAt",
+            start_time(&event["run"]).unwrap_or_else(|| line["at"].clone()),
+        );
+    }
+    if result["kind"] == "RehearsalReport" {
+        add("/result", "planned", result["runs"].clone());
+        add(
+            "/result",
+            "failed",
+            json!(result["failures"].as_array().map(Vec::len)),
+        );
+        add("/result", "haltedSeeds", json!({}));
+    }
+    add(
+        "/result/rehearsal",
+        "faults",
+        json!({ "struck": [], "never": [] }),
+    );
+    add("/result/rehearsal", "invariants", json!([]));
+    // That release always set the partition to the number of replicas.
+    if event["action"]["hold"] == "partition" {
+        let partition = replicas(&event["action"]["pool"], recording);
+        migrated["event"]["action"]["hold"] = json!({ "partition": partition });
+    }
+    migrated
+}
+
+/// A run id begins with the time at which the run started.
+fn start_time(run: &Value) -> Option<Value> {
+    let (time, _) = run.as_str()?.split_once('-')?;
+    let time = DateTime::strptime("%Y%m%dT%H%M%SZ", time).ok()?;
+    Some(json!(Offset::UTC.to_timestamp(time).ok()?))
+}
+
+/// The size of a pool. The plan of a resumed run can omit pods, so other events count too.
+fn replicas(pool: &Value, recording: &[(usize, Value)]) -> u64 {
+    let sizes = recording.iter().flat_map(|(_, line)| {
+        let event = &line["event"];
+        let steps = event["plan"]["steps"].as_array().into_iter().flatten();
+        let planned = steps.filter(|step| step["pool"] == *pool).count() as u64;
+        let voters = [
+            &event["action"]["record"]["target"]["replicas"],
+            &event["standing"]["voters"],
+        ];
+        let voters = voters.into_iter().filter(|_| pool == "voters");
+        voters.filter_map(Value::as_u64).chain([planned])
+    });
+    sizes.max().unwrap_or_default()
+}
