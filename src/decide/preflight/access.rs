@@ -8,7 +8,7 @@ use crate::model::{
     survey::{DryRun, Permission},
 };
 
-use super::{Preflight, deferred, judge};
+use super::{Preflight, deferred, judge, workload};
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let survey = preflight.survey;
@@ -106,7 +106,10 @@ fn permissions(preflight: &Preflight<'_>) -> Finding {
         .filter(|(_, answer)| answer.known() == Some(&false))
         .map(|(permission, _)| permission)
         .collect();
-    if !missing.is_empty() {
+    if missing
+        .iter()
+        .any(|permission| !workload::is_optional(preflight, permission))
+    {
         return Finding::fail(ID, format!("not allowed: {}", list(&missing)))
             .remedy("grant the verbs named; `baoctl rbac` prints the least Role");
     }
@@ -117,6 +120,10 @@ fn permissions(preflight: &Preflight<'_>) -> Finding {
         .collect();
     if !unknown.is_empty() || answers.is_empty() {
         return Finding::unknown(ID, format!("could not be reviewed: {}", list(&unknown)));
+    }
+    if !missing.is_empty() {
+        return Finding::warn(ID, format!("not allowed: {}", list(&missing)))
+            .remedy("the upgrade can run without this; `baoctl rbac` prints the current Role");
     }
     Finding::pass(ID, format!("{} verbs allowed", answers.len()))
 }

@@ -7,6 +7,7 @@ use crate::{
         finding::Finding,
         kube_node::KubeNode,
         names::Pool,
+        survey::Permission,
         waiver::Waiver,
         workload::{UpdateStrategy, Workload},
     },
@@ -263,6 +264,17 @@ fn volumes(preflight: &Preflight<'_>) -> Finding {
     if let Fact::Unknown(why) = &survey.observed.voters {
         return Finding::unknown(ID, format!("the StatefulSet could not be read: {why}"));
     }
+    let mut answers = survey.permissions.iter();
+    let denied = answers
+        .find(|(permission, allowed)| lists_claims(permission) && allowed.known() == Some(&false));
+    if let (Some((permission, _)), Fact::Unknown(_)) = (denied, &survey.claims) {
+        let message = format!("volume claims were not checked: you cannot {permission}");
+        let finding = match why_claims_are_required(preflight) {
+            Some(reason) => Finding::fail(ID, format!("{message}; {reason}")),
+            None => Finding::warn(ID, message),
+        };
+        return finding.remedy("grant this permission; `baoctl rbac` prints the current Role");
+    }
     judge(ID, "the volumes' claims", &survey.claims, |claims| {
         let wrong: Vec<String> = claims
             .iter()
@@ -288,6 +300,26 @@ fn volumes(preflight: &Preflight<'_>) -> Finding {
              with a snapshot at hand, before this upgrade",
         )
     })
+}
+
+/// Whether the run is safe without this permission, which the Role of release 001a41e lacks.
+pub(super) fn is_optional(preflight: &Preflight<'_>, permission: &Permission) -> bool {
+    lists_claims(permission) && why_claims_are_required(preflight).is_none()
+}
+
+fn lists_claims(permission: &Permission) -> bool {
+    permission.verb == "list" && permission.resource == "persistentvolumeclaims"
+}
+
+/// Returns `None` if skipping the check cannot lose data: other voters have a copy, and a
+/// server that restarts empty must catch up before the next pod is replaced.
+fn why_claims_are_required(preflight: &Preflight<'_>) -> Option<&'static str> {
+    if preflight.run.blue_green.is_some() {
+        return Some("a blue/green upgrade must not start servers on leftover volumes");
+    }
+    let is_replaced = preflight.resuming && !is_the_only_copy(preflight);
+    (preflight.run.target.replicas == 1 && !is_replaced)
+        .then_some("if the only server's claim was deleted, replacing its pod loses all data")
 }
 
 /// Whether the one server there is has yet to be replaced: what its volume holds is nowhere
