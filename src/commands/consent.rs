@@ -11,8 +11,8 @@ use tokio::sync::oneshot;
 use crate::{
     bao::Transport,
     decide::{
+        one_way_door,
         run_choice::{ColourGoal, Goal},
-        versions::door_ahead,
     },
     engine::StopReason,
     error::Error,
@@ -20,6 +20,7 @@ use crate::{
         blue_green_run::Until,
         intent::OrderChoice,
         names::ClusterRef,
+        observation::Observation,
         plan::Plan,
         record::RunRecord,
         upgrade_line::{Opening, UpgradeLine},
@@ -41,10 +42,18 @@ pub(super) async fn consent<T: Transport, C: Clock + 'static>(
     reach: &Reach<T, C>,
     record: &mut RunRecord,
     resumed: bool,
+    observed: &Observation,
 ) -> Result<Consent, Error> {
+    let irreversible = one_way_door::is_ahead(record, observed);
     let cluster = &reach.cluster.reference;
-    let question = question(cluster, &reach.side.server.to_string(), record, resumed);
-    let word = word(record);
+    let question = question(
+        cluster,
+        &reach.side.server.to_string(),
+        record,
+        resumed,
+        irreversible,
+    );
+    let word = word(record, irreversible);
     let (yes, look) = (request.change.run.yes, request.screen.err);
     if !(yes && word.is_none()) && prompt::can_ask() {
         reach.forget_token().await;
@@ -91,10 +100,16 @@ impl Drop for OpenLine {
 }
 
 /// The question before anything is changed.
-fn question(cluster: &ClusterRef, server: &str, run: &RunRecord, resumed: bool) -> String {
+fn question(
+    cluster: &ClusterRef,
+    server: &str,
+    run: &RunRecord,
+    resumed: bool,
+    irreversible: bool,
+) -> String {
     let verb = if resumed { "Go on with" } else { "Begin" };
     let to = &run.target.version;
-    let way = if door_ahead(run) {
+    let way = if irreversible {
         ", which cannot be undone once a new node has led"
     } else {
         ""
@@ -118,8 +133,8 @@ fn question(cluster: &ClusterRef, server: &str, run: &RunRecord, resumed: bool) 
 
 /// The word that has to be typed instead of a yes, where the door that opens
 /// one way was not accepted by its flag.
-fn word(run: &RunRecord) -> Option<String> {
-    (door_ahead(run) && !run.waivers.contains(&Waiver::AcceptOneWay))
+fn word(run: &RunRecord, irreversible: bool) -> Option<String> {
+    (irreversible && !run.waivers.contains(&Waiver::AcceptOneWay))
         .then(|| run.target.version.to_string())
 }
 

@@ -5,9 +5,10 @@ use std::path::{Path, PathBuf};
 use jiff::{SignedDuration, Timestamp};
 
 use crate::{
-    decide::versions::door_ahead,
+    decide::one_way_door,
     model::{
         intent::Intent,
+        observation::Observation,
         record::{RunRecord, SnapshotRecord},
         waiver::Waiver,
     },
@@ -18,13 +19,17 @@ pub(super) fn with_flags(
     run: &mut RunRecord,
     intent: &Intent,
     (resumed, overwrites): (bool, bool),
+    observed: &Observation,
     now: Timestamp,
 ) {
     let is_old =
         |taken: &SnapshotRecord| now.duration_since(taken.at) > SignedDuration::from_hours(1);
     // A command that is typed again asks for the one that it has; who comes back days later
     // wants what was written since.
-    if intent.snapshot.is_some() && door_ahead(run) && run.snapshot.as_ref().is_some_and(is_old) {
+    if intent.snapshot.is_some()
+        && one_way_door::is_ahead(run, observed)
+        && run.snapshot.as_ref().is_some_and(is_old)
+    {
         run.snapshot = None;
     }
     for waiver in &intent.waivers {
@@ -104,7 +109,7 @@ mod tests {
                 take_over: false,
                 end_pause: false,
             };
-            with_flags(run, &intent, (true, true), at(now));
+            with_flags(run, &intent, (true, true), &world.observed, at(now));
             run.snapshot.is_some()
         };
         let friday = "2026-11-20T08:00:00Z";

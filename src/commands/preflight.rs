@@ -116,7 +116,7 @@ async fn judged<T: Transport, C: Clock + Clone + 'static>(
         take_over: false,
         end_pause: arguments.end_pause,
     };
-    with_flags(&mut run, &intent, (resuming, false), now);
+    with_flags(&mut run, &intent, (resuming, false), &observed, now);
     let evaluation = evaluated((reach, PATIENCE), observed, &mut run, |run, survey| {
         if !resuming && run.blue_green.is_none() {
             run.order = order_choice::choose(intent.order, run, survey).0;

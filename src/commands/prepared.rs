@@ -96,7 +96,7 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
     if overwrites {
         reach.nodes.allow_overwriting();
     }
-    with_flags(&mut record, &intent, (resumed, overwrites), now);
+    with_flags(&mut record, &intent, (resumed, overwrites), &observed, now);
     if let Some(stops) = request.until_no_return {
         record.until_no_return = stops;
     }
@@ -129,7 +129,7 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
     }
     // The question stands below what was told.
     show.settle();
-    if consent(request, reach, &mut record, resumed).await? == Consent::Declined {
+    if consent(request, reach, &mut record, resumed, &survey.observed).await? == Consent::Declined {
         show.result.message = Some("declined; nothing was changed".to_owned());
         return Ok(Prepared::Over(ExitCode::Declined));
     }

@@ -57,6 +57,12 @@ pub fn shut_by<'a>(
     newest_led(run, observed).filter(|newest| is_one_way(version, newest))
 }
 
+/// Whether the run has yet to pass a point of no return. The record alone cannot answer this:
+/// the new version may have become leader while baoctl was not running.
+pub(crate) fn is_ahead(run: &RunRecord, observed: &Observation) -> bool {
+    door_ahead(run) && shut_by(&run.from, run, observed).is_none()
+}
+
 /// Whether an act may let the new version lead for the first time: leadership is free
 /// then, and somebody new could take it. So does the record that is written right before
 /// a step-down: by it every later run takes the door for shut.

@@ -17,7 +17,7 @@ mod version;
 mod workload;
 
 use crate::{
-    decide::{one_way_door, versions::door_ahead},
+    decide::one_way_door,
     model::{
         fact::Fact,
         finding::{Finding, Verdict},
@@ -94,8 +94,7 @@ pub fn check(preflight: &Preflight<'_>) -> Vec<Finding> {
 /// already is seen, where the record does not tell: after the operator's own
 /// upgrade.
 fn is_door_ahead(preflight: &Preflight<'_>) -> bool {
-    let run = preflight.run;
-    door_ahead(run) && one_way_door::shut_by(&run.from, run, &preflight.survey.observed).is_none()
+    one_way_door::is_ahead(preflight.run, &preflight.survey.observed)
 }
 
 /// Whether nothing stops the upgrade but checks that could not be evaluated.
