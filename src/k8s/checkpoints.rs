@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use jiff::Timestamp;
-use kube::core::DynamicObject;
+use kube::{ResourceExt as _, core::DynamicObject};
 use serde_json::{Value, json};
 
 use super::{
@@ -11,7 +11,9 @@ use super::{
     adapter::Kube,
     lease_record::{Notes, take_pause_request},
     names::{PAUSE_REQUESTED, cluster_path},
-    ownership, status,
+    ownership,
+    run_record::with_unknown_fields,
+    status,
     status_field_owners::Plane,
     status_writes::Told,
     wire::{self, Patch, version_of},
@@ -75,7 +77,7 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
         if cluster.chart.is_some() {
             return self.note_beginning(record, answered, mode).await;
         }
-        let mut annotations = json!({ RunRecord::ANNOTATION: to_text(record)? });
+        let mut annotations = self.record_annotation(cluster, record).await?;
         if answered.is_some() {
             annotations[PAUSE_REQUESTED] = Value::Null;
         }
@@ -92,7 +94,7 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
         if cluster.chart.is_some() {
             return self.note_run(record, mode).await;
         }
-        let annotations = json!({ RunRecord::ANNOTATION: to_text(record)? });
+        let annotations = self.record_annotation(cluster, record).await?;
         self.patch_main(&body(cluster, Some(annotations), None), mode)
             .await
     }
@@ -284,6 +286,19 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
 }
 
 impl<C: Clock + 'static> Kube<C> {
+    async fn record_annotation(
+        &self,
+        cluster: &Cluster,
+        record: &RunRecord,
+    ) -> Result<Value, PortError> {
+        let mut text = to_text(record)?;
+        if matches!(cluster.run, Fact::Known(Some(_))) {
+            let object = self.object_of(cluster).await?;
+            text = with_unknown_fields(text, object.annotations().get(RunRecord::ANNOTATION));
+        }
+        Ok(json!({ RunRecord::ANNOTATION: text }))
+    }
+
     async fn patch_main(&self, body: &Value, mode: WriteMode) -> Result<(), PortError> {
         self.patch_with(Patch::Merge, body, mode).await.map(drop)
     }

@@ -9,7 +9,7 @@ use super::{
     errors::clean,
     fields::{LONGEST, at, flag, number, raw, text, time},
     names::PAUSE_REQUESTED,
-    ownership,
+    ownership, run_record,
 };
 use crate::{
     model::{
@@ -22,17 +22,12 @@ use crate::{
         pause::PauseRequest,
         record::RunRecord,
         sanitize::sanitized,
-        waiver::Waiver,
     },
     ports::PortError,
 };
 
 /// The role the operator makes when none is named (`docs/facts/operator.md` P8).
 const DEFAULT_ROLE: &str = "openbao-operator-upgrade";
-
-/// The longest text taken over as it is from a run record, which has file
-/// names: `PATH_MAX` on Linux.
-const LONGEST_IN_RECORD: usize = 4096;
 
 /// Reads the resource. Both generations of the operator are understood at once:
 /// a field is looked for under each of its names.
@@ -59,7 +54,8 @@ pub(super) fn parse(object: &DynamicObject) -> Result<Cluster, PortError> {
         deleting: meta.deletion_timestamp.is_some(),
         spec: spec_of(spec).ok_or_else(|| missing("spec.version"))?,
         status,
-        run: annotation(RunRecord::ANNOTATION).map_or(Fact::Known(None), |text| run_of(text)),
+        run: annotation(RunRecord::ANNOTATION)
+            .map_or(Fact::Known(None), |text| run_record::parse(text)),
         pause_requested: annotation(PAUSE_REQUESTED).map(|text| pause_of(text)),
         unpaused_by: ownership::unpaused_by(object),
         ownership_marks: OwnershipMarks {
@@ -189,57 +185,6 @@ fn last_error(status: &Value, plane: &str) -> Option<String> {
     let reason = raw(error, "/reason").unwrap_or("Error");
     let message = raw(error, "/message").unwrap_or_default();
     Some(clean(&format!("{reason}: {message}")))
-}
-
-/// A record that cannot be read, or is of another format, is unknown and not
-/// absent: a run may be unfinished.
-fn run_of(text: &str) -> Fact<Option<RunRecord>> {
-    match serde_json::from_str::<RunRecord>(text) {
-        Ok(record) if record.v == RunRecord::FORMAT => Fact::Known(Some(sanitized_record(record))),
-        Ok(record) => Fact::Unknown(format!(
-            "annotation {} has format {}, this program reads {}",
-            RunRecord::ANNOTATION,
-            record.v,
-            RunRecord::FORMAT
-        )),
-        Err(error) => Fact::Unknown(format!(
-            "annotation {} cannot be read: {}",
-            RunRecord::ANNOTATION,
-            // It quotes what it found.
-            clean(&error.to_string())
-        )),
-    }
-}
-
-/// The record with nothing in its texts that was not meant to be read. What
-/// baoctl wrote stays as it is.
-fn sanitized_record(mut record: RunRecord) -> RunRecord {
-    let snapshot = record.snapshot.as_mut();
-    let texts = [
-        &mut record.id,
-        &mut record.user,
-        &mut record.target.image,
-        &mut record.target.cluster_uid,
-    ]
-    .into_iter()
-    .chain(&mut record.from_image)
-    .chain(&mut record.target.admitted_image)
-    .chain(&mut record.target.cluster_id)
-    .chain(&mut record.target.revision)
-    .chain(&mut record.snapshot_wanted)
-    .chain(
-        snapshot
-            .into_iter()
-            .flat_map(|snapshot| [&mut snapshot.file, &mut snapshot.sha256]),
-    )
-    .chain(record.waivers.iter_mut().filter_map(|waiver| match waiver {
-        Waiver::IgnoreCheck(id) => Some(id),
-        _ => None,
-    }));
-    for text in texts {
-        *text = sanitized(text, LONGEST_IN_RECORD);
-    }
-    record
 }
 
 /// A request that cannot be read is honoured all the same: stopping is safe.

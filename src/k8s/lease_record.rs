@@ -7,7 +7,9 @@ use k8s_openapi::{api::coordination::v1::Lease, apimachinery::pkg::apis::meta::v
 use kube::ResourceExt;
 use serde_json::json;
 
-use super::{adapter::Kube, cluster::pause_of, names::PAUSE_REQUESTED, wire};
+use super::{
+    adapter::Kube, cluster::pause_of, names::PAUSE_REQUESTED, run_record::with_unknown_fields, wire,
+};
 use crate::{
     model::{pause::PauseRequest, record::RunRecord},
     ports::{Clock, Freshness, PortError, WriteMode},
@@ -50,7 +52,7 @@ impl<C: Clock + 'static> Kube<C> {
         let text = to_text(record)?;
         let holder = (mode == WriteMode::Real).then(|| record.holder());
         let change = |notes: &mut Notes| {
-            notes.insert(RunRecord::ANNOTATION.to_owned(), text);
+            store_record(notes, text);
             true
         };
         self.annotate(holder.as_deref(), change, mode).await
@@ -68,7 +70,7 @@ impl<C: Clock + 'static> Kube<C> {
         let change = |notes: &mut Notes| {
             let is_answered = take_pause_request(notes, answered);
             if is_answered {
-                notes.insert(RunRecord::ANNOTATION.to_owned(), text);
+                store_record(notes, text);
             }
             is_answered
         };
@@ -135,6 +137,11 @@ pub(super) fn take_pause_request(notes: &mut Notes, request: Option<&PauseReques
     }
     notes.remove(PAUSE_REQUESTED);
     true
+}
+
+fn store_record(notes: &mut Notes, text: String) {
+    let text = with_unknown_fields(text, notes.get(RunRecord::ANNOTATION));
+    notes.insert(RunRecord::ANNOTATION.to_owned(), text);
 }
 
 fn to_text(record: &RunRecord) -> Result<String, PortError> {

@@ -42,6 +42,7 @@ mod public_service;
 mod quantity;
 mod quotas;
 mod request_deadline;
+mod run_record;
 mod schema;
 mod statefulset_writes;
 mod statefulsets;

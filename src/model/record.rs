@@ -81,7 +81,8 @@ pub struct RunRecord {
 }
 
 impl RunRecord {
-    /// The format this program writes.
+    /// The format this program writes. A new kind of run that a released baoctl would
+    /// misread needs a higher one (`docs/compatibility.md`).
     pub const FORMAT: u32 = 1;
     /// The annotation's key.
     pub const ANNOTATION: &'static str = "baoctl.openbao.org/run";

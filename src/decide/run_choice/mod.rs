@@ -38,7 +38,9 @@ pub fn choose(goal: &Goal, beginning: &Beginning<'_>) -> Result<RunChoice, Refus
         Fact::Unknown(why) => {
             let why = format!("the run record on the resource cannot be read: {why}");
             let remove = stale_record::remove(cluster);
-            let hint = format!("it may be of a newer baoctl; to give it up: {remove}");
+            let hint = format!(
+                "if a newer baoctl started the run, resume with that version; to discard the record: {remove}"
+            );
             return Err(Refusal::new(why).hint(hint));
         }
     };
