@@ -16,7 +16,7 @@ use super::shown;
 /// The servers that `tests/real/run` runs: `tests/real/pins/openbao/wheels.txt`.
 pub const OPENBAO: [&str; 5] = ["2.6.1", "2.6.2", "2.7.0", "2.7.1", "2.7.2"];
 
-/// The Kubernetes that `tests/real/run` runs: `tests/real/pins/kubernetes/go.mod`.
+/// The newest Kubernetes that `tests/real/run` runs: `tests/real/pins/kubernetes/go.mod`.
 pub const KUBERNETES: [&str; 1] = ["1.37.2"];
 
 /// The state of <https://github.com/dc-tec/openbao-operator> that was run on such a

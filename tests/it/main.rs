@@ -14,6 +14,7 @@ mod bao_world; // what the wire tests stand on
 mod chart; // clusters of the plain Helm chart, which have no resource
 mod circles; // no files of a room that lead back to themselves
 mod cli; // the binary as it is typed
+mod compatibility; // released interfaces and stored data still work
 mod completion; // what a shell offers on Tab, and one value for a script
 mod documents; // pipelines and documents say only what the program accepts
 mod exit_codes; // every exit code of the table is one a process ends with

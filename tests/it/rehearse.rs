@@ -99,6 +99,28 @@ fn seeds_that_failed_once_stay_sound() {
         let line = format!("--to 2.7.2 --faults all --any-cluster --seeds {seeds}");
         sound(&line, 1);
     }
+    // Violations of S1, S2 and S8, false alarms of the oracle, and an unexplained halt (1009).
+    for (flags, seed) in [
+        ("--to 2.7.2", 7_000_356),
+        ("--to 2.7.2", 7_000_405),
+        ("--to 2.7.2", 7_300_137),
+        ("--to 2.7.2", 7_900_053),
+        ("--to 2.7.2", 7_900_500),
+        ("--to 2.7.2 --leader 0", 7_100_126),
+        ("--to 2.7.2 --replicas 5 --leader 3", 7_107_026),
+        ("--to 2.7.2 --replicas 5 --leader 2", 7_154_004),
+        (
+            "--to 2.7.2 --replicas 5 --leader 0 --order reverse-ordinal",
+            7_120_069,
+        ),
+        ("--from 2.6.1 --to 2.6.2 --replicas 5 --leader 1", 7_153_074),
+        ("--to 2.7.2 --any-cluster", 1009),
+    ] {
+        sound(
+            &format!("{flags} --faults all --seeds {seed}..{}", seed + 1),
+            1,
+        );
+    }
     // Green's leader died before blue's old one had lost its vote, and that led again.
     for seed in [100_961, 102_558, 400_157] {
         let line = format!("--to 2.7.2 --faults all --any-cluster --seed {seed}");

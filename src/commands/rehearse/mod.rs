@@ -2,6 +2,8 @@
 
 mod calls;
 mod command_line;
+#[cfg(test)]
+mod compatibility;
 mod crashes;
 mod event_tap;
 mod file;

@@ -322,7 +322,7 @@ fn settle(world: &Shared, scenario: &Scenario, finished: bool) -> Verdict {
 }
 
 /// Lets time pass between two processes.
-fn pause(stage: &Executor, world: &Shared, span: Duration) {
+pub(super) fn pause(stage: &Executor, world: &Shared, span: Duration) {
     let clock = VirtualClock::start(world);
     stage.play(clock.sleep(span));
 }

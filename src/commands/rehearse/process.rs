@@ -69,6 +69,19 @@ pub(super) async fn process(
         // snapshot of a real cluster.
         words.push("--force".to_owned());
     }
+    invoke(world, scenario, number, words, screen, told, stop).await
+}
+
+/// Runs a command line as the `number`-th process.
+pub(super) async fn invoke(
+    world: &Shared,
+    scenario: &Scenario,
+    number: u32,
+    words: Vec<String>,
+    screen: Screen,
+    told: &Rc<RefCell<Told>>,
+    stop: &Stop,
+) -> Result<ExitCode, Error> {
     let words: Vec<OsString> = words.into_iter().map(OsString::from).collect();
     let cli =
         Cli::of(&words).map_err(|error| Error::new(ExitCode::Unexpected, error.to_string()))?;

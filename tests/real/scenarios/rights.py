@@ -16,13 +16,15 @@ _RBAC = {"apiVersion": "rbac.authorization.k8s.io/v1"}
 # What is refused in a preflight must be refused by the upgrade itself as well.
 ALSO_UPGRADED = (("patch", "statefulsets"), ("create", "pods/eviction"), ("update", "leases"),
                  ("patch", "openbaoclusters/status"), ("create", "serviceaccounts/token"))
+# A rolling upgrade of several voters only warns without this permission.
+OPTIONAL = ("list", "persistentvolumeclaims")
 _AT_A_TIME = 3
 
 
-def least(ctx):
+def least(ctx, manifest="examples/rbac.yaml"):
     """The rules of the least Role, as the repository publishes it."""
     shown = ctx.stack.kubectl("create", "--dry-run=client", "-o", "json", "-f",
-                              REPOSITORY / "examples" / "rbac.yaml").stdout
+                              REPOSITORY / manifest).stdout
     decoder, objects = json.JSONDecoder(), []
     while shown := shown.strip():
         found, end = decoder.raw_decode(shown)
@@ -66,6 +68,8 @@ def refused(ctx, name, verb, resource, *command):
     run = Baoctl(ctx, *command, *ON, "--to", TO, *consent(TO), kubeconfig=config, output="json")
     run.finish(expect=tuple(range(256)), seconds=60)
     lacking = f"{' '.join(command)} without {verb} {resource}"
+    if (verb, resource) == OPTIONAL:
+        return [] if run.exit_code == 0 and warns_of_claims(run) else [f"{lacking}: {run.result}"]
     if run.exit_code not in (3, 10):
         return [f"{lacking}: exit code {run.exit_code}"]
     wrong, error = [], run.result["error"]
@@ -107,6 +111,23 @@ def permissions(ctx):
                  unused=unused(audit, cases))
 
 
+def warns_of_claims(run):
+    """Whether preflight warned that it skipped the volume check, and named the permission."""
+    return any((one["id"], one["verdict"]) == ("workload.volumes", "warn") and " ".join(OPTIONAL) in one["message"]
+               for one in run.result["findings"])
+
+
+def released_role(ctx):
+    """The Role of release 001a41e still upgrades a cluster."""
+    cluster, _ = built(ctx, FROM, TO)
+    ctx.stack.apply(*account(WHOLE, least(ctx, "tests/it/fixtures/released/001a41e/role.yaml")))
+    with watched(ctx, cluster, TO) as beside:
+        beside.audit = Audit(ctx.stack, user(WHOLE))
+        run = upgrade(ctx, TO, kubeconfig=ctx.stack.service_account_kubeconfig(NAMESPACE, WHOLE)).finish()
+    check(warns_of_claims(run), f"no warning names the missing permission: {run.result['findings']}")
+    return entry(FROM, TO, [run], beside)
+
+
 def denied(audit):
     """The requests of the whole upgrade that were answered with 403, each once."""
     return sorted({f"{one['verb']} {one['requestURI'].split('?')[0]}" for one in audit.requests()
@@ -122,4 +143,5 @@ def unused(audit, cases):
 
 
 SCENARIOS = [
-    Scenario("permissions", 6, "each verb of the least Role missing, then the whole Role", permissions)]
+    Scenario("permissions", 6, "each verb of the least Role missing, then the whole Role", permissions),
+    Scenario("released-role", 6, "an upgrade with the Role of the first release", released_role)]

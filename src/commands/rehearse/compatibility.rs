@@ -1,0 +1,354 @@
+//! Whole upgrades with the run records and the Role of released versions. The other
+//! compatibility tests are in `tests/it/compatibility.rs`.
+
+use std::{cell::RefCell, env, fs, path::Path, rc::Rc, sync::Arc, time::Duration};
+
+use serde::{Deserialize, de::DeserializeOwned};
+use serde_json::{Value, json};
+
+use crate::{
+    cli::output::Format,
+    commands::screen::machine,
+    engine::Stop,
+    model::{
+        exit_code::ExitCode,
+        finding::{Finding, Verdict},
+        record::RunRecord,
+        rights::{Role, Rule},
+    },
+    sim::{
+        executor::{Ended, Executor, Pace},
+        fixture,
+        kubernetes::{Key, Kind},
+        oracle::{Ending, Violation},
+        scenario::Scenario,
+        world::{Death, Shared},
+    },
+    ui::document::Document,
+};
+
+use super::{
+    AFTERMATH,
+    command_line::{Purpose, command_line},
+    event_tap::Told,
+    play::pause,
+    process::{USER, invoke},
+    snapshot_file::SnapshotFile,
+};
+
+const ANNOTATION: &str = "baoctl.openbao.org/run";
+const DONE: Ended<ExitCode> = Ended::With(ExitCode::Ok);
+const REFUSED: Ended<ExitCode> = Ended::With(ExitCode::PreflightFailed);
+const KILLED: Ended<ExitCode> = Ended::By(Death::Killed);
+
+fn released<T: DeserializeOwned>(name: &str) -> T {
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/fixtures/released");
+    let text = fs::read_to_string(directory.join(format!("{name}.yaml"))).expect(name);
+    serde_yaml::from_str(&text).expect(name)
+}
+
+/// A scenario that kills baoctl, and the record that a release had written by then.
+#[derive(Deserialize)]
+struct Interrupted {
+    scenario: String,
+    record: String,
+}
+
+/// A simulated cluster on which commands run one after another.
+struct Cluster {
+    scenario: Scenario,
+    world: Shared,
+    executor: Executor,
+    told: Rc<RefCell<Told>>,
+    processes: u32,
+}
+
+impl Cluster {
+    fn new(scenario: &str) -> Self {
+        let scenario = Scenario::parse(scenario).expect(scenario);
+        let world = Shared::new(fixture::world(&scenario, 1));
+        let executor =
+            Executor::new(world.clone(), Pace::Max, Arc::default()).expect("an executor");
+        Self {
+            scenario,
+            world,
+            executor,
+            told: Rc::default(),
+            processes: 0,
+        }
+    }
+
+    /// Runs the scenario until baoctl is killed, and swaps in the released record.
+    fn interrupted(case: &Interrupted) -> Self {
+        let mut cluster = Self::new(&case.scenario);
+        let mut record: Value = serde_json::from_str(&case.record).expect("JSON");
+        if record.get("snapshot").is_some() {
+            let name = format!("baoctl-released-{}.snap", std::process::id());
+            cluster.scenario.snapshot = Some(env::temp_dir().join(name));
+        }
+        let _removed_on_drop = SnapshotFile::of(&cluster.scenario);
+        assert_eq!(cluster.start(Purpose::Upgrade), KILLED, "{}", case.scenario);
+        if cluster.scenario.back {
+            cluster.world.lock().turn_back(&cluster.scenario);
+            assert_eq!(cluster.start(Purpose::GoBack), KILLED, "{}", case.scenario);
+        }
+        // The simulator generates these identifiers, and may generate others in a later release.
+        let live = cluster.record().expect("a record");
+        for pointer in [
+            "/id",
+            "/restarts",
+            "/target/clusterUid",
+            "/target/clusterId",
+            "/target/revision",
+        ] {
+            if let Some(identifier) = record.pointer_mut(pointer) {
+                identifier.clone_from(live.pointer(pointer).expect(pointer));
+            }
+        }
+        cluster.set_record(&record);
+        cluster
+    }
+
+    fn start(&mut self, purpose: Purpose) -> Ended<ExitCode> {
+        self.run(command_line(&self.scenario, purpose))
+    }
+
+    fn resume(&mut self, flags: &str) -> Ended<ExitCode> {
+        let line = format!("baoctl resume prod -n vault {flags}");
+        self.run(line.split_whitespace().map(str::to_owned).collect())
+    }
+
+    fn run(&mut self, mut words: Vec<String>) -> Ended<ExitCode> {
+        words.push("--yes".to_owned());
+        self.processes += 1;
+        let (_stopper, stop) = Stop::new();
+        let screen = machine(Format::Json);
+        let process = invoke(
+            &self.world,
+            &self.scenario,
+            self.processes,
+            words,
+            screen,
+            &self.told,
+            &stop,
+        );
+        match self.executor.play(process) {
+            Ended::With(Ok(ExitCode::Ok)) => DONE,
+            Ended::With(result) => {
+                self.world.lock().oracle.begun_again();
+                Ended::With(result.unwrap_or_else(|error| panic!("{:?}", error.body())))
+            }
+            Ended::By(death) => {
+                self.world.lock().revive();
+                pause(&self.executor, &self.world, Duration::from_secs(1));
+                Ended::By(death)
+            }
+        }
+    }
+
+    fn record_holder(&self) -> Key {
+        if self.scenario.cluster.is_chart() {
+            Key::new(Kind::Lease, "vault", "baoctl-prod")
+        } else {
+            Key::new(Kind::OpenBaoCluster, "vault", "prod")
+        }
+    }
+
+    fn record(&self) -> Option<Value> {
+        let world = self.world.lock();
+        let holder = world.kubernetes.object(&self.record_holder())?;
+        let text = holder["metadata"]["annotations"][ANNOTATION].as_str()?;
+        Some(serde_json::from_str(text).expect("JSON"))
+    }
+
+    fn set_record(&self, record: &Value) {
+        let patch = json!({ "metadata": { "annotations": { ANNOTATION: record.to_string() } } });
+        let mut world = self.world.lock();
+        let now = world.now();
+        assert!(
+            world
+                .kubernetes
+                .edit(&self.record_holder(), patch, "baoctl", now)
+        );
+    }
+
+    /// A check that did not pass in the last command.
+    fn finding(&self, id: &str) -> Finding {
+        let Some(Document::UpgradeResult(result)) = self.told.borrow().result.clone() else {
+            panic!("no result");
+        };
+        result
+            .findings
+            .into_iter()
+            .find(|finding| finding.id == id)
+            .expect(id)
+    }
+
+    #[track_caller]
+    fn assert_resumes(&mut self, flags: &str) {
+        let violations = self.finish(flags);
+        assert!(
+            violations.is_empty(),
+            "{}: {violations:#?}",
+            self.scenario.name
+        );
+    }
+
+    /// Resumes the run to the end, and returns what the invariant checker found.
+    #[track_caller]
+    fn finish(&mut self, flags: &str) -> Vec<Violation> {
+        let ended = self.resume(flags);
+        let name = &self.scenario.name;
+        assert_eq!(ended, DONE, "{name}: {:#?}", self.told.borrow().result);
+        assert_eq!(self.record(), None, "{name}");
+        let mut world = self.world.lock();
+        world.ended(Ending::Clean, true);
+        world.settle(AFTERMATH, true).violations
+    }
+}
+
+#[test]
+fn each_kind_of_released_record_is_read_whole_and_resumed_to_the_end() {
+    for (name, flags) in [
+        (
+            "001a41e/records/reverse-ordinal",
+            "--accept-one-way --allow-no-snapshot",
+        ),
+        ("001a41e/records/take-over", ""),
+        ("d775ce9/records/blue-green", ""),
+        ("d775ce9/records/blue-green-rollback", ""),
+        ("d775ce9/records/chart", ""),
+        ("d775ce9/records/chart-set-image", ""),
+        ("d775ce9/records/cr-only", "--take-over --cr-only"),
+        ("d775ce9/records/restart", ""),
+        ("d775ce9/records/reverse-ordinal", ""),
+        ("d775ce9/records/rollback", ""),
+        ("d775ce9/records/rolling", ""),
+        ("d775ce9/records/snapshot", ""),
+        ("d775ce9/records/take-over", ""),
+        ("d775ce9/records/until-point-of-no-return", ""),
+    ] {
+        let case: Interrupted = released(name);
+        let stored: Value = serde_json::from_str(&case.record).expect(name);
+        let record = RunRecord::deserialize(&stored).expect(name);
+        assert_eq!(json!(record), stored, "{name}");
+        let mut cluster = Cluster::interrupted(&case);
+        if record.until_no_return {
+            assert_eq!(cluster.resume(flags), Ended::With(ExitCode::Paused));
+        }
+        cluster.assert_resumes(flags);
+    }
+}
+
+#[test]
+fn a_record_without_waivers_names_the_missing_flag_before_the_point_of_no_return() {
+    let mut cluster = Cluster::interrupted(&released("001a41e/records/rolling"));
+    assert_eq!(cluster.resume(""), REFUSED);
+    let remedy = cluster.finding("version.one-way-pair").remedy;
+    assert!(remedy.expect("a remedy").contains("--accept-one-way"));
+    cluster.assert_resumes("--accept-one-way --allow-no-snapshot");
+}
+
+#[test]
+fn a_record_without_waivers_resumes_if_the_new_version_already_leads() {
+    let mut case: Interrupted = released("001a41e/records/rolling");
+    case.scenario = case
+        .scenario
+        .replace("podReplaced, pod: prod-2", "leaderChanged");
+    let violations = Cluster::interrupted(&case).finish("");
+    // S14 requires a snapshot or a waiver. Release 001a41e asked for neither, and it is now too
+    // late for a pre-upgrade snapshot.
+    assert!(
+        violations.iter().all(|one| one.invariant == "S14"),
+        "{violations:#?}"
+    );
+}
+
+#[test]
+fn the_pre_upgrade_snapshot_is_not_replaced_if_the_new_version_already_leads() {
+    let mut case: Interrupted = released("d775ce9/records/rolling");
+    case.scenario = case
+        .scenario
+        .replace("podReplaced, pod: prod-2", "leaderChanged");
+    let mut cluster = Cluster::interrupted(&case);
+    let file = env::temp_dir().join(format!("baoctl-kept-{}.snap", std::process::id()));
+    fs::write(&file, "old").expect("written");
+    let mut record = cluster.record().expect("a record");
+    record["snapshot"] =
+        json!({ "file": file, "index": 1, "bytes": 3, "sha256": "", "at": "2020-01-01T00:00:00Z" });
+    cluster.set_record(&record);
+    cluster.assert_resumes(&format!("--snapshot {} --force", file.display()));
+    assert_eq!(fs::read(&file).expect("the snapshot"), b"old");
+    fs::remove_file(file).expect("removed");
+}
+
+#[test]
+fn rewriting_a_record_preserves_unknown_fields() {
+    for kind in ["rolling", "chart", "blue-green"] {
+        let mut case: Interrupted = released(&format!("d775ce9/records/{kind}"));
+        case.scenario += "  - { when: { event: leaderChanged, after: 2s }, what: { crash: {} } }\n";
+        let mut cluster = Cluster::interrupted(&case);
+        let mut before = cluster.record().expect("a record");
+        before["future"] = json!({ "list": [1, null] });
+        before["target"]["future"] = json!("kept");
+        cluster.set_record(&before);
+        assert_eq!(cluster.resume("--ignore-check kube.clock-skew"), KILLED);
+        let after = cluster.record().expect("a record");
+        assert_ne!(after["newestActive"], before["newestActive"], "{kind}");
+        assert_eq!(after["future"], before["future"], "{kind}");
+        assert_eq!(after["target"], before["target"], "{kind}");
+        cluster.assert_resumes("");
+    }
+}
+
+fn released_role() -> Role {
+    let manifest: &'static Value = Box::leak(released("001a41e/role"));
+    let texts = |list: &'static Value| {
+        list.as_array()
+            .into_iter()
+            .flatten()
+            .filter_map(Value::as_str)
+    };
+    let rules = manifest["rules"].as_array().expect("rules").iter();
+    let rules = rules.map(|rule| Rule {
+        group: rule["apiGroups"][0].as_str().expect("a group"),
+        resource: rule["resources"][0].as_str().expect("a resource"),
+        objects: texts(&rule["resourceNames"]).map(str::to_owned).collect(),
+        verbs: texts(&rule["verbs"]).collect(),
+        why: Vec::new(),
+    });
+    Role {
+        name: "baoctl".to_owned(),
+        namespace: Some("vault".to_owned()),
+        rules: rules.collect(),
+    }
+}
+
+#[test]
+fn the_released_role_upgrades_with_a_warning_unless_data_could_be_lost() {
+    for (shape, ended, verdict) in [
+        ("", DONE, Verdict::Warn),
+        (
+            "cluster: { replicas: 1, leader: 0 }\nwaivers: [allowDowntime]",
+            REFUSED,
+            Verdict::Fail,
+        ),
+        ("cluster: { strategy: blueGreen }", REFUSED, Verdict::Fail),
+    ] {
+        let mut cluster = Cluster::new(&format!("name: role\nto: 2.7.2\n{shape}"));
+        cluster
+            .world
+            .lock()
+            .kubernetes
+            .bind_role(USER, released_role());
+        assert_eq!(cluster.start(Purpose::Upgrade), ended, "{shape}");
+        for id in ["kube.permissions", "workload.volumes"] {
+            let finding = cluster.finding(id);
+            assert_eq!(finding.verdict, verdict, "{shape}: {finding:?}");
+            assert!(
+                finding.message.contains("list persistentvolumeclaims"),
+                "{finding:?}"
+            );
+        }
+    }
+}
