@@ -1,0 +1,54 @@
+# shellcheck shell=bash
+# Shared by .ci/run and .ci/full: the build cache, and the time of each step.
+
+cache=$(realpath -m "${BAOCTL_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/baoctl-ci}")
+export CARGO_TARGET_DIR=$cache/target
+# baoctl is compiled once per run. Rehearsals are a third faster with optimization across
+# codegen units, which Cargo.toml turns off to keep rebuilds short.
+export CARGO_INCREMENTAL=0 CARGO_PROFILE_RELEASE_LTO=false
+export PYTHONDONTWRITEBYTECODE=1
+# With these set, tests would rewrite their expectations or run another binary.
+unset BLESS BAOCTL
+timings=()
+
+# Reserves the cache for this checkout until the script exits.
+open_cache() {
+	mkdir -p "$cache"
+	exec 9>"$cache/lock"
+	flock --nonblock 9 || {
+		echo "Waiting for another run that uses $cache"
+		flock 9
+	}
+	# Cargo compares modification times, so it could mistake another checkout's build of
+	# baoctl for this one's. The compiled dependencies stay.
+	if [ -d "$CARGO_TARGET_DIR" ] && [ "$(cat "$cache/checkout" 2>/dev/null)" != "$PWD" ]; then
+		cargo clean --locked --quiet --package baoctl
+		cargo clean --locked --quiet --package baoctl --release
+	fi
+	echo "$PWD" >"$cache/checkout"
+	rm -rf "$CARGO_TARGET_DIR/tmp"
+	[ ! -d "$CARGO_TARGET_DIR" ] || mkdir "$CARGO_TARGET_DIR/tmp"
+	trap print_timings EXIT
+}
+
+# step NAME COMMAND...: runs the command. If it fails, `set -e` ends the script.
+step() {
+	running=$1
+	local began=$SECONDS
+	shift
+	printf '== %s\n' "$running"
+	# A process that outlives the step must not keep the lock.
+	"$@" 9>&-
+	timings+=("$(printf '%6d s  %s' "$((SECONDS - began))" "$running")")
+	running=
+}
+
+print_timings() {
+	printf '%s\n' "" "${timings[@]}"
+	[ -z "${running:-}" ] || printf '  FAILED  %s\n' "$running"
+	printf '%6d s  total\n' "$SECONDS"
+}
+
+rehearse() {
+	cargo run --locked --release --quiet -- rehearse "$@"
+}
