@@ -7,6 +7,8 @@ from dataclasses import dataclass
 
 from fixture import bare_step_down_gap, build, names
 from fixture.shape import IMAGES
+from stack import helm
+from stack.errors import NotAvailable
 
 from . import process
 from .audit import Audit
@@ -28,7 +30,7 @@ class Scenario:
     """One scenario. `body(ctx)` returns its entry for the report, or raises.
 
     `ci`: runs when nothing is named, too. `alone`: it measures times for --bench, nothing runs
-    beside it.
+    beside it. `needs_chart`: it cannot run on the imitation of the Helm chart.
     """
 
     name: str
@@ -37,9 +39,12 @@ class Scenario:
     body: Callable
     ci: bool = False
     alone: bool = False
+    needs_chart: bool = False
 
     def run(self, ctx):
         """Run it, and remove what it made, whatever comes of it."""
+        if self.needs_chart and not helm.chart():
+            raise NotAvailable("the real Helm chart is required; pass --chart DIR")
         try:
             found = self.body(ctx)
             check(not found.get("lost"), f"{found.get('lost')} acknowledged writes are lost")

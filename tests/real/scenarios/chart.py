@@ -29,10 +29,15 @@ def run_on(ctx, cluster, *words, **how):
 
 def access(ctx, cluster):
     """The flags by which its servers are reached; the CA is in the scenario's folder then."""
-    if cluster.shape.guard:
+    if not cluster.values.tls:
         return ("--allow-plain-http",)
+    return "--ca-cert", ca_file(ctx, cluster)
+
+
+def ca_file(ctx, cluster):
+    """Write the cluster's CA certificate to the scenario's directory, and return its path."""
     (ctx.workdir / _CA).write_text(cluster.ca)
-    return "--ca-cert", ctx.workdir / _CA
+    return ctx.workdir / _CA
 
 
 def token(cluster):

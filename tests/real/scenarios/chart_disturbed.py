@@ -124,7 +124,7 @@ def reconfigured(ctx):
     """Only the configuration changes, not the version: every server runs with it in the end."""
     version = "2.6.2"
     cluster, _ = built(ctx, version, leader=1, make=build_chart)
-    cluster.helm_configure('log_level = "debug"\n')
+    cluster.helm_upgrade(extra_config='log_level = "debug"\n', config_annotation=True)
     with served(ctx, cluster, version) as beside:
         run = roll(ctx, cluster).finish()
     check(len(released(run)) == 3, f"{released(run)} went")

@@ -6,7 +6,7 @@ import shutil
 import sys
 from pathlib import Path
 
-from . import gateway, images, packages, program, sandbox, scenarios_run, tools
+from . import gateway, helm, images, packages, program, sandbox, scenarios_run, tools
 from .board import Board
 from .errors import StackError
 from .external import ExternalStack
@@ -21,9 +21,11 @@ def main(arguments):
             return _list(options.conformance)
         if options.embedded_only:
             return _embedded_only(options)
-        scenarios = scenarios_run.chosen(options.scenarios, options.all, options.conformance, options.bench)
+        scenarios = scenarios_run.chosen(
+            options.scenarios, options.all, options.conformance, options.bench, chart=options.chart is not None)
         if not scenarios and not (options.keep or options.exec):
             raise StackError("there is no scenario to run")
+        helm.prepare(options.chart)
         program.prepare()
         if options.kubeconfig:
             return _elsewhere(options, scenarios)
@@ -72,6 +74,11 @@ def _parse(arguments):
         help="prebuilt: install from conda-forge; source: build the newest pinned version; "
         "auto (default): prebuilt if available, otherwise source",
     )
+    parser.add_argument(
+        "--chart", metavar="DIR",
+        help="install the chart scenarios with helm from this checkout of openbao/openbao-helm instead of using "
+        "the imitation; without names: run the chart scenarios",
+    )
     parser.add_argument("--prepare", action="store_true", help="only install, build and fetch what it needs")
     parser.add_argument("--keep", action="store_true", help="leave a cluster running, and say how to use it")
     parser.add_argument("--kubeconfig", metavar="PATH", help="use this disposable cluster instead")
@@ -98,7 +105,8 @@ def _embedded_only(options):
 def _list(conformance):
     for scenario in scenarios_run.registered(conformance):
         marks = f"{'ci' if scenario.ci else '':2} {'bench' if scenario.alone else '':5}"
-        print(f"{scenario.name:40} {marks}  {scenario.summary}")
+        note = " (requires --chart)" if scenario.needs_chart else ""
+        print(f"{scenario.name:40} {marks}  {scenario.summary}{note}")
     return 0
 
 

@@ -1,4 +1,4 @@
-"""Prebuilt Kubernetes binaries from conda-forge, which install in seconds."""
+"""Prebuilt Kubernetes and Helm binaries from conda-forge, which install in seconds."""
 
 import shutil
 import subprocess
@@ -17,23 +17,32 @@ _TIMEOUT_SECONDS = 600
 
 def kubernetes(programs: Sequence[str]) -> Path:
     """Return the cache directory that holds `programs`, or raise StackError if they cannot be installed."""
-    packages = (PINS / "kubernetes" / "prebuilt.txt").read_text().split()
+    return _cached("kubernetes", programs)
+
+
+def helm() -> Path:
+    """Return the cache directory that holds helm, or raise StackError if it cannot be installed."""
+    return _cached("helm", ["helm"])
+
+
+def _cached(name: str, programs: Sequence[str]) -> Path:
+    packages = (PINS / name / "prebuilt.txt").read_text().split()
 
     def fill(folder: str) -> None:
         with tempfile.TemporaryDirectory(dir=folder) as scratch:
             prefix = Path(scratch) / "env"
-            _install(packages, prefix)
+            _install(name.capitalize(), packages, prefix)
             # The binaries need no library from the environment, so they can be moved out of it.
             for program in programs:
                 shutil.copy(prefix / "bin" / program, folder)
 
-    return cache.entry("prebuilt-kubernetes", cache.key(*packages, *programs), fill)
+    return cache.entry(f"prebuilt-{name}", cache.key(*packages, *programs), fill)
 
 
-def _install(packages: Sequence[str], prefix: Path) -> None:
+def _install(product: str, packages: Sequence[str], prefix: Path) -> None:
     installer = next(filter(shutil.which, _INSTALLERS), None)
     if not installer:
-        raise StackError(f"prebuilt Kubernetes requires one of these on PATH: {', '.join(_INSTALLERS)}")
+        raise StackError(f"prebuilt {product} requires one of these on PATH: {', '.join(_INSTALLERS)}")
     command = [installer, "create", "--yes", "--quiet", "--prefix", str(prefix)]
     command += ["--override-channels", "--channel", "conda-forge", *packages]
     try:
@@ -42,7 +51,7 @@ def _install(packages: Sequence[str], prefix: Path) -> None:
                 command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=_TIMEOUT_SECONDS, check=True
             )
     except subprocess.TimeoutExpired as error:
-        raise StackError(f"{installer} did not install Kubernetes within {_TIMEOUT_SECONDS} s") from error
+        raise StackError(f"{installer} did not install {product} within {_TIMEOUT_SECONDS} s") from error
     except subprocess.CalledProcessError as error:
         output = (error.stdout + error.stderr).strip()[-2000:]
-        raise StackError(f"{installer} failed to install Kubernetes:\n{output}") from error
+        raise StackError(f"{installer} failed to install {product}:\n{output}") from error

@@ -43,15 +43,20 @@ def registered(conformance=False):
     return list(all_scenarios())
 
 
-def chosen(names, everything, conformance=False, bench=False):
-    """The scenarios to run: the named ones, all, those of the benchmark, or those of CI."""
+def chosen(names, everything, conformance=False, bench=False, chart=False):
+    """The scenarios to run: the named ones, all, those of the benchmark, of the chart, or of CI."""
     known = registered(conformance)
     unknown = set(names) - {scenario.name for scenario in known}
     if unknown:
         raise StackError(f"no scenario {', '.join(sorted(unknown))}; "
                          f"tests/real/run {'--conformance ' if conformance else ''}--list shows them")
     if names:
-        return [scenario for scenario in known if scenario.name in names]
+        named = [scenario for scenario in known if scenario.name in names]
+        if not chart and (unavailable := [scenario.name for scenario in named if scenario.needs_chart]):
+            raise StackError(f"the real Helm chart is required for {', '.join(unavailable)}; pass --chart DIR")
+        return named
+    if chart and not (everything or bench):
+        return [scenario for scenario in known if scenario.name.startswith("chart-")]
     return [scenario for scenario in known if everything or (scenario.alone if bench else scenario.ci)]
 
 
