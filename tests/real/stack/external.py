@@ -7,7 +7,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from . import kubeconfig
+from . import images, kubeconfig
 from .access import Access, file_name
 from .apiclient import ApiClient
 from .errors import ApiError, NotAvailable, StackError
@@ -87,7 +87,8 @@ class ExternalStack(Access):
 
     def ensure_image(self, reference):
         """Published OpenBao versions come from the cluster's registry; the stack's own images do not exist."""
-        if not reference.startswith("docker.io/openbao/openbao:") or reference.endswith(":crash"):
+        unpublished = (":crash", images.VENDOR_SUFFIX)
+        if not reference.startswith("docker.io/openbao/openbao:") or reference.endswith(unpublished):
             raise NotAvailable(f"{reference} exists only on the stack's own node")
 
     def digest(self, reference):

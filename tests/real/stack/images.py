@@ -9,6 +9,8 @@ from .errors import StackError
 PAUSE = "localhost/pause:1"
 EXECUTOR = "localhost/executor:1"
 CRASHING = "docker.io/openbao/openbao:crash"
+# Every pinned version also exists as a vendor's rebuild, whose tag has this suffix.
+VENDOR_SUFFIX = "-acme-1.0.0"
 _OPENBAO = "docker.io/openbao/openbao:"
 # The client inside the executor image; any of the pinned versions would do.
 _EXECUTOR_CLIENT = "2.6.2"
@@ -30,7 +32,8 @@ def prepare():
 
 def known():
     """Every reference that `write` can make."""
-    return [PAUSE, EXECUTOR, CRASHING, *(_OPENBAO + version for version in wheels.pins())]
+    servers = [_OPENBAO + version + suffix for suffix in ("", VENDOR_SUFFIX) for version in wheels.pins()]
+    return [PAUSE, EXECUTOR, CRASHING, *servers]
 
 
 def write(stream, reference, scratch, pause_program):
@@ -48,7 +51,10 @@ def write(stream, reference, scratch, pause_program):
         program = {"name": "bin/upgrade-executor", "file": Path(__file__).with_name("executor.sh")}
         layers = [base, _server(_EXECUTOR_CLIENT), oci.write_layer(scratch / "executor.tar", [program])]
         return oci.write_archive(stream, reference, layers, ["/bin/upgrade-executor"], "1000:1000")
-    layers = [base, _server(reference[len(_OPENBAO):])]
+    layers = [base, _server(reference.removeprefix(_OPENBAO).removesuffix(VENDOR_SUFFIX))]
+    if reference.endswith(VENDOR_SUFFIX):
+        # Without its own layer, the kubelet could report this tag for pods that use the official image.
+        layers.append(oci.write_layer(scratch / "vendor.tar", [{"name": "etc/vendor", "data": b"acme\n"}]))
     return oci.write_archive(stream, reference, layers, ["/bin/bao"], "100:1000")
 
 
