@@ -1,7 +1,8 @@
 """Owns the list of all scenarios, in the order in which they run."""
 
-from . import (blue_disturbed, blue_green, broken, by_hand, candidates, chart, chart_disturbed, chart_image,
-               chart_keys, chart_tokenless, claims, colours_killed, disturbed, going_back, green_broken, guarded, hook,
+from . import (blue_disturbed, blue_green, broken, by_hand, candidates, chart, chart_diagnosis, chart_disturbed,
+               chart_fidelity, chart_healthy, chart_image, chart_keys, chart_tokenless, chart_unsafe, claim_retention,
+               claims, colours_killed, disturbed, going_back, green_broken, guarded, hook,
                interrupted, killed, leading, left_config, locked, pinned, pinned_client, pod_trouble, read_replicas,
                readme, restarted, rights, rolling, shapes, shown, snapshots, taken_over, voters, write_gap)
 
@@ -12,8 +13,9 @@ def all_scenarios():
             *snapshots.SCENARIOS, *broken.SCENARIOS, *pod_trouble.SCENARIOS, *going_back.SCENARIOS, *voters.SCENARIOS,
             *candidates.SCENARIOS, *pinned.SCENARIOS, *disturbed.SCENARIOS, *leading.SCENARIOS, *rights.SCENARIOS,
             *guarded.SCENARIOS, *claims.SCENARIOS, *chart.SCENARIOS, *chart_disturbed.SCENARIOS, *chart_image.SCENARIOS,
-            *chart_keys.SCENARIOS, *chart_tokenless.SCENARIOS, *restarted.SCENARIOS, *shown.SCENARIOS,
+            *chart_keys.SCENARIOS, *chart_tokenless.SCENARIOS, *chart_unsafe.SCENARIOS, *chart_healthy.SCENARIOS,
+            *chart_diagnosis.SCENARIOS, *chart_fidelity.SCENARIOS, *restarted.SCENARIOS, *shown.SCENARIOS,
             *locked.SCENARIOS, *taken_over.SCENARIOS, *readme.SCENARIOS, *blue_green.SCENARIOS,
             *green_broken.SCENARIOS, *hook.SCENARIOS, *left_config.SCENARIOS, *write_gap.SCENARIOS,
             *blue_disturbed.SCENARIOS, *pinned_client.SCENARIOS, *read_replicas.SCENARIOS,
-            *colours_killed.SCENARIOS]
+            *colours_killed.SCENARIOS, *claim_retention.SCENARIOS]

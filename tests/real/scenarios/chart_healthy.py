@@ -1,0 +1,95 @@
+"""Healthy chart clusters with non-default values, which baoctl must upgrade."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from stack.images import VENDOR_SUFFIX
+from stack.scenarios_run import Context
+
+from .base import NAME, Scenario, check, image_of
+from .chart import ca_file, run_on
+from .chart_case import FROM, GROUP, TO, Entry, installed, pending, refused, upgrades
+from .chart_disturbed import roll
+from .rest import pod_uids
+
+_PLAIN = "--allow-plain-http"
+
+
+def tag_suffix(ctx: Context) -> Entry:
+    """The image tags have a vendor suffix that the servers do not report."""
+    cluster = installed(ctx, FROM + VENDOR_SUFFIX, TO + VENDOR_SUFFIX)
+    cluster.helm_upgrade(image_of(TO + VENDOR_SUFFIX))
+    return upgrades(ctx, cluster, _PLAIN)
+
+
+def config_only(ctx: Context) -> Entry:
+    """Only the ConfigMap changes, so the pod template does not show that the pods are out of date."""
+    cluster = installed(ctx, TO)
+    pods = pod_uids(cluster)
+    cluster.helm_upgrade(extra_config='log_level = "debug"\n')
+    first = roll(ctx, cluster).finish(seconds=60)
+    check(pod_uids(cluster) == pods, "a pod was replaced without --restart")
+    check("--restart" in (first.result["message"] or ""), f"--restart is not suggested: {first.result['message']}")
+
+    result = upgrades(ctx, cluster, _PLAIN, "--restart", earlier=[first])
+    for server in cluster.nodes():
+        level = server.ask("GET", "sys/config/state/sanitized", token=cluster.token()).data["log_level"]
+        check(level == "debug", f"{server.name} runs with log level {level!r}")
+    last = roll(ctx, cluster).finish(seconds=60)
+    check("--restart" not in (last.result["message"] or ""), f"--restart is still suggested: {last.result['message']}")
+    return result
+
+
+def shared_api_addr(ctx: Context) -> Entry:
+    """All servers advertise the same API address."""
+    cluster = pending(ctx, api_addr=f"http://{NAME}-active:8200")
+    status = run_on(ctx, cluster, "status", output="json").finish(seconds=60)
+    health = status.result["health"]
+    check(health["leader"] == cluster.leader(), f"{cluster.leader()} is the leader, but status reports {health}")
+    return upgrades(ctx, cluster, _PLAIN, earlier=[status])
+
+
+def few_replicas(ctx: Context, replicas: int) -> Entry:
+    """With fewer than three replicas, the chart's disruption budget never allows an eviction."""
+    cluster = pending(ctx, replicas=replicas)
+    budget = cluster.object("poddisruptionbudgets", cluster.name)
+    check(budget["spec"]["maxUnavailable"] == 0, f"the budget allows a disruption: {budget['spec']}")
+    result = upgrades(ctx, cluster, _PLAIN, "--allow-downtime", earlier=[refused(ctx, cluster)])
+    after = cluster.object("poddisruptionbudgets", cluster.name)
+    unchanged = after and all(after["metadata"][key] == budget["metadata"][key] for key in ("uid", "generation"))
+    check(unchanged, f"the budget was changed or deleted: {after}")
+    return result
+
+
+def no_standby_reads(ctx: Context) -> Entry:
+    """Standbys serve no reads, so the upgrade requires a waiver."""
+    check_id = "bao.standby-reads"
+    cluster = pending(ctx, extra_config="disable_standby_reads = true\n")
+    first = refused(ctx, cluster, failing=check_id)
+    return upgrades(ctx, cluster, _PLAIN, "--ignore-check", check_id, earlier=[first])
+
+
+def tls(ctx: Context) -> Entry:
+    """The CA comes from BAO_CACERT, and the certificate has only some of each pod's DNS names."""
+    cluster = pending(ctx, tls=True, short_svc_name=False)
+    return upgrades(ctx, cluster, environment={"BAO_CACERT": str(ca_file(ctx, cluster))})
+
+
+def tls_enabled(ctx: Context) -> Entry:
+    """The running pods use plain HTTP, and the new template uses TLS."""
+    cluster = installed(ctx, short_svc_name=False)
+    cluster.helm_upgrade(image_of(TO), tls=True)
+    return upgrades(ctx, cluster, _PLAIN, "--ca-cert", ca_file(ctx, cluster))
+
+
+SCENARIOS = [
+    Scenario("chart-tag-suffix", GROUP, "image tags with a vendor suffix", tag_suffix),
+    Scenario("chart-config-only", GROUP, "only the ConfigMap changes: --restart is suggested", config_only),
+    Scenario("chart-shared-api-addr", GROUP, "all servers advertise one API address", shared_api_addr),
+    Scenario("chart-no-standby-reads", GROUP, "standby reads disabled: requires a waiver", no_standby_reads),
+    Scenario("chart-tls", GROUP, "TLS with the CA from BAO_CACERT and no server name flag", tls),
+    Scenario("chart-tls-enabled", GROUP, "the upgrade switches from plain HTTP to TLS", tls_enabled),
+    Scenario("chart-two-replicas", GROUP, "two replicas: requires --allow-downtime", partial(few_replicas, replicas=2)),
+    Scenario("chart-one-replica", GROUP, "one replica: requires --allow-downtime", partial(few_replicas, replicas=1)),
+]

@@ -1,0 +1,95 @@
+"""Chart upgrades that would lose data or cause an outage, and that baoctl must refuse or halt."""
+
+from __future__ import annotations
+
+import contextlib
+import http.client
+import subprocess
+
+from fixture import names, node
+from fixture.chart import ChartCluster
+from fixture.waiting import until
+from stack.scenarios_run import Context
+
+from .base import ON, Baoctl, Scenario, check, entry, image_of
+from .chart import access
+from .chart_case import FROM, GROUP, TO, Entry, check_secret, installed, pending, refused, verdicts
+from .chart_disturbed import roll, stopped
+from .rest import pod_uids
+
+
+def data_beside_claim(ctx: Context) -> Entry:
+    """The Raft path is on the chart's emptyDir volume, so replacing the only pod would delete all data."""
+    cluster = pending(ctx, replicas=1, budget=False, raft_path="/home/openbao")
+    runs = [refused(ctx, cluster, *flags, failing="workload.storage") for flags in (["--allow-downtime"], [])]
+    return entry(FROM, FROM, runs, replicas=1)
+
+
+def node_id_switched(ctx: Context) -> Entry:
+    """New pods would use node IDs that are not in the Raft configuration."""
+    cluster = installed(ctx)
+    cluster.helm_upgrade(image_of(TO), set_node_id=True)
+    with_token = refused(ctx, cluster, failing="raft.node-id")
+    without_token = refused(ctx, cluster, "--no-token", failing="raft.node-id", environment={})
+    return entry(FROM, FROM, [with_token, without_token])
+
+
+def ldap_mount(ctx: Context) -> Entry:
+    """OpenBao 2.7 has no built-in LDAP auth method. The printed policy must be enough to find the mount."""
+    old, new, check_id = "2.6.2", "2.7.2", "version.removed-plugins"
+    cluster = installed(ctx, old, new)
+    cluster.admin("POST", "sys/auth/ldap", {"type": "ldap"})
+    cluster.helm_upgrade(image_of(new))
+    environment = {"BAO_TOKEN": _least_privilege_token(ctx, cluster)}
+    waivers = ("--accept-one-way", "--allow-no-snapshot")
+    first = refused(ctx, cluster, *waivers, failing=check_id, environment=environment)
+
+    cluster.admin("DELETE", "sys/auth/ldap")
+    second = Baoctl(ctx, "preflight", *ON, *access(ctx, cluster), *waivers, output="json", environment=environment)
+    second.finish(seconds=60)
+    check((found := verdicts(second, check_id)) == {"pass"}, f"without the mount, {check_id} reports {found}")
+    return entry(old, old, [first, second])
+
+
+def registration_dropped(ctx: Context) -> Entry:
+    """New pods would lack the label that the -active Service selects."""
+    cluster = installed(ctx)
+    before = pod_uids(cluster)
+    _wait_for_active_service(cluster)
+    cluster.helm_upgrade(image_of(TO), service_registration=False)
+    run = roll(ctx, cluster)
+    stopped(run, "ServiceMismatch")
+    cluster.wait()
+    replaced = [pod for pod, uid in pod_uids(cluster).items() if uid != before[pod]]
+    check(len(replaced) == 1, f"expected one replaced pod, found {replaced}")
+    _wait_for_active_service(cluster)
+    check_secret(cluster)
+    return entry(FROM, TO, [run])
+
+
+def _least_privilege_token(ctx: Context, cluster: ChartCluster) -> str:
+    command = [ctx.baoctl, "rbac", "--openbao-policy"]
+    policy = subprocess.run(command, capture_output=True, text=True, timeout=30, check=True).stdout
+    cluster.admin("PUT", "sys/policies/acl/upgrade", {"policy": policy})
+    return cluster.admin("POST", "auth/token/create", {"policies": ["upgrade"]}).body["auth"]["client_token"]
+
+
+def _wait_for_active_service(cluster: ChartCluster) -> None:
+    service = f"{cluster.name}-active"
+    address = cluster.object("services", service)["spec"]["clusterIP"]
+
+    def reaches_leader() -> bool:
+        with contextlib.closing(http.client.HTTPConnection(address, names.API_PORT, timeout=2)) as connection:
+            return bool(node.exchange(connection, "GET", "sys/leader").body.get("is_self"))
+
+    until(reaches_leader, 15, f"Service {service} reaches the leader", every=0.5)
+
+
+SCENARIOS = [
+    Scenario("chart-data-beside-claim", GROUP, "Raft data outside the claim: refused", data_beside_claim),
+    Scenario("chart-node-id-switched", GROUP, "setNodeId enabled on an existing cluster: refused", node_id_switched),
+    Scenario("chart-ldap-mount", GROUP, "an LDAP mount before an upgrade to 2.7: refused", ldap_mount),
+    Scenario(
+        "chart-registration-dropped", GROUP, "service registration removed: halts after one pod", registration_dropped
+    ),
+]
