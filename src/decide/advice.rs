@@ -15,7 +15,7 @@ use crate::model::{
 };
 
 use super::{
-    another_target, heirs,
+    another_target, blue_green, heirs,
     in_the_way::{give_vote, in_the_way},
     leadership, one_way_door,
     out_of_service::out_of_service,
@@ -182,6 +182,10 @@ pub fn advice(
                 cluster.namespace,
                 HookJob::name_of(&cluster.name)
             ));
+        }
+        HaltReason::VolumesOwned => {
+            lines.extend(blue_green::disown_commands(run, observed, cluster));
+            lines.push(format!("then: {resume}"));
         }
         HaltReason::NodeLost => {
             lines.extend(out_of_service(halt, observed));

@@ -93,6 +93,7 @@ impl Example {
                     max_unavailable_above_one: false,
                 },
                 ordered_ready: true,
+                retention: crate::model::retention::ClaimRetention::default(),
                 image: Some(image(version)),
                 current_revision: format!("prod-{version}"),
                 update_revision: format!("prod-{version}"),

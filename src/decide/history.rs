@@ -270,6 +270,7 @@ impl History {
             | Action::RunHook { .. }
             | Action::DeleteHook { .. }
             | Action::MoveService { .. }
+            | Action::RetainVolumes { .. }
             | Action::ScaleToNone { .. }
             | Action::DeletePart { .. }
             | Action::PublishHalt { .. }

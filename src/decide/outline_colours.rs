@@ -12,6 +12,7 @@ use crate::model::{
 };
 
 use super::{
+    blue_green::must_retain,
     leadership,
     start_steps_done::{is_declared, is_locked, is_recorded, seen},
     versions::is_one_way,
@@ -164,6 +165,13 @@ impl Draft<'_> {
         if colours.until == Until::Cutover {
             self.say("stop here with exit code 7; blue runs on without votes".to_owned());
             return;
+        }
+        let mut sets = self.observed.workloads();
+        if sets.any(|set| set.name == blue && must_retain(colours, set)) {
+            self.write(
+                "set blue's claim retention policy to Retain, so that Kubernetes keeps its volumes",
+                format!("statefulset/{blue} spec.persistentVolumeClaimRetentionPolicy"),
+            );
         }
         let volumes = if colours.delete_blue_volumes {
             ", its volumes"

@@ -1,5 +1,6 @@
 //! One of each kind of write a run will make, for preflight's dry runs.
 
+use super::blue_green::must_retain;
 use crate::model::{
     action::{Action, Hold, ReleaseBy},
     blue_green::{BlueGreenPhase, BlueGreenStatus},
@@ -135,6 +136,15 @@ fn of_colours(run: &RunRecord, run_colours: &BlueGreenRun, observed: &Observatio
     if parts.is_some_and(|parts| parts.public_service.is_some()) {
         writes.push(Action::MoveService {
             revision: run_colours.green.clone(),
+        });
+    }
+    let blue =
+        (observed.cluster.known()).map(|it| run_colours.blue.statefulset(&it.reference.name));
+    let mut sets = observed.workloads();
+    let blue = sets.find(|set| Some(&set.name) == blue.as_ref());
+    if run.abandoned.is_none() && blue.is_some_and(|blue| must_retain(run_colours, blue)) {
+        writes.push(Action::RetainVolumes {
+            revision: run_colours.blue.clone(),
         });
     }
     let resource = observed.cluster.known();

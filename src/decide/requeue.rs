@@ -117,6 +117,7 @@ pub(super) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
         | Blocker::HookRunning { .. }
         | Blocker::HookGoing { .. }
         | Blocker::VolumesGoing { .. }
+        | Blocker::VolumesOwned { .. }
         | Blocker::EvictionRefused { .. } => RECHECK,
     }
 }

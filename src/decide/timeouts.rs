@@ -228,6 +228,8 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         ),
         Blocker::HookGoing { .. } => (3 * MINUTE, HaltReason::WaitedTooLong),
         Blocker::VolumesGoing { .. } => (5 * MINUTE, HaltReason::VolumesLeft),
+        // The controller updates claims at once or never; they are read every 10 s.
+        Blocker::VolumesOwned { .. } => (30 * SECOND, HaltReason::VolumesOwned),
         // Measured: 0.3 to 0.5 s (`docs/facts/kubernetes.md` K26).
         Blocker::EndpointsLag { .. } => (2 * MINUTE, HaltReason::WaitedTooLong),
         // Its setup takes moments, and is not tried again.

@@ -123,6 +123,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
             | Action::DeleteHook { .. }
             | Action::ChangeMember { .. }
             | Action::MoveService { .. }
+            | Action::RetainVolumes { .. }
             | Action::ScaleToNone { .. }
             | Action::DeletePart { .. } => {
                 return Box::pin(self.execute_blue_green(action, observed, run, mode)).await;

@@ -82,6 +82,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                 kube.move_public_service(public_service, revision, mode)
                     .await?;
             }
+            Action::RetainVolumes { revision } => {
+                let set = set_of(observed, cluster, revision)?;
+                kube.retain_volumes(set, mode).await?;
+            }
             Action::ScaleToNone { revision } => {
                 let set = set_of(observed, cluster, revision)?;
                 kube.scale(set, 0, mode).await?;

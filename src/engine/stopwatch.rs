@@ -68,6 +68,7 @@ impl Stopwatch {
             | Action::RunHook { .. }
             | Action::DeleteHook { .. }
             | Action::MoveService { .. }
+            | Action::RetainVolumes { .. }
             | Action::ScaleToNone { .. }
             | Action::DeletePart { .. }
             | Action::Complete

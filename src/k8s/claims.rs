@@ -60,6 +60,7 @@ fn found(claim: &PersistentVolumeClaim) -> FoundClaim {
     FoundClaim {
         phase: clean(phase.unwrap_or_default()),
         terminating: claim.metadata.deletion_timestamp.is_some(),
+        owned_by_pod: claim.owner_references().iter().any(|it| it.kind == "Pod"),
     }
 }
 

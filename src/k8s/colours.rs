@@ -126,6 +126,9 @@ impl<C: Clock + 'static> Colours for Kube<C> {
                 name,
                 ordinal,
                 terminating: claim.metadata.deletion_timestamp.is_some(),
+                owners: (claim.owner_references().iter())
+                    .map(|owner| sanitized(&owner.uid, LONGEST))
+                    .collect(),
             });
         }
         found.sort_by_key(|volume| volume.ordinal);
@@ -270,6 +273,15 @@ impl<C: Clock + 'static> Colours for Kube<C> {
         });
         let what = format!("statefulset {}", workload.name);
         wire::patch::<Value>(&self.own, &what, &path, Patch::Merge, &body, mode)
+            .await
+            .map(drop)
+    }
+
+    async fn retain_volumes(&self, workload: &Workload, mode: WriteMode) -> Result<(), PortError> {
+        let spec = json!({
+            "persistentVolumeClaimRetentionPolicy": { "whenScaled": "Retain", "whenDeleted": "Retain" },
+        });
+        self.write_set(workload, Patch::Merge, spec, mode)
             .await
             .map(drop)
     }

@@ -21,6 +21,7 @@ use crate::{
     model::{
         cluster::Cluster,
         names::{Pool, ResourceVersion},
+        retention::{ClaimPolicy, ClaimRetention},
         sanitize::sanitized,
         workload::{UpdateStrategy, Workload},
     },
@@ -127,6 +128,12 @@ pub(super) fn parse<'a>(
         replicas,
         strategy: strategy(spec.update_strategy.as_ref()),
         ordered_ready: spec.pod_management_policy.as_deref() != Some("Parallel"),
+        retention: (spec.persistent_volume_claim_retention_policy.as_ref())
+            .map(|policy| ClaimRetention {
+                when_scaled: ClaimPolicy::parse(policy.when_scaled.as_deref()),
+                when_deleted: ClaimPolicy::parse(policy.when_deleted.as_deref()),
+            })
+            .unwrap_or_default(),
         image: image(set),
         current_revision: status
             .and_then(|status| status.current_revision.as_deref())

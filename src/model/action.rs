@@ -156,6 +156,11 @@ pub enum Action {
         /// Its revision.
         revision: Revision,
     },
+    /// Set the claim retention policy of a StatefulSet to `Retain` before it is removed.
+    RetainVolumes {
+        /// Its revision.
+        revision: Revision,
+    },
     /// Scale the StatefulSet of a colour that is no member any more to none.
     ScaleToNone {
         /// Its revision.

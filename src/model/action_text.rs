@@ -57,6 +57,9 @@ impl fmt::Display for Action {
             Self::DeleteHook { job, .. } => write!(f, "delete the Job {job}"),
             Self::ChangeMember { member, change, .. } => write!(f, "{change} {member}"),
             Self::MoveService { revision } => write!(f, "move the Service to {revision}"),
+            Self::RetainVolumes { revision } => {
+                write!(f, "set the claim retention policy of {revision} to Retain")
+            }
             Self::ScaleToNone { revision } => {
                 write!(f, "scale the StatefulSet of {revision} to none")
             }

@@ -240,6 +240,14 @@ pub enum Blocker {
         /// Their names.
         volumes: Vec<String>,
     },
+    /// Volume claims that must be kept would be deleted with the StatefulSet or pod that
+    /// owns them.
+    VolumesOwned {
+        /// The StatefulSet.
+        statefulset: String,
+        /// The names of the claims.
+        volumes: Vec<String>,
+    },
     /// The public Service's endpoints are not those of the colour it selects.
     EndpointsLag {
         /// The pods that should not be there, or are missing.
@@ -303,6 +311,7 @@ impl Blocker {
             | Self::HookRunning { .. }
             | Self::HookGoing { .. }
             | Self::VolumesGoing { .. }
+            | Self::VolumesOwned { .. }
             | Self::EndpointsLag { .. }
             | Self::Soaking { .. }
             | Self::BudgetExhausted => None,

@@ -39,6 +39,7 @@ impl Blocker {
             Self::HookRunning { .. } => "HookRunning",
             Self::HookGoing { .. } => "HookGoing",
             Self::VolumesGoing { .. } => "VolumesGoing",
+            Self::VolumesOwned { .. } => "VolumesOwned",
             Self::EndpointsLag { .. } => "EndpointsLag",
             Self::Soaking { .. } => "Soaking",
             Self::BudgetExhausted => "BudgetExhausted",

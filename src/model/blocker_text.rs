@@ -201,6 +201,14 @@ impl fmt::Display for Blocker {
             Self::VolumesGoing { volumes } => {
                 write!(f, "deleted volumes are still there: {}", volumes.join(", "))
             }
+            Self::VolumesOwned {
+                statefulset,
+                volumes,
+            } => write!(
+                f,
+                "deleting StatefulSet {statefulset} would also delete these volume claims, because of their ownerReferences: {}",
+                volumes.join(", ")
+            ),
             Self::EndpointsLag { pods } => {
                 let pods = names(pods);
                 write!(f, "the Service's endpoints have not followed yet: {pods}")

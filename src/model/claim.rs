@@ -25,4 +25,8 @@ pub struct FoundClaim {
     /// It has a deletionTimestamp: `kubernetes.io/pvc-protection` holds it for as
     /// long as a pod uses it, and it goes, data and all, with that pod.
     pub terminating: bool,
+    /// A pod owns it, as during a scale-down with `whenScaled: Delete`. The garbage
+    /// collector deletes it with that pod.
+    #[serde(default)]
+    pub owned_by_pod: bool,
 }

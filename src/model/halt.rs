@@ -137,6 +137,8 @@ pub enum HaltReason {
     HookNotOurs,
     /// Volumes of green's name lie there from before.
     VolumesLeft,
+    /// Deleting the blue StatefulSet would delete volume claims that must be kept.
+    VolumesOwned,
     /// A released pod was not replaced.
     NotReplaced,
     /// A node that could be elected next would fail to become active.

@@ -36,6 +36,7 @@ pub mod plan;
 pub mod public_service;
 pub mod raft;
 pub mod record;
+pub mod retention;
 pub mod revision;
 pub mod rights;
 pub mod room;

@@ -14,4 +14,7 @@ pub struct Volume {
     pub ordinal: u32,
     /// It has a deletionTimestamp; it goes when no pod uses it any more.
     pub terminating: bool,
+    /// The UIDs in its `ownerReferences`. The garbage collector deletes it with its owners.
+    #[serde(default)]
+    pub owners: Vec<String>,
 }

@@ -9,6 +9,7 @@ use super::{
     fact::Fact,
     names::{PodName, PodRef, ResourceVersion},
     other_container::OtherContainer,
+    retention::ClaimRetention,
     warning::Warning,
 };
 
@@ -36,6 +37,9 @@ pub struct Workload {
     pub strategy: UpdateStrategy,
     /// Whether `spec.podManagementPolicy` is `OrderedReady`.
     pub ordered_ready: bool,
+    /// `spec.persistentVolumeClaimRetentionPolicy`.
+    #[serde(default)]
+    pub retention: ClaimRetention,
     /// Image of the container `openbao` in the template.
     pub image: Option<String>,
     /// Revision the pods below the partition belong to.

@@ -130,7 +130,16 @@ pub trait Colours {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// Deletes exactly this StatefulSet; its pods go with it, its volumes stay.
+    /// Sets both fields of the claim retention policy to `Retain`. Conditional on the
+    /// resourceVersion of `workload`.
+    async fn retain_volumes(&self, workload: &Workload, _mode: WriteMode) -> Result<(), PortError> {
+        Err(PortError::Other(format!(
+            "this adapter cannot change the claim retention policy of statefulset {}",
+            workload.name
+        )))
+    }
+
+    /// Deletes exactly this StatefulSet, with the pods and the volume claims that it owns.
     async fn delete_set(&self, workload: &Workload, mode: WriteMode) -> Result<(), PortError>;
 
     /// Deletes exactly this configuration.

@@ -117,6 +117,9 @@ impl World {
     /// Has the oracle judge what the StatefulSet's controller replaced because
     /// nothing held it, while a run is under way.
     pub(super) fn judge_replacements(&mut self) {
+        for claim in self.kubernetes.take_collected_claims() {
+            self.oracle.claim_collected(&claim, self.now);
+        }
         for (pod, uid) in self.kubernetes.take_unheld() {
             if self.recorded().is_some() {
                 let (view, now) = (self.view(), self.now());

@@ -13,7 +13,7 @@ use super::{
     strategy::{Gate, Strategy},
     token::TokenKind,
 };
-use crate::model::{version::Version, waiver::Waiver};
+use crate::model::{retention::ClaimRetention, version::Version, waiver::Waiver};
 
 /// A scenario.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -110,6 +110,9 @@ pub struct Shape {
     /// `minReadySeconds` of the StatefulSet.
     #[serde(skip_serializing_if = "is_zero")]
     pub min_ready_seconds: u32,
+    /// `persistentVolumeClaimRetentionPolicy` of the StatefulSets.
+    #[serde(skip_serializing_if = "ClaimRetention::retains")]
+    pub retention: ClaimRetention,
     /// A disruption budget is there.
     pub budget: bool,
     /// The role may read the raft configuration.
@@ -203,6 +206,7 @@ impl Default for Shape {
             operator: OperatorState::default(),
             grace_period: None,
             min_ready_seconds: 0,
+            retention: ClaimRetention::default(),
             budget: true,
             reads_configuration: false,
             token: TokenKind::Service,

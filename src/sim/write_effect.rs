@@ -66,7 +66,7 @@ impl World {
         }
     }
 
-    /// The StatefulSets of the colours without their size.
+    /// The StatefulSets of the colours without their size and claim retention policy.
     fn specs_of_colours(&self) -> Vec<Option<Value>> {
         let coloured = self.sets.len() > 1;
         let sets = self.sets.iter().filter(|_| coloured);
@@ -74,6 +74,8 @@ impl World {
             let key = Key::new(Kind::StatefulSet, &self.namespace, name);
             let mut spec = self.kubernetes.object(&key)?.get("spec")?.clone();
             spec.as_object_mut()?.remove("replicas");
+            spec.as_object_mut()?
+                .remove("persistentVolumeClaimRetentionPolicy");
             Some(spec)
         };
         sets.map(spec).collect()
@@ -128,9 +130,24 @@ impl World {
         }
         let conditional = is_conditional(request) || makes(request, before);
         let now = self.now();
+        self.oracle.allow_discarding(self.disposable_sets());
         for effect in self.effects(request.method(), &path, view, before) {
             self.oracle.wrote(&effect, conditional, view, now);
         }
+    }
+
+    /// The StatefulSets whose claims the recorded run was asked to delete.
+    fn disposable_sets(&self) -> Vec<String> {
+        let [blue, green] = self.sets.as_slice() else {
+            return Vec::new();
+        };
+        let record = self.recorded().map(serde_json::from_str::<Value>);
+        let record = record.and_then(Result::ok).unwrap_or_default();
+        let flag = |name: &str| record["blueGreen"][name] == true;
+        let is_rolled_back = !record["abandoned"].is_null();
+        let blue = (flag("deleteBlueVolumes") && !is_rolled_back).then_some(blue);
+        let green = (flag("deleteLeftoverVolumes") || is_rolled_back).then_some(green);
+        blue.into_iter().chain(green).cloned().collect()
     }
 
     fn effects(

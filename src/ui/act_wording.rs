@@ -75,6 +75,9 @@ pub(super) fn done(action: &Action) -> Option<String> {
         Action::RunHook { image } => format!("pre-promotion hook {image} started"),
         Action::DeleteHook { job, .. } => format!("Job {job} deleted"),
         Action::MoveService { revision } => format!("Service moved to {revision}"),
+        Action::RetainVolumes { revision } => {
+            format!("claim retention policy of {revision} set to Retain")
+        }
         Action::ScaleToNone { revision } => format!("{revision} scaled to none"),
         Action::DeletePart { revision, part } => format!("{part} of {revision} deleted"),
         Action::Complete => "status written: the upgrade is complete".to_owned(),

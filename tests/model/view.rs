@@ -117,6 +117,7 @@ impl Fixed {
                 replicas: u32::from(n),
                 strategy: UpdateStrategy::OnDelete,
                 ordered_ready: true,
+                retention: baoctl::model::retention::ClaimRetention::default(),
                 image: None,
                 template_by: None,
                 is_managed_by_baoctl: false,

@@ -72,6 +72,7 @@ pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error
         operator: OperatorState::Before0_4,
         grace_period: u32::try_from(voters.grace_seconds).ok(),
         min_ready_seconds: voters.min_ready_seconds,
+        retention: voters.retention,
         budget: observed
             .disruptions_allowed
             .known()

@@ -11,7 +11,9 @@ use crate::model::{
     workload::Workload,
 };
 
-use super::{before_promotion, colours::Colours, cutover, hook, member, phase, replicas, stopped};
+use super::{
+    before_promotion, colours::Colours, cutover, hook, member, phase, replicas, retention, stopped,
+};
 use crate::decide::{
     Decision,
     at_rest::{self, at_rest_with},
@@ -60,6 +62,9 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) 
             return Decision::Wait { blockers };
         }
         return phase::write(world, colours, BlueGreenPhase::Cleanup);
+    }
+    if let Some(decision) = retention::policy_change(colours) {
+        return decision;
     }
     if let Some(decision) = member::removed(world, colours) {
         return decision;
@@ -145,8 +150,9 @@ pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) 
             part,
         })
     };
-    if falling.set.is_some() {
-        return delete(ColourPart::StatefulSet);
+    if let Some(set) = falling.set {
+        return retention::before_deletion(colours, set)
+            .unwrap_or_else(|| delete(ColourPart::StatefulSet));
     }
     if colours.config(falling).is_some() {
         return delete(ColourPart::ConfigMap);

@@ -15,6 +15,7 @@ mod member;
 mod phase;
 mod public_service;
 mod replicas;
+mod retention;
 mod stopped;
 mod unsafe_to_stop;
 
@@ -28,6 +29,7 @@ use crate::model::{
     halt::{Halt, HaltReason},
 };
 
+pub(super) use self::retention::{disown_commands, must_retain};
 pub(super) use self::unsafe_to_stop::is_changing_over;
 
 use self::colours::Colours;

@@ -282,6 +282,9 @@ fn volumes(preflight: &Preflight<'_>) -> Finding {
                 let what = match &claim.found {
                     None => "does not exist",
                     Some(found) if found.terminating => "was deleted, and goes with its pod",
+                    Some(found) if found.owned_by_pod => {
+                        "is owned by the pod (metadata.ownerReferences) and is deleted with it"
+                    }
                     Some(found) if found.phase != "Bound" => "is not Bound",
                     Some(_) => return None,
                 };

@@ -162,6 +162,15 @@ impl<P: Colours, C: Clock> Colours for WithDeadlines<'_, P, C> {
         .await
     }
 
+    async fn retain_volumes(&self, workload: &Workload, mode: WriteMode) -> Result<(), PortError> {
+        within(
+            self.clock,
+            self.api,
+            self.port.retain_volumes(workload, mode),
+        )
+        .await
+    }
+
     async fn delete_set(&self, workload: &Workload, mode: WriteMode) -> Result<(), PortError> {
         within(self.clock, self.api, self.port.delete_set(workload, mode)).await
     }

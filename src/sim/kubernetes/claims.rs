@@ -25,6 +25,8 @@ const REACTION: [Duration; 2] = [Duration::from_millis(5), Duration::from_millis
 pub(super) struct Claims {
     /// Pods whose data is gone, not yet told to whoever runs the servers.
     wiped: Vec<String>,
+    /// Claims that the garbage collector deleted, not yet reported to the invariant checker.
+    pub(super) collected: Vec<String>,
 }
 
 impl Claims {

@@ -63,8 +63,10 @@ impl Kubernetes {
         if matches!(kind, Kind::StatefulSet | Kind::Job) {
             if options["propagationPolicy"] == "Orphan" {
                 self.orphan(old.uid());
+                self.orphan_claims(old.uid(), &key.namespace);
             } else {
                 self.collect(old.uid(), &key.namespace);
+                self.collect_claims(old.uid(), &key.namespace);
             }
         }
         Ok(gone(key, &old))

@@ -37,6 +37,7 @@ mod pod_status;
 mod pre_stop;
 mod read;
 mod refused_pods;
+mod retention;
 mod review;
 mod revision;
 mod route;

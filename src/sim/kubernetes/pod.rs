@@ -152,6 +152,7 @@ impl Kubernetes {
             return;
         }
         self.claim(set, &name);
+        self.own_claims(set, ordinal, None);
         let mut object = object(set, &name, ordinal, revision, &template);
         self.complete(&key, &mut object);
         self.admit(Kind::Pod, &mut object);
@@ -218,6 +219,7 @@ impl Kubernetes {
             self.kills.push(pod.uid);
         }
         if deleted {
+            self.collect_claims(object.uid(), &key.namespace);
             self.release_claims(key);
         }
         if let Some(set) = set {

@@ -8,7 +8,7 @@ use super::{
     object::{Key, Object, meta},
     revision,
 };
-use crate::sim::sim_time::SimTime;
+use crate::{model::retention::ClaimRetention, sim::sim_time::SimTime};
 
 /// What the controller needs of the spec, and what it remembers.
 #[derive(Debug, Clone)]
@@ -24,6 +24,7 @@ pub(super) struct Set {
     pub(super) ordered: bool,
     pub(super) service: String,
     pub(super) volumes: Vec<String>,
+    pub(super) retention: ClaimRetention,
     /// Templates by revision: pods below the partition come back on an old one.
     pub(super) templates: BTreeMap<String, Arc<Value>>,
     pub(super) update_revision: String,
@@ -50,6 +51,7 @@ impl Set {
             ordered: true,
             service: String::new(),
             volumes: Vec::new(),
+            retention: ClaimRetention::default(),
             templates: BTreeMap::new(),
             update_revision: String::new(),
             current_revision: String::new(),
@@ -87,6 +89,8 @@ impl Set {
             .flatten()
             .map(|claim| meta(claim, "name").to_owned())
             .collect();
+        let retention = spec["persistentVolumeClaimRetentionPolicy"].clone();
+        self.retention = serde_json::from_value(retention).unwrap_or_default();
         let template = &spec["template"];
         self.update_revision = revision::name(&self.key.name, template);
         if !self.templates.contains_key(&self.update_revision) {

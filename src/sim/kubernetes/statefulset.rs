@@ -133,8 +133,11 @@ impl Kubernetes {
                 // OrderedReady: a broken pod blocks everything, its own
                 // replacement included.
                 Some(member) if set.ordered && !member.available => return,
-                Some(_) => {}
+                Some(member) => self.own_claims(set, ordinal, Some(&member.uid)),
             }
+        }
+        for condemned in members.iter().filter(|m| m.ordinal >= set.replicas) {
+            self.own_claims(set, condemned.ordinal, Some(&condemned.uid));
         }
         if let Some(surplus) = members.iter().rev().find(|m| m.ordinal >= set.replicas) {
             // One that is not Ready waits for all below it (`docs/facts/kubernetes.md` K30).

@@ -149,7 +149,7 @@ impl Kubernetes {
     }
 
     /// All objects of a kind in a namespace.
-    pub(in crate::sim) fn objects<'a>(
+    pub(crate) fn objects<'a>(
         &'a self,
         kind: Kind,
         namespace: &str,

@@ -27,6 +27,7 @@ impl Oracle {
         }
         self.goes_on(effect, now);
         self.safeguarded(effect, before, now);
+        self.follow_claims(effect, now);
         if !conditional {
             self.violated("S10", now, format!("unconditional: {effect:?}"));
         }

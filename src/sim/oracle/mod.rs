@@ -6,6 +6,7 @@
 //! counts once it has lasted for two seconds.
 
 mod acts;
+mod claims;
 mod colours;
 mod release;
 mod repetition;
@@ -159,6 +160,7 @@ pub struct Oracle {
     halted: bool,
     /// Members whose votes baoctl had taken, and did not give back.
     taken: BTreeSet<String>,
+    claims: claims::Claims,
     /// Pods there have been.
     pods: BTreeSet<String>,
     /// The last thing that went wrong by itself.

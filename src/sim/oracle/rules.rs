@@ -134,6 +134,12 @@ const RULES: &[Rule] = &[
         unjudged: None,
     },
     Rule {
+        id: "S17",
+        of: Of::Both,
+        says: "no volume claim is deleted, directly or by a retention policy, unless the run was asked to delete it",
+        unjudged: None,
+    },
+    Rule {
         id: "R1",
         of: Of::Rolling,
         says: "the template changes only behind a lock that was observed",

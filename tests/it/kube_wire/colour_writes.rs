@@ -60,6 +60,7 @@ fn workload() -> Workload {
         replicas: 3,
         strategy: UpdateStrategy::OnDelete,
         ordered_ready: true,
+        retention: baoctl::model::retention::ClaimRetention::default(),
         image: None,
         current_revision: String::new(),
         update_revision: String::new(),
@@ -189,6 +190,7 @@ async fn a_deletion_names_the_incarnation() {
         uid: "v".to_owned(),
         ordinal: 0,
         terminating: false,
+        owners: Vec::new(),
     };
     for _ in 0..3 {
         api.answer(200, json!({ "status": "Success" }));

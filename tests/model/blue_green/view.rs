@@ -283,6 +283,7 @@ impl Fixed {
             },
             strategy: UpdateStrategy::OnDelete,
             ordered_ready: true,
+            retention: baoctl::model::retention::ClaimRetention::default(),
             template_by: None,
             is_managed_by_baoctl: false,
             current_revision: "1".to_owned(),
@@ -315,6 +316,7 @@ impl Fixed {
                 uid: "volume".to_owned(),
                 ordinal,
                 terminating: false,
+                owners: Vec::new(),
             };
             (0..count).map(named).collect()
         };

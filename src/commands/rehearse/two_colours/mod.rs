@@ -3,6 +3,7 @@
 
 mod consecutive_runs;
 mod hook;
+mod retention;
 
 use std::time::Duration;
 

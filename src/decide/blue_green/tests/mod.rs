@@ -5,6 +5,7 @@ mod effects;
 mod forward;
 mod from_before;
 mod hook;
+mod retention;
 mod stage;
 mod stuck;
 mod unsafe_to_stop;

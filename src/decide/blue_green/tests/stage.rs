@@ -256,6 +256,7 @@ pub(super) fn set(revision: &Revision, version: &str) -> Workload {
         replicas: 3,
         strategy: UpdateStrategy::OnDelete,
         ordered_ready: true,
+        retention: crate::model::retention::ClaimRetention::default(),
         image: Some(image(version)),
         current_revision: format!("prod-{version}"),
         update_revision: format!("prod-{version}"),
@@ -278,6 +279,7 @@ pub(super) fn volumes(revision: &Revision) -> Vec<Volume> {
             uid: format!("uid-{revision}-{ordinal}"),
             ordinal,
             terminating: false,
+            owners: Vec::new(),
         })
         .collect()
 }

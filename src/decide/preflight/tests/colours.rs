@@ -43,6 +43,7 @@ fn with_volumes(f: &mut Fine) {
             uid: "volume-uid".to_owned(),
             ordinal: 0,
             terminating: false,
+            owners: Vec::new(),
         }];
     }
 }

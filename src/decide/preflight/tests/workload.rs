@@ -192,6 +192,7 @@ fn claim(f: &mut Fine, found: Option<(&str, bool)>) {
         found: found.map(|(phase, terminating)| FoundClaim {
             phase: phase.to_owned(),
             terminating,
+            owned_by_pod: false,
         }),
     }]);
 }
@@ -206,6 +207,15 @@ fn a_volume_that_goes_with_its_pod_stops_the_upgrade() {
             (|f| claim(f, Some(("Bound", false))), Verdict::Pass),
             (|f| claim(f, Some(("Bound", true))), Verdict::Fail),
             (|f| claim(f, Some(("Lost", false))), Verdict::Fail),
+            (
+                |f| {
+                    claim(f, Some(("Bound", false)));
+                    if let Fact::Known(claims) = &mut f.survey.claims {
+                        claims[0].found.as_mut().expect("a claim").owned_by_pod = true;
+                    }
+                },
+                Verdict::Fail,
+            ),
             (|f| claim(f, None), Verdict::Fail),
             (
                 |f| {

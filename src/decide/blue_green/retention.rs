@@ -1,0 +1,100 @@
+//! Keeps blue's volume claims when its StatefulSet is scaled down and deleted.
+//!
+//! The garbage collector deletes a claim because of its owner references. The StatefulSet
+//! controller derives those from the retention policy, later and only for pods that exist
+//! (`docs/facts/kubernetes.md` K32). So the policy changes while blue's pods still run, and
+//! the claims themselves are checked before the StatefulSet is deleted.
+
+use serde_json::json;
+
+use super::colours::Colours;
+use crate::{
+    decide::Decision,
+    model::{
+        action::Action, blocker::Blocker, blue_green_run::BlueGreenRun, names::ClusterRef,
+        observation::Observation, record::RunRecord, shell::quoted, volume::Volume,
+        workload::Workload,
+    },
+};
+
+/// Whether an upgrade must change blue's retention policy to keep its claims.
+pub(in crate::decide) fn must_retain(run: &BlueGreenRun, blue: &Workload) -> bool {
+    !run.delete_blue_volumes && !blue.retention.retains()
+}
+
+/// The policy change that must precede a scale-down or a deletion, if one is needed.
+///
+/// Abort and rollback always delete green's claims, so green's policy does not matter.
+pub(super) fn policy_change(colours: &Colours<'_>) -> Option<Decision> {
+    let blue = colours.falling.set.filter(|_| !colours.back)?;
+    must_retain(colours.run, blue).then(|| {
+        Decision::Act(Action::RetainVolumes {
+            revision: colours.falling.revision.clone(),
+        })
+    })
+}
+
+/// Returns `None` if deleting the outgoing StatefulSet deletes no claim that must be kept.
+pub(super) fn before_deletion(colours: &Colours<'_>, set: &Workload) -> Option<Decision> {
+    if colours.back || colours.run.delete_blue_volumes {
+        return None;
+    }
+    if let Some(decision) = policy_change(colours) {
+        return Some(decision);
+    }
+    let owned = owned_by(set, colours.volumes(&colours.falling));
+    let mut volumes: Vec<String> = owned.map(|(volume, _)| volume.name.clone()).collect();
+    volumes.dedup();
+    if !volumes.is_empty() {
+        return Some(Decision::wait(Blocker::VolumesOwned {
+            statefulset: set.name.clone(),
+            volumes,
+        }));
+    }
+    // A controller that still works from the old policy can add an owner.
+    (!set.is_observed()).then(|| {
+        let why = "the StatefulSet controller has not processed the latest spec";
+        Decision::unseen(&format!("the owners of the claims of {}", set.name), why)
+    })
+}
+
+/// The claims that are deleted with this StatefulSet or its pods, each with the owner's UID.
+fn owned_by<'a>(
+    set: &'a Workload,
+    volumes: &'a [Volume],
+) -> impl Iterator<Item = (&'a Volume, &'a String)> {
+    let is_removed =
+        |uid: &&String| **uid == set.uid || set.pods.iter().any(|pod| pod.pod.uid == **uid);
+    let kept = volumes.iter().filter(|volume| !volume.terminating);
+    kept.flat_map(move |volume| {
+        let owners = volume.owners.iter().filter(is_removed);
+        owners.map(move |uid| (volume, uid))
+    })
+}
+
+/// The commands that remove the owner references that the controller left on blue's claims.
+pub(in crate::decide) fn disown_commands(
+    run: &RunRecord,
+    observed: &Observation,
+    cluster: &ClusterRef,
+) -> Vec<String> {
+    let blue = (run.blue_green.as_ref()).map(|run| run.blue.statefulset(&cluster.name));
+    let set = observed
+        .workloads()
+        .find(|set| Some(&set.name) == blue.as_ref());
+    let parts = observed.colour_parts.known().and_then(Option::as_ref);
+    let Some((set, parts)) = set.zip(parts) else {
+        return Vec::new();
+    };
+    let command = |(volume, uid): (&Volume, &String)| {
+        let owner = json!({ "$patch": "delete", "uid": uid });
+        let patch = json!({ "metadata": { "ownerReferences": [owner] } });
+        format!(
+            "to keep the claim, remove its owner: kubectl -n {} patch pvc {} -p {}",
+            cluster.namespace,
+            volume.name,
+            quoted(&patch.to_string())
+        )
+    };
+    owned_by(set, &parts.blue_volumes).map(command).collect()
+}
