@@ -76,7 +76,8 @@ pub struct WaiverArgs {
     /// Go on although this preflight check failed; may be repeated
     #[arg(long, value_name = "ID")]
     pub ignore_check: Vec<String>,
-    /// A cluster of one replica is down while it restarts
+    /// Accept that a cluster of one or two replicas is down while a pod restarts. If the
+    /// Helm chart's disruption budget never allows an eviction, delete the pods instead
     #[arg(long)]
     pub allow_downtime: bool,
     /// Go on without the snapshot that the resource or a one-way door demands

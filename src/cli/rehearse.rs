@@ -96,7 +96,7 @@ pub struct RehearseArgs {
     /// The version the cluster runs
     #[arg(long, value_name = "VERSION")]
     pub from: Option<Version>,
-    /// Voters: 1, 3, 5 or 7
+    /// Voters: 1, 3, 5 or 7, or 2 for a rolling upgrade
     #[arg(long, value_name = "N")]
     pub replicas: Option<u32>,
     /// Ordinal of the leader

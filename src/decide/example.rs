@@ -114,6 +114,7 @@ impl Example {
             nodes,
             membership: Fact::Known(membership),
             disruptions_allowed: Fact::Known(Some(1)),
+            budget: None,
             active_jobs: Fact::Known(Vec::new()),
         };
         let run = RunRecord {

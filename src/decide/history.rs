@@ -10,7 +10,7 @@ use std::{
 };
 
 use crate::model::{
-    action::{Action, ReleaseBy},
+    action::Action,
     blocker::Blocker,
     fact::Fact,
     names::{PodName, PodRef, Pool},
@@ -245,7 +245,7 @@ impl History {
             Action::Release { pod, by, .. } => {
                 self.released.insert(pod.uid.clone(), now);
                 self.refused = None;
-                if *by == ReleaseBy::Eviction {
+                if by.is_direct() {
                     self.evicted.push(pod.name.clone());
                 }
             }

@@ -3,7 +3,7 @@
 
 use crate::model::{blocker::Blocker, names::PodName, raft::quorum};
 
-use super::{cluster_health, gates, leadership, pod_failure, pod_state, world::World};
+use super::{cluster_health, downtime, gates, leadership, pod_failure, pod_state, world::World};
 
 /// The waits behind these blockers.
 #[must_use]
@@ -41,6 +41,12 @@ pub fn joined(mut blockers: Vec<Blocker>, world: &World<'_>) -> Vec<Blocker> {
         {
             *blocker = below;
         }
+    }
+    // No leader can exist before the restarting pod is back, so its own timeout applies.
+    if downtime::is_accepted(world.run) && blockers.iter().any(is_restarting) {
+        blockers.retain(|blocker| {
+            !matches!(blocker, Blocker::NoLeader | Blocker::LeaderDisputed { .. })
+        });
     }
     // Whoever has its keys is waited for: before that it cannot be Ready.
     let sealed: Vec<PodName> = blockers
@@ -122,6 +128,16 @@ const fn is_about_leadership(blocker: &Blocker) -> bool {
             | Blocker::TwoLeaders { .. }
             | Blocker::LeaderDisputed { .. }
             | Blocker::SteppingDown { .. }
+    )
+}
+
+const fn is_restarting(blocker: &Blocker) -> bool {
+    matches!(
+        blocker,
+        Blocker::PodTerminating { .. }
+            | Blocker::PodMissing { .. }
+            | Blocker::PodNotReady { .. }
+            | Blocker::NodeSealed { .. }
     )
 }
 

@@ -11,6 +11,7 @@ pub mod caught_up;
 mod changed_record;
 pub mod cluster_health;
 pub mod cr_only;
+pub(crate) mod downtime;
 pub mod gates;
 pub mod hand_over;
 pub mod heirs;

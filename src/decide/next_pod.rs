@@ -12,7 +12,7 @@ use crate::model::{
 };
 
 use super::{
-    Decision, gates, heirs, leadership,
+    Decision, downtime, gates, heirs, leadership,
     limits::{
         AFTER_CONFLICTING_EVICTION, AFTER_REFUSED_EVICTION, BETWEEN_STEP_DOWNS,
         REPLACEMENTS_OF_ONE_POD, TRIES_TO_STEP_DOWN,
@@ -253,12 +253,14 @@ fn evict(world: &World<'_>, kind: Pool, pod: &Pod, healthy: bool) -> Decision {
             });
         }
     }
-    let no_budget = no_budget(world, kind).filter(|wait| healthy || !is_exhausted(wait));
+    let by = downtime::removal(world.run, world.observed);
+    let uses_budget = healthy && by == ReleaseBy::Eviction;
+    let no_budget = no_budget(world, kind).filter(|wait| uses_budget || !is_exhausted(wait));
     no_budget.unwrap_or_else(|| {
         Decision::Act(Action::Release {
             pool: kind,
             pod: pod.pod.clone(),
-            by: ReleaseBy::Eviction,
+            by,
         })
     })
 }

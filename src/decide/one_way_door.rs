@@ -85,6 +85,8 @@ pub fn opens(action: &Action, run: &RunRecord, observed: &Observation) -> bool {
     };
     let voters: Vec<&Pod> = observed.candidates_for_leader().collect();
     let alone = voters.iter().all(|pod| pod.pod.name == *leaves);
+    // Restarting one of two voters forces an election, which the new server can win.
+    let forces_election = run.target.replicas == 2 && run.blue_green.is_none();
     let mut leaders = leadership::claimants(observed).peekable();
     // What comes back new may be what a quorum lacks, and lead.
     let leaderless = leaders.peek().is_none();
@@ -92,7 +94,8 @@ pub fn opens(action: &Action, run: &RunRecord, observed: &Observation) -> bool {
     let another = voters
         .iter()
         .any(|pod| pod.pod.name != *leaves && is_new(pod));
-    door_ahead(run) && ((restarts && (alone || leaderless)) || (leads && another))
+    door_ahead(run)
+        && ((restarts && (alone || leaderless || forces_election)) || (leads && another))
 }
 
 /// The pod whose replacement would let somebody lead again, where every voter
@@ -191,6 +194,7 @@ mod tests {
         assert!(opens(&record, &world.run, &world.observed));
         world.run.newest_active = Some("2.7.2".parse().expect("a version"));
         assert!(!opens_by(&world, true, 0), "it is behind us");
+        assert!(opens_by(&Example::of("2.6.2", 2), false, 1), "it may win");
         assert!(
             opens_by(&Example::of("2.6.2", 1), false, 0),
             "it comes back new"

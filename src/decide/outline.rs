@@ -2,6 +2,7 @@
 //! is driven by.
 
 use crate::model::{
+    action::ReleaseBy,
     intent::Order,
     names::{ClusterRef, PodName, Pool},
     observation::Observation,
@@ -13,7 +14,7 @@ use crate::model::{
 
 use super::{
     at_rest::asks_for_target,
-    gates, leadership,
+    downtime, gates, leadership,
     order_choice::expected_moves,
     outline_colours,
     preparing::runs_the_target,
@@ -238,7 +239,12 @@ impl Draft<'_> {
             if last == Some(ordinal) {
                 self.last_voter(&pod, alone);
             }
-            let downtime = if alone {
+            let is_pair = kind == Pool::Voters && workload.replicas == 2;
+            if is_pair && !is_led_by_the_new && is_one_way(&run.from, &run.target.version) {
+                // The restart forces an election, which the new server can win.
+                self.point_of_no_return.get_or_insert(self.steps.len());
+            }
+            let downtime = if alone || is_pair {
                 ": the cluster is down while it restarts"
             } else {
                 ""
@@ -251,9 +257,19 @@ impl Draft<'_> {
                 continue;
             }
             let evicted = kind == Pool::Voters && self.is_passed_over(ordinal);
+            let is_deleted = downtime::removal(run, self.observed) == ReleaseBy::Deletion;
+            let budget = self.observed.budget.as_ref().filter(|_| is_deleted);
+            let how = budget.map_or_else(String::new, |budget| {
+                let name = &budget.name;
+                format!(
+                    "; delete the pod, because PodDisruptionBudget {name} never allows an eviction"
+                )
+            });
             self.steps.push(PlanStep {
-                text: format!("replace {pod}{downtime}"),
-                writes: Some(if run.follows_template() || run.is_restart() {
+                text: format!("replace {pod}{downtime}{how}"),
+                writes: Some(if is_deleted {
+                    format!("pod/{pod} deletion")
+                } else if run.follows_template() || run.is_restart() {
                     format!("pod/{pod} eviction")
                 } else if evicted {
                     format!("pod/{pod} eviction, {statefulset} OnDelete until it is back")
@@ -296,7 +312,7 @@ impl Draft<'_> {
     fn last_voter(&mut self, pod: &PodName, alone: bool) {
         let one_way = is_one_way(&self.run.from, &self.run.target.version);
         if one_way {
-            self.point_of_no_return = Some(self.steps.len());
+            self.point_of_no_return.get_or_insert(self.steps.len());
         }
         if !alone {
             let forward = if one_way {

@@ -1,6 +1,7 @@
 //! The verbs a run needs, for preflight's access reviews.
 
 use crate::model::{
+    action::ReleaseBy,
     cluster::Cluster,
     record::RunRecord,
     rights::{Condition, NEEDS, Purpose, Role},
@@ -33,6 +34,16 @@ pub struct Access {
 /// The verbs the run uses, each once, with what for.
 #[must_use]
 pub fn permissions(resource: &Cluster, access: &Access, run: &RunRecord) -> Vec<Permission> {
+    permissions_with(resource, access, run, ReleaseBy::Eviction)
+}
+
+/// The same for a run that removes pods in the given way.
+pub(crate) fn permissions_with(
+    resource: &Cluster,
+    access: &Access,
+    run: &RunRecord,
+    removal: ReleaseBy,
+) -> Vec<Permission> {
     let purpose = if run.blue_green.is_some() {
         Purpose::BlueGreen
     } else {
@@ -49,6 +60,7 @@ pub fn permissions(resource: &Cluster, access: &Access, run: &RunRecord) -> Vec<
         Condition::Operated => resource.chart.is_none(),
         Condition::OnTheLease => resource.chart.is_some(),
         Condition::SetsImage => run.template_image.is_some(),
+        Condition::DeletesPods => removal == ReleaseBy::Deletion,
     };
     let config = resource.config_map();
     let needs = NEEDS

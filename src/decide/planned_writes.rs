@@ -1,6 +1,6 @@
 //! One of each kind of write a run will make, for preflight's dry runs.
 
-use super::blue_green::must_retain;
+use super::{blue_green::must_retain, downtime};
 use crate::model::{
     action::{Action, Hold, ReleaseBy},
     blue_green::{BlueGreenPhase, BlueGreenStatus},
@@ -28,7 +28,7 @@ pub fn writes(run: &RunRecord, observed: &Observation) -> Vec<Action> {
                 image: run.target.image.clone(),
             });
         let voters = observed.workload(Pool::Voters);
-        let eviction = voters.and_then(|voters| release(Pool::Voters, voters));
+        let eviction = voters.and_then(|voters| release(run, observed, Pool::Voters, voters));
         let mut writes: Vec<Action> = [begin].into_iter().chain(image).chain(eviction).collect();
         if !run.follows_template() {
             writes.extend([Action::TakeLock { displaced: None }, Action::Complete]);
@@ -78,19 +78,24 @@ fn of_pool(run: &RunRecord, observed: &Observation, pool: Pool) -> Vec<Action> {
         pool,
         image: run.target.image.clone(),
     });
-    writes.extend(release(pool, workload));
+    writes.extend(release(run, observed, pool, workload));
     writes.push(Action::Unhold { pool });
     writes
 }
 
 /// The release of one pod, where one is there.
-fn release(pool: Pool, workload: &Workload) -> Option<Action> {
+fn release(
+    run: &RunRecord,
+    observed: &Observation,
+    pool: Pool,
+    workload: &Workload,
+) -> Option<Action> {
     let pod = workload.pods.iter().find(|pod| !pod.terminating)?;
     Some(Action::Release {
         pool,
         pod: pod.pod.clone(),
         by: if pool == Pool::Voters {
-            ReleaseBy::Eviction
+            downtime::removal(run, observed)
         } else {
             ReleaseBy::Partition(workload.replicas)
         },

@@ -14,7 +14,7 @@ use crate::model::{
     workload::Workload,
 };
 
-use super::{leadership, world::World};
+use super::{downtime, leadership, world::World};
 
 /// What speaks against taking a voter away now: a voter that is no pod, or too
 /// few alive. `down` is the one that is to be taken, where it is down already.
@@ -26,8 +26,8 @@ pub fn margin(world: &World<'_>, down: Option<&PodName>) -> Option<Blocker> {
     }
     let membership = world.observed.membership.known()?;
     let count = membership.voters().count();
-    // The only voter goes down by consent (`--allow-downtime`).
-    if count <= 1 {
+    // One or two voters lose quorum by consent (`--allow-downtime`).
+    if count <= 1 || (count == 2 && downtime::is_accepted(world.run)) {
         return None;
     }
     let alive = alive(membership, world.observed)

@@ -18,7 +18,7 @@
 //! coming back.
 
 use crate::model::{
-    action::{Action, Hold, ReleaseBy},
+    action::{Action, Hold},
     blocker::Blocker,
     names::Pool,
     node::NodeView,
@@ -115,7 +115,7 @@ pub(super) fn held(
     // A refused eviction is tried again in seconds, one that waits for an entry
     // comes with it, and a question is asked in this same pass.
     let evicts = match &decision {
-        Decision::Act(Action::Release { by, .. }) => *by == ReleaseBy::Eviction,
+        Decision::Act(Action::Release { by, .. }) => by.is_direct(),
         Decision::Wait { blockers } => blockers.iter().all(|blocker| {
             matches!(
                 blocker,

@@ -109,6 +109,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                         kube.set_partition(workload, *partition, mode).await?;
                     }
                     ReleaseBy::Eviction => kube.evict(pod, mode).await?,
+                    ReleaseBy::Deletion => kube.delete_pod(pod, mode).await?,
                 }
             }
             Action::StepDown { node } => self.step_down(node, observed, cluster).await?,

@@ -54,10 +54,10 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
         Ok(cluster) => colours::named(ports, cluster).await,
         Err(error) => return blind(clock, error.to_string()),
     };
-    let (voters, read_replicas, disruptions_allowed, active_jobs, colours, hook) = futures::join!(
+    let (voters, read_replicas, budget, active_jobs, colours, hook) = futures::join!(
         kube.workload(&cluster, Pool::Voters, freshness),
         kube.workload(&cluster, Pool::ReadReplicas, freshness),
-        kube.disruptions_allowed(&cluster),
+        kube.budget(&cluster),
         kube.active_jobs(&cluster),
         colours::of_run(ports, &cluster, freshness, known.parts),
         colours::hook(ports, &cluster, colours::has_run(&cluster)),
@@ -87,7 +87,8 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
         nodes: names.iter().cloned().zip(answers).collect(),
         candidates: BTreeMap::new(),
         membership: Fact::Unknown("no leader is agreed on".to_owned()),
-        disruptions_allowed: disruptions_allowed.into(),
+        budget: budget.as_ref().ok().cloned().flatten(),
+        disruptions_allowed: budget.map(|it| it.map(|budget| budget.allowed)).into(),
         active_jobs: active_jobs.into(),
     };
     if clock.monotonic().saturating_sub(read) > PODS_AGE {
@@ -182,6 +183,7 @@ pub(super) fn blind<C: Clock>(clock: &C, why: String) -> Observation {
         candidates: BTreeMap::new(),
         membership: Fact::Unknown(why.clone()),
         disruptions_allowed: Fact::Unknown(why.clone()),
+        budget: None,
         active_jobs: Fact::Unknown(why),
     }
 }

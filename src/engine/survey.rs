@@ -7,8 +7,8 @@ use futures::future::join_all;
 
 use crate::{
     decide::{
-        leadership,
-        permissions::{Access, permissions},
+        downtime, leadership,
+        permissions::{Access, permissions_with},
         planned_writes,
     },
     model::{
@@ -48,7 +48,10 @@ pub async fn survey<K: Kube, B: BaoNodes, C: Clock>(
         observed.hook = colours::hook(ports, cluster, true).await.into();
     }
     let cluster = observed.cluster.known();
-    let wanted = cluster.map_or_else(Vec::new, |cluster| permissions(cluster, access, run));
+    let removal = downtime::removal(run, &observed);
+    let wanted = cluster.map_or_else(Vec::new, |cluster| {
+        permissions_with(cluster, access, run, removal)
+    });
     let leader = leadership::leader(&observed)
         .map(|leader| leader.pod.clone())
         .map_err(|blocker| blocker.to_string());

@@ -3,16 +3,21 @@
 use std::rc::Rc;
 
 use k8s_openapi::api::{core::v1::Pod, policy::v1::PodDisruptionBudget};
-use kube::core::{Selector, SelectorExt};
+use kube::{
+    ResourceExt,
+    core::{Selector, SelectorExt},
+};
 
-/// How many of these servers may be evicted now: the least that a budget allows
-/// that selects one of them, by the labels it has, whoever made either. `None`
-/// when no budget does.
-pub(super) fn allowed(
+use super::errors::clean;
+use crate::model::budget::DisruptionBudget;
+
+/// The most restrictive budget whose selector matches one of these servers, if any.
+pub(super) fn strictest(
     budgets: &[Rc<PodDisruptionBudget>],
     pods: &[Rc<Pod>],
     read_replicas: &str,
-) -> Option<i32> {
+    replicas: u32,
+) -> Option<DisruptionBudget> {
     budgets
         .iter()
         .filter(|budget| {
@@ -23,8 +28,24 @@ pub(super) fn allowed(
                     .any(|labels| selector.matches(labels))
             })
         })
-        .map(|budget| budget.status.as_ref().map_or(0, |s| s.disruptions_allowed))
-        .min()
+        .map(|budget| parse(budget, replicas))
+        .min_by_key(|budget| (budget.allowed, !budget.never_allows))
+}
+
+fn parse(budget: &PodDisruptionBudget, replicas: u32) -> DisruptionBudget {
+    let status = budget.status.clone().unwrap_or_default();
+    let is_current = status.observed_generation >= budget.metadata.generation;
+    // With an integer minAvailable, expectedPods counts only the pods that exist now.
+    let pods = i64::from(status.expected_pods).max(replicas.into());
+    DisruptionBudget {
+        name: clean(&budget.name_any()),
+        allowed: status.disruptions_allowed,
+        healthy: status.current_healthy,
+        required: status.desired_healthy,
+        never_allows: is_current
+            && status.disruptions_allowed < 1
+            && i64::from(status.desired_healthy) >= pods.max(1),
+    }
 }
 
 fn selector(budget: &PodDisruptionBudget) -> Option<Selector> {
@@ -63,6 +84,24 @@ mod tests {
     }
 
     #[test]
+    fn only_a_budget_that_requires_every_replica_never_allows_an_eviction() {
+        let never = |required: i32, expected: i32, observed: i64| {
+            let budget = json!({
+                "metadata": { "generation": 2 },
+                "status": {
+                    "disruptionsAllowed": 0, "currentHealthy": 2, "desiredHealthy": required,
+                    "expectedPods": expected, "observedGeneration": observed,
+                },
+            });
+            parse(&serde_json::from_value(budget).expect("a budget"), 3).never_allows
+        };
+        assert!(never(3, 3, 2));
+        assert!(!never(2, 3, 2), "one pod is not Ready");
+        assert!(!never(2, 2, 2), "one pod is missing");
+        assert!(!never(3, 3, 1), "the status is out of date");
+    }
+
+    #[test]
     fn budgets_count_by_the_labels_that_the_pods_have() {
         let pods = [
             pod(
@@ -73,7 +112,9 @@ mod tests {
             pod(("StatefulSet", "prod-read"), &json!({ "role": "read" })),
         ];
         let by = |labels: &Value, allowed| budget(&json!({ "matchLabels": labels }), allowed);
-        let allowed = |budgets: &[Rc<PodDisruptionBudget>]| allowed(budgets, &pods, "prod-read");
+        let allowed = |budgets: &[Rc<PodDisruptionBudget>]| {
+            strictest(budgets, &pods, "prod-read", 3).map(|budget| budget.allowed)
+        };
         assert_eq!(allowed(&[]), None);
         let other = by(&json!({ "openbao.org/cluster": "prod" }), 0);
         assert_eq!(allowed(&[Rc::clone(&other)]), None);

@@ -17,6 +17,7 @@ use super::{
 use crate::{
     model::{
         action::Hold,
+        budget::DisruptionBudget,
         claim::MountedClaim,
         cluster::Cluster,
         kube_node::KubeNode,
@@ -62,6 +63,10 @@ impl<C: Clock + 'static> Workloads for Kube<C> {
     }
 
     async fn disruptions_allowed(&self, cluster: &Cluster) -> Result<Option<i32>, PortError> {
+        Ok(self.budget(cluster).await?.map(|budget| budget.allowed))
+    }
+
+    async fn budget(&self, cluster: &Cluster) -> Result<Option<DisruptionBudget>, PortError> {
         self.watches.catch_up().await;
         let budgets = match self.watches.read(|kinds| kinds.budgets.copy.list()) {
             Some(budgets) => budgets,
@@ -73,7 +78,12 @@ impl<C: Clock + 'static> Workloads for Kube<C> {
         };
         let pods = self.pods(Freshness::Watched).await?;
         let read = statefulsets::name(cluster, Pool::ReadReplicas);
-        Ok(budgets::allowed(&budgets, &pods, &read))
+        Ok(budgets::strictest(
+            &budgets,
+            &pods,
+            &read,
+            cluster.spec.replicas,
+        ))
     }
 
     async fn active_jobs(&self, _cluster: &Cluster) -> Result<Vec<String>, PortError> {
@@ -151,6 +161,12 @@ impl<C: Clock + 'static> Workloads for Kube<C> {
             }
             Err(error) => Err(port_error(&what, error)),
         }
+    }
+
+    async fn delete_pod(&self, pod: &PodRef, mode: WriteMode) -> Result<(), PortError> {
+        let path = core_path(&self.reference.namespace, "pods", pod.name.as_str());
+        let what = format!("pod {}", pod.name);
+        wire::delete(&self.locked, &what, &path, &pod.uid, mode).await
     }
 
     async fn unhold(&self, workload: &Workload, mode: WriteMode) -> Result<(), PortError> {

@@ -273,6 +273,16 @@ pub enum ReleaseBy {
     Partition(u32),
     /// An eviction with the pod's UID as its precondition.
     Eviction,
+    /// A deletion with the pod's UID as its precondition. Only with `--allow-downtime`, if
+    /// the disruption budget never allows an eviction.
+    Deletion,
+}
+
+impl ReleaseBy {
+    /// Whether baoctl removes the pod itself, instead of the StatefulSet controller.
+    pub(crate) const fn is_direct(self) -> bool {
+        matches!(self, Self::Eviction | Self::Deletion)
+    }
 }
 
 impl Action {

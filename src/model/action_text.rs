@@ -43,6 +43,7 @@ impl fmt::Display for Action {
                     write!(f, "release {pod} with partition {partition}")
                 }
                 ReleaseBy::Eviction => write!(f, "release {pod} by eviction"),
+                ReleaseBy::Deletion => write!(f, "delete pod {pod}"),
             },
             Self::WritePhase { status } => match &status.phase {
                 Some(phase) => write!(f, "write phase {phase}"),

@@ -8,6 +8,7 @@ mod blocker_code;
 mod blocker_text;
 pub mod blue_green;
 pub mod blue_green_run;
+pub mod budget;
 pub mod certificate;
 pub mod chart;
 pub mod claim;

@@ -6,6 +6,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{
+    budget::DisruptionBudget,
     cluster::Cluster,
     colour_parts::ColourParts,
     fact::Fact,
@@ -48,6 +49,9 @@ pub struct Observation {
     pub candidates: BTreeMap<PodName, Fact<bool>>,
     /// Evictions the disruption budget allows now; `None` without a budget.
     pub disruptions_allowed: Fact<Option<i32>>,
+    /// The budget that `disruptions_allowed` comes from, if one was read.
+    #[serde(default)]
+    pub budget: Option<DisruptionBudget>,
     /// Unfinished Jobs of the operator for this cluster (component upgrade or
     /// backup).
     pub active_jobs: Fact<Vec<String>>,

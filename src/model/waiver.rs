@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 pub enum Waiver {
     /// `--ignore-check ID`: a preflight check that failed or could not be made.
     IgnoreCheck(String),
-    /// `--allow-downtime`: a cluster of one voter goes down while it restarts.
+    /// `--allow-downtime`: a cluster of one or two voters is down while a pod restarts.
     AllowDowntime,
     /// `--allow-no-snapshot`: go on although the resource demands one.
     AllowNoSnapshot,

@@ -21,6 +21,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 
 use crate::model::{
     action::Hold,
+    budget::DisruptionBudget,
     claim::MountedClaim,
     cluster::Cluster,
     fact::Fact,
@@ -81,6 +82,15 @@ pub trait Workloads {
     /// `status.disruptionsAllowed` of the cluster's budget; `None` without one.
     async fn disruptions_allowed(&self, cluster: &Cluster) -> Result<Option<i32>, PortError>;
 
+    /// The most restrictive budget that selects a voter; `None` without one.
+    async fn budget(&self, cluster: &Cluster) -> Result<Option<DisruptionBudget>, PortError> {
+        let allowed = self.disruptions_allowed(cluster).await?;
+        Ok(allowed.map(|allowed| DisruptionBudget {
+            allowed,
+            ..DisruptionBudget::default()
+        }))
+    }
+
     /// Names of unfinished Jobs of the operator's for this cluster.
     async fn active_jobs(&self, cluster: &Cluster) -> Result<Vec<String>, PortError>;
 
@@ -121,6 +131,13 @@ pub trait Workloads {
     /// Evicts exactly this incarnation of a pod; a plain delete with the same
     /// precondition where the API server has no eviction.
     async fn evict(&self, pod: &PodRef, mode: WriteMode) -> Result<(), PortError>;
+
+    /// Deletes a pod with its UID as the precondition. This bypasses disruption budgets.
+    async fn delete_pod(&self, pod: &PodRef, _mode: WriteMode) -> Result<(), PortError> {
+        Err(PortError::Other(format!(
+            "this adapter cannot delete pod {pod}"
+        )))
+    }
 
     /// `RollingUpdate` with partition 0, and no maintenance annotation of ours.
     async fn unhold(&self, workload: &Workload, mode: WriteMode) -> Result<(), PortError>;

@@ -18,6 +18,10 @@ pub(super) fn is_write(request: &Request<Bytes>) -> bool {
         .uri()
         .query()
         .is_some_and(|query| query.contains("dryRun="));
+    // A deletion has its options in the body.
+    let options = (request.method() == Method::DELETE).then(|| request.body());
+    let options = options.and_then(|body| serde_json::from_slice::<Value>(body).ok());
+    let tried = tried || options.is_some_and(|options| options["dryRun"][0] == "All");
     request.method() != Method::GET
         && !tried
         && !path.contains("accessreviews")

@@ -16,6 +16,7 @@ pub(super) fn begun(action: &Action) -> String {
                 format!("releasing {pod}, partition {partition}")
             }
             ReleaseBy::Eviction => format!("releasing {pod} by eviction"),
+            ReleaseBy::Deletion => format!("deleting pod {pod} (--allow-downtime)"),
         },
         Action::ClearFailure { pod } => {
             format!("clearing the operator's failure: it replaces {pod} itself then")

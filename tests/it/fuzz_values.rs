@@ -195,6 +195,7 @@ fn survey(config: String) -> Survey {
             candidates: std::collections::BTreeMap::new(),
             membership: unknown(),
             disruptions_allowed: unknown(),
+            budget: None,
             active_jobs: unknown(),
         },
         server_version: unknown(),

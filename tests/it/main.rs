@@ -17,6 +17,7 @@ mod cli; // the binary as it is typed
 mod compatibility; // released interfaces and stored data still work
 mod completion; // what a shell offers on Tab, and one value for a script
 mod documents; // pipelines and documents say only what the program accepts
+mod downtime;
 mod exit_codes; // every exit code of the table is one a process ends with
 mod fuzz; // how input is spoilt, and what has to hold all the same
 mod fuzz_bao; // every answer of OpenBao's, spoilt, and snapshots that are none

@@ -208,7 +208,7 @@ impl Drive {
             Action::SetImage { .. } => Act::SetImage,
             Action::StepDown { node } => Act::StepDown(self.fixed.ordinal(node)),
             Action::Release { pod, by, .. } => match by {
-                ReleaseBy::Eviction => Act::Evict(self.fixed.ordinal(pod)),
+                ReleaseBy::Eviction | ReleaseBy::Deletion => Act::Evict(self.fixed.ordinal(pod)),
                 ReleaseBy::Partition(to) => Act::Lower(self.fixed.ordinal(pod), small(*to)),
             },
             Action::Unhold { .. } => Act::Unhold,

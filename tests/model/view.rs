@@ -155,6 +155,7 @@ impl Fixed {
                 assumed: false,
             }),
             disruptions_allowed: Fact::Known(None),
+            budget: None,
             active_jobs: Fact::Known(Vec::new()),
         };
         Self {

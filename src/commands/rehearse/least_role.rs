@@ -197,6 +197,7 @@ fn an_upgrade_of_the_helm_chart_needs_exactly_its_role() {
     for chart in [chart, &format!("{chart}\nsetImage: true")] {
         let upgrades = [
             (chart, ExitCode::Ok),
+            (&with_one_replica(chart, ""), ExitCode::Ok),
             (&format!("{chart}\n{FAULT}"), ExitCode::Halted),
         ];
         assert_eq!(
@@ -204,6 +205,32 @@ fn an_upgrade_of_the_helm_chart_needs_exactly_its_role() {
             REAL.map(str::to_owned).into(),
             "{chart}"
         );
+    }
+}
+
+fn with_one_replica(chart: &str, more: &str) -> String {
+    let chart = chart.replace(
+        "strategy:",
+        &format!("replicas: 1, leader: 0, {more}strategy:"),
+    );
+    format!("{chart}\nwaivers: [allowDowntime]")
+}
+
+#[test]
+fn deleting_pods_is_required_only_if_the_budget_never_allows_an_eviction() {
+    let chart = "to: 2.7.2\ncluster: { strategy: chart }";
+    for (text, code) in [
+        (with_one_replica(chart, ""), ExitCode::PreflightFailed),
+        (with_one_replica(chart, "budget: false, "), ExitCode::Ok),
+        (format!("{chart}\nwaivers: [allowDowntime]"), ExitCode::Ok),
+    ] {
+        let least = Least::of(Purpose::Rolling, &text);
+        let mut older = least.role.clone();
+        for rule in &mut older.rules {
+            rule.verbs.retain(|verb| *verb != "delete");
+        }
+        least.world.lock().kubernetes.bind_role(USER, older);
+        assert_eq!(least.upgrade(), code, "{text}");
     }
 }
 

@@ -1,12 +1,15 @@
 //! Whether the disruption budget lets a pod be evicted.
 
-use crate::model::{fact::Fact, finding::Finding, intent::Order};
+use crate::{
+    decide::downtime,
+    model::{budget::DisruptionBudget, fact::Fact, finding::Finding, intent::Order},
+};
 
 use super::Preflight;
 
+const ID: &str = "workload.disruption-budget";
+
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "workload.disruption-budget";
-    let evicts = preflight.run.order == Order::LeaderLast;
     match &preflight.survey.observed.disruptions_allowed {
         Fact::Unknown(why) => Finding::unknown(ID, format!("the budget could not be read: {why}")),
         Fact::Known(None) if preflight.run.target.replicas >= 3 => {
@@ -16,10 +19,47 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
         Fact::Known(Some(allowed)) if *allowed >= 1 => {
             Finding::pass(ID, format!("{allowed} disruption allowed"))
         }
-        Fact::Known(Some(_)) if preflight.resuming || !evicts => {
-            Finding::warn(ID, "the budget allows no disruption now")
-        }
-        Fact::Known(Some(_)) => Finding::fail(ID, "the budget allows no disruption now")
-            .remedy("a drain or another eviction may be under way; see `kubectl get pdb`"),
+        Fact::Known(Some(_)) => exhausted(preflight),
     }
+}
+
+fn exhausted(preflight: &Preflight<'_>) -> Finding {
+    let (run, observed) = (preflight.run, &preflight.survey.observed);
+    let message = match &observed.budget {
+        Some(budget) if budget.never_allows => budget.to_string(),
+        Some(budget) => format!("the budget allows no disruption now: {budget}"),
+        None => "the budget allows no disruption now".to_owned(),
+    };
+    let needs_deletion = downtime::needs_deletion(run, observed);
+    if needs_deletion && downtime::is_accepted(run) {
+        let message = format!("{message}; with --allow-downtime, baoctl deletes each pod instead");
+        return Finding::warn(ID, message);
+    }
+    if preflight.resuming || run.order != Order::LeaderLast {
+        return Finding::warn(ID, message);
+    }
+    let finding = Finding::fail(ID, message);
+    match &observed.budget {
+        _ if needs_deletion => finding
+            .remedy("pass --allow-downtime, and baoctl deletes each pod instead of evicting it"),
+        Some(budget) => finding.remedy(remedy(preflight, budget)),
+        None => finding,
+    }
+}
+
+fn remedy(preflight: &Preflight<'_>, budget: &DisruptionBudget) -> String {
+    let (namespace, name) = (&preflight.intent.cluster.namespace, &budget.name);
+    if !budget.never_allows {
+        return format!(
+            "see which pods the budget selects: kubectl -n {namespace} describe pdb {name}"
+        );
+    }
+    let value = if preflight.run.follows_template() {
+        " (the Helm chart's value is server.ha.disruptionBudget.maxUnavailable)"
+    } else {
+        ""
+    };
+    format!(
+        "let the budget allow one unavailable pod{value}: kubectl -n {namespace} edit pdb {name}"
+    )
 }

@@ -1,7 +1,7 @@
 //! Checks of the raft cluster.
 
 use crate::{
-    decide::{in_the_way::give_vote, leadership, quorum},
+    decide::{downtime, in_the_way::give_vote, leadership, quorum},
     model::{
         blocker::Blocker,
         finding::Finding,
@@ -219,6 +219,9 @@ fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
         if voters == 1 {
             return Finding::skipped(ID, "one voter");
         }
+        if (voters, serving) == (2, 2) && downtime::is_unavoidable(preflight.run) {
+            return Finding::skipped(ID, "two voters; see workload.downtime");
+        }
         if serving > needed {
             Finding::pass(
                 ID,
@@ -237,7 +240,11 @@ fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
                 ID,
                 format!("{serving} of {voters} serve and {needed} are needed: none may be missing"),
             )
-            .remedy("bring every voter back first")
+            .remedy(if serving == voters {
+                "add a third voter first"
+            } else {
+                "bring every voter back first"
+            })
         }
     })
 }

@@ -41,6 +41,12 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
             )
             .remedy("accept it with --allow-downtime"),
             (1, true) => Finding::warn("workload.downtime", "one voter only: downtime accepted"),
+            (2, false) => Finding::fail(
+                "workload.downtime",
+                "two voters only: quorum requires both, so the cluster is down while each restarts",
+            )
+            .remedy("pass --allow-downtime, or scale the cluster to three replicas first"),
+            (2, true) => Finding::warn("workload.downtime", "two voters only: downtime accepted"),
             _ => Finding::pass("workload.downtime", "the cluster keeps serving"),
         }
     });

@@ -3,6 +3,7 @@
 use crate::{
     model::{
         action::Hold,
+        budget::DisruptionBudget,
         claim::MountedClaim,
         cluster::Cluster,
         kube_node::KubeNode,
@@ -34,6 +35,10 @@ impl<P: Workloads, C: Clock> Workloads for WithDeadlines<'_, P, C> {
 
     async fn disruptions_allowed(&self, cluster: &Cluster) -> Result<Option<i32>, PortError> {
         within(self.clock, self.api, self.port.disruptions_allowed(cluster)).await
+    }
+
+    async fn budget(&self, cluster: &Cluster) -> Result<Option<DisruptionBudget>, PortError> {
+        within(self.clock, self.api, self.port.budget(cluster)).await
     }
 
     async fn active_jobs(&self, cluster: &Cluster) -> Result<Vec<String>, PortError> {
@@ -95,6 +100,10 @@ impl<P: Workloads, C: Clock> Workloads for WithDeadlines<'_, P, C> {
 
     async fn evict(&self, pod: &PodRef, mode: WriteMode) -> Result<(), PortError> {
         within(self.clock, self.api, self.port.evict(pod, mode)).await
+    }
+
+    async fn delete_pod(&self, pod: &PodRef, mode: WriteMode) -> Result<(), PortError> {
+        within(self.clock, self.api, self.port.delete_pod(pod, mode)).await
     }
 
     async fn unhold(&self, workload: &Workload, mode: WriteMode) -> Result<(), PortError> {

@@ -22,6 +22,7 @@ impl ClusterKind {
             Self::OpenBaoCluster => &[
                 Condition::StepDownJob,
                 Condition::OnTheLease,
+                Condition::DeletesPods,
                 Condition::SetsImage,
             ],
             Self::StatefulSet => &[

@@ -75,11 +75,13 @@ pub enum Condition {
     OnTheLease,
     /// Nobody does, and `--set-image` writes the template.
     SetsImage,
+    /// The Helm chart's budget never allows an eviction, and `--allow-downtime` was given.
+    DeletesPods,
 }
 
 use Condition::{
-    CaFromSecret, Hook, Login, OnTheLease, Operated, OwnWrites, PortForward, Releases, SetsImage,
-    StepDownJob,
+    CaFromSecret, DeletesPods, Hook, Login, OnTheLease, Operated, OwnWrites, PortForward, Releases,
+    SetsImage, StepDownJob,
 };
 
 const ALL: &[Purpose] = &Purpose::ALL;
@@ -152,6 +154,7 @@ pub const NEEDS: &[Need] = &[
     any("", "pods/log", &["get"], LOOKS, EXPLAIN),
     any("", "events", &["list"], LOOKS, EXPLAIN),
     any("", "pods/eviction", &["create"], UPGRADES, "to release a pod").only(&[Releases]),
+    any("", "pods", &["delete"], UPGRADES, "for --allow-downtime with one or two replicas").only(&[DeletesPods]),
     // WebSocket streams begin with GET; newer servers ask for create too
     // (kubernetes#134577).
     any("", "pods/portforward", &["get", "create"], LOOKS, "to reach the nodes")

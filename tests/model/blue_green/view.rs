@@ -216,6 +216,7 @@ impl Fixed {
             candidates: BTreeMap::new(),
             membership: Fact::Known(self.members(s)),
             disruptions_allowed: Fact::Known(None),
+            budget: None,
             active_jobs: Fact::Known(Vec::new()),
         };
         for (i, name) in (0..).zip(&self.names) {
