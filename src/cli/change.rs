@@ -9,7 +9,7 @@ use crate::model::{
     waiver::Waiver,
 };
 
-use super::{access::AccessArgs, duration, reports::ReportArgs};
+use super::{access::AccessArgs, duration, reports::ReportArgs, verify::VerifyArgs};
 
 /// What every command that changes a cluster takes.
 #[derive(Debug, Clone, Args)]
@@ -17,6 +17,9 @@ pub struct ChangeArgs {
     /// How the run goes.
     #[command(flatten)]
     pub run: RunArgs,
+    /// The smoke test.
+    #[command(flatten)]
+    pub(crate) verify: VerifyArgs,
     /// Waivers.
     #[command(flatten)]
     pub waivers: WaiverArgs,

@@ -20,6 +20,7 @@ pub mod resume;
 pub mod status;
 pub mod target;
 pub mod upgrade;
+pub(crate) mod verify;
 
 use std::{env, ffi::OsString, time::Duration};
 

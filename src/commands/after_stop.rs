@@ -18,20 +18,21 @@ pub(super) fn next_of(
     cluster: &ClusterRef,
     on: &str,
 ) -> Vec<String> {
+    let verify = run.verify_flag();
     let mut next = match why {
         StopReason::AtTheDoor => vec![
             run.resume_line(cluster),
             how_to_go_back(run, on, &run.resume_line(cluster)),
         ],
         StopReason::Reached(Until::Ready) => vec![
-            format!("baoctl upgrade promote {on}"),
+            format!("baoctl upgrade promote {on}{verify}"),
             format!("baoctl upgrade abort {on}"),
         ],
         StopReason::Reached(_) if is_one_way(&run.from, &run.target.version) => {
-            vec![format!("baoctl upgrade promote {on}")]
+            vec![format!("baoctl upgrade promote {on}{verify}")]
         }
         StopReason::Reached(_) => vec![
-            format!("baoctl upgrade promote {on}"),
+            format!("baoctl upgrade promote {on}{verify}"),
             format!("baoctl upgrade rollback {on}"),
         ],
         StopReason::HandedOver => {

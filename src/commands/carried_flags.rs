@@ -7,10 +7,11 @@ use crate::{
     cli::{
         Cli, Command,
         access::AccessArgs,
-        change::{ChangeArgs, LockArgs, OperatorAccount, RunArgs, StepDownArg},
+        change::{ChangeArgs, LockArgs, OperatorAccount, StepDownArg},
         kind::KindArg,
         program,
         target::TargetArgs,
+        verify,
     },
     decide::limits::START_TIMEOUT,
     event::{Event, EventKind},
@@ -50,6 +51,8 @@ pub(super) struct CarriedFlags {
     step_down: String,
     /// How long a new pod may take.
     start_timeout: String,
+    /// How long the `--verify` command may take.
+    verify_timeout: String,
     /// What is typed in place of `baoctl`.
     plugin: Option<String>,
 }
@@ -82,8 +85,8 @@ impl CarriedFlags {
             _ => None,
         };
         let run = match &cli.command {
-            Command::Upgrade(typed) => Some(&typed.change().run),
-            Command::Resume(typed) => Some(&typed.change.run),
+            Command::Upgrade(typed) => Some(typed.change()),
+            Command::Resume(typed) => Some(&typed.change),
             _ => None,
         };
         Self::of(&cli.target, lock, access).running(run)
@@ -91,7 +94,7 @@ impl CarriedFlags {
 
     /// Of a command that changes a cluster.
     pub(super) fn of_change(target: &TargetArgs, change: &ChangeArgs) -> Self {
-        Self::of(target, Some(&change.lock), Some(&change.access)).running(Some(&change.run))
+        Self::of(target, Some(&change.lock), Some(&change.access)).running(Some(change))
     }
 
     /// Of these flags.
@@ -136,12 +139,18 @@ impl CarriedFlags {
             access: access.map(of_access).unwrap_or_default(),
             step_down: String::new(),
             start_timeout: String::new(),
+            verify_timeout: String::new(),
             plugin: target.plugin.clone(),
         }
     }
 
     /// The same with how a run was to go, where that is not the default.
-    fn running(mut self, run: Option<&RunArgs>) -> Self {
+    fn running(mut self, change: Option<&ChangeArgs>) -> Self {
+        let verify_timeout = change.map(|change| change.verify.verify_timeout);
+        if let Some(other) = verify_timeout.filter(|span| *span != verify::DEFAULT_TIMEOUT) {
+            self.verify_timeout = format!("--verify-timeout {}s", other.as_secs_f64().ceil());
+        }
+        let run = change.map(|change| &change.run);
         if run.is_some_and(|run| run.step_down_via == StepDownArg::Job) {
             "--step-down-via job".clone_into(&mut self.step_down);
         }
@@ -176,6 +185,7 @@ impl CarriedFlags {
             &self.access,
             &self.step_down,
             &self.start_timeout,
+            &self.verify_timeout,
         ];
         if typed.into_iter().all(String::is_empty) {
             return text.to_owned();
@@ -231,6 +241,7 @@ impl CarriedFlags {
             flags.extend(locked.then_some(&self.lock));
             flags.extend(asks_nodes.then_some(&self.access));
             flags.extend(runs.then_some(&self.step_down));
+            flags.extend(runs.then_some(&self.verify_timeout));
             flags.extend((runs && !says_how_long).then_some(&self.start_timeout));
         }
         let typed = flags.into_iter().filter(|flags| !flags.is_empty());

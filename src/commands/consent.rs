@@ -168,7 +168,10 @@ pub(super) fn again(plan: &Plan, request: &Request<'_>) -> String {
         waivers: &plan.waivers,
         snapshot: snapshot.as_deref(),
     };
-    line.to_string()
+    match request.change.verify.verify {
+        Some(_) => format!("{line} --verify COMMAND"),
+        None => line.to_string(),
+    }
 }
 
 /// The flags that one kind of upgrade takes.

@@ -41,6 +41,7 @@ mod show;
 mod signals;
 mod status;
 mod targets;
+mod verify;
 pub mod version;
 mod watch;
 

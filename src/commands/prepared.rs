@@ -7,6 +7,7 @@ use crate::{
         outline::outline,
         preflight::{self, Invoker, Preflight},
         run_choice::{Beginning, RunChoice, choose},
+        verification,
     },
     engine::{Events, StopReason},
     error::Error,
@@ -33,6 +34,7 @@ use super::{
     request::Request,
     run_id::run_id,
     show::Show,
+    verify,
 };
 
 /// What the checks and the question came to.
@@ -91,6 +93,7 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
         }
         RunChoice::EndPause(pause) => return Ok(Prepared::EndPause(pause)),
     };
+    verify::record(&request.change.verify, &mut record, &cluster.reference)?;
     let intent = intent(request, &cluster, &record);
     let overwrites = request.change.run.force;
     if overwrites {
@@ -118,7 +121,10 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
     );
     let (mut survey, findings) = Box::pin(evaluation).await;
     let plan = outline(&record, &survey, &order_reason);
-    let plan = hand_over::plan(plan, request.goal.driver_change());
+    let mut plan = hand_over::plan(plan, request.goal.driver_change());
+    if request.change.verify.verify.is_some() {
+        verification::add_to_plan(&mut plan, &record);
+    }
     if request.dry_run {
         return Ok(planned(request, plan, findings));
     }

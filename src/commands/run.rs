@@ -7,7 +7,7 @@ use tokio::sync::Notify;
 
 use crate::{
     bao::Transport,
-    engine::{End, Engine, Events, Outcome, Stop},
+    engine::{End, Engine, Events, Outcome, Stop, Verifier},
     error::Error,
     model::exit_code::ExitCode,
     ports::Clock,
@@ -27,7 +27,7 @@ use super::{
     request::Request,
     run_id::nonce,
     show::Show,
-    shown, signals,
+    shown, signals, verify,
 };
 
 /// Carries it out.
@@ -64,6 +64,7 @@ pub(super) async fn run(request: Request<'_>) -> Result<ExitCode, Error> {
         nonce: nonce(),
         stop: stop.clone(),
         begun,
+        verifier: verify::verifier(&request.change.verify, &reach.cluster.reference),
     };
     let ended = Box::pin(carry_out(request, &reach, invocation)).await;
     match read_out(read, &stop, &reach.side.clock).await {
@@ -83,6 +84,8 @@ pub(super) struct Invocation {
     pub(super) stop: Stop,
     /// Told when the run itself begins: the checks and the question take none of its time.
     pub(super) begun: Arc<Notify>,
+    /// The `--verify` command.
+    pub(super) verifier: Option<Verifier>,
 }
 
 /// Carries it out on a cluster that is reached, a real one or an embedded one.
@@ -106,6 +109,7 @@ async fn decided<T: Transport, C: Clock + Clone + 'static>(
         nonce,
         stop,
         begun,
+        verifier,
     } = invocation;
     let prepared = {
         let preparing = pin!(prepared(&request, reach, &events, &mut show, &nonce));
@@ -142,7 +146,7 @@ async fn decided<T: Transport, C: Clock + Clone + 'static>(
         step_down: request.change.run.step_down_via.into(),
         nonce,
     };
-    let outcome = show.during(Box::pin(engine.run())).await;
+    let outcome = show.during(Box::pin(engine.run_with(verifier))).await;
     ended(show, reach, outcome)
 }
 

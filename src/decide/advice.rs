@@ -176,6 +176,17 @@ pub fn advice(
             ));
             lines.push(format!("to give green up: baoctl upgrade abort {on}"));
         }
+        HaltReason::VerifyFailed if is_unrecorded(observed) => {
+            lines.push(format!(
+                "nothing was changed; fix the failure, then run: {resume}"
+            ));
+        }
+        HaltReason::VerifyFailed => {
+            lines.push(format!("fix the failure, then run: {resume}"));
+            lines.push(format!(
+                "to continue without the command: baoctl resume {on} --no-verify"
+            ));
+        }
         HaltReason::HookNotOurs => {
             lines.push(format!(
                 "to go on once nobody needs that Job: kubectl -n {} delete job {}, then {resume}",
@@ -288,7 +299,10 @@ pub fn advice(
         HaltReason::ImagePullFailed | HaltReason::CrashLoop
     );
     let possible = led || (replaced && image_in_question);
-    if (pods || green) && possible && !passed && !blue_goes && from != to {
+    let rejected = halt.reason == HaltReason::VerifyFailed
+        && run.abandoned.is_none()
+        && !is_unrecorded(observed);
+    if (pods || green || rejected) && possible && !passed && !blue_goes && from != to {
         // The pod is made again on the way back, too, and meets the same.
         let met_again = halt.reason.is_of_the_surroundings() || (replaced && !image_in_question);
         let when = if met_again && run.blue_green.is_none() {

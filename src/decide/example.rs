@@ -135,6 +135,7 @@ impl Example {
             took_over: false,
             cr_only: false,
             until_no_return: false,
+            verify: false,
             template_image: None,
             restarts: Vec::new(),
             blue_green: None,

@@ -59,6 +59,7 @@ mod template;
 pub mod timeouts;
 mod unpaused;
 mod unseal;
+pub(crate) mod verification;
 pub mod versions;
 pub mod voters_from_logs;
 pub mod world;

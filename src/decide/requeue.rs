@@ -105,6 +105,7 @@ pub(super) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
         | Blocker::NotMember { .. }
         | Blocker::VotePending { .. }
         | Blocker::EndpointsLag { .. }
+        | Blocker::Verifying { .. }
         | Blocker::NotVoter { .. } => RECHECK_NODE,
         Blocker::Unseen { .. }
         | Blocker::OperatorNotPaused

@@ -226,6 +226,9 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
             Duration::from_millis(*limit_ms) + 2 * MINUTE,
             HaltReason::HookFailed,
         ),
+        Blocker::Verifying { limit_ms, .. } => {
+            (Duration::from_millis(*limit_ms), HaltReason::VerifyFailed)
+        }
         Blocker::HookGoing { .. } => (3 * MINUTE, HaltReason::WaitedTooLong),
         Blocker::VolumesGoing { .. } => (5 * MINUTE, HaltReason::VolumesLeft),
         // The controller updates claims at once or never; they are read every 10 s.

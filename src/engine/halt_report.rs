@@ -46,7 +46,12 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
 ) -> (Halt, HaltedOn) {
     let kube = ports.kube;
     let mut image_in_question = true;
-    if let Some(name) = &halt.pod {
+    // The pod is healthy then, and the command's output is the evidence.
+    if let Some(name) = halt
+        .pod
+        .as_ref()
+        .filter(|_| halt.reason != HaltReason::VerifyFailed)
+    {
         if let Some(pod) = observed.pod(name) {
             let blamed = pod_failure::to_blame(pod);
             let mut evidence = kube.evidence(pod, blamed).await;

@@ -29,6 +29,7 @@ mod stop;
 mod stopwatch;
 mod survey;
 mod unpaused;
+mod verification;
 mod voters_from_logs;
 mod with_deadlines;
 
@@ -38,6 +39,7 @@ pub use outcome::{End, Outcome};
 pub use reconcile::Engine;
 pub use stop::{Stop, StopReason, Stopper};
 pub use survey::{catch_up, survey};
+pub(crate) use verification::Verifier;
 pub use with_deadlines::WithDeadlines;
 
 use std::time::Duration;

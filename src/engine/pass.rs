@@ -131,6 +131,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             Decision::Done => return ControlFlow::Break(End::Finished),
             Decision::Halt(halt) => halt,
         };
+        run_state.cancel_verification();
         let end = Box::pin(self.halt(run_state, ownership, halt, &observed)).await;
         ControlFlow::Break(end)
     }
@@ -143,6 +144,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         ownership: &Ownership,
         why: StopReason,
     ) -> ControlFlow<End, Freshness> {
+        run_state.cancel_verification();
         let left = Box::pin(self.leave(run_state, ownership)).await;
         let is_seen = |seen: &Observation| seen.cluster.known().and(seen.voters.known()).is_some();
         let safe = !run_state.history.begun || left.as_ref().is_some_and(is_seen);
@@ -205,6 +207,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 decision = rolling::decide(&self.world(run_state, observed));
             }
         }
+        if run_state.verifier.is_some() {
+            decision = Box::pin(self.verified(run_state, observed, decision)).await;
+        }
         let now = self.ports.clock.monotonic();
         if let Some((blockers, since)) = run_state.last_wait.take() {
             run_state.stopwatch.waited(&blockers, since, now);
@@ -254,6 +259,14 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
         if safe_point::safe_point(&self.run, observed, &run_state.history, one_way) {
             return Some(End::Stopped { why, safe: true });
+        }
+        // The next safe point lies behind a command that was interrupted.
+        let is_signal = matches!(
+            why,
+            StopReason::Interrupted | StopReason::Terminated | StopReason::HungUp
+        );
+        if is_signal && run_state.cancel_verification() {
+            return Some(End::Stopped { why, safe: false });
         }
         // A process before this one has left it so. To go on to a safe point would be to
         // begin, which is what whoever asks does not want.

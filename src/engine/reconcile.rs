@@ -25,6 +25,7 @@ use super::{
     outcome::{End, Outcome},
     run_state::RunState,
     stop::{Stop, unless},
+    verification::Verifier,
 };
 
 /// One run of an upgrade.
@@ -56,7 +57,12 @@ pub struct Engine<'a, K, B, C> {
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Runs to an end. Emits every event of the run, the terminal one last.
-    pub async fn run(mut self) -> Outcome {
+    pub async fn run(self) -> Outcome {
+        self.run_with(None).await
+    }
+
+    /// The same, with the user's `--verify` command.
+    pub(crate) async fn run_with(mut self, verifier: Option<Verifier>) -> Outcome {
         let Ports { kube, clock, .. } = self.ports;
         let began = clock.monotonic();
         self.emit(EventKind::RunStarted {
@@ -69,7 +75,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             started_at: self.run.started_at,
         })
         .await;
-        let mut run_state = RunState::default();
+        let mut run_state = RunState {
+            verifier,
+            ..RunState::default()
+        };
         run_state.history.record_before = Some(self.record_before.clone());
         let holder = format!("{}/{}", self.run.holder(), self.nonce);
         let stop = self.stop.clone();
@@ -100,6 +109,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                         Either::Right((why, _)) => End::Stopped { why, safe: false },
                     }
                 };
+                run_state.cancel_verification();
                 asked = stop.requested();
                 let release = ownership.release(&kube, clock);
                 let release = within_or(clock, end.last_timeout(), release, |_| ());

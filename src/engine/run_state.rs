@@ -15,7 +15,7 @@ use crate::{
 
 use super::{
     action_limits::ActionLimits, changes::Changes, halt_report::HaltedOn, late_pods::Late,
-    stopwatch::Stopwatch,
+    stopwatch::Stopwatch, verification::Verifier,
 };
 
 /// What one run accumulates in this process.
@@ -56,4 +56,6 @@ pub(super) struct RunState {
     pub(super) last_wait: Option<(Vec<Blocker>, Duration)>,
     /// What the halt is about, once there is one.
     pub(super) halted_on: Option<HaltedOn>,
+    /// The `--verify` command, if one was given.
+    pub(super) verifier: Option<Verifier>,
 }

@@ -94,6 +94,7 @@ impl Stopwatch {
         };
         if any(&[
             "LeaderUnsettled",
+            "Verifying",
             "SteppingDown",
             "LeaderDisputed",
             "NoLeader",

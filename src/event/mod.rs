@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::{
     action::Action, blocker::Blocker, cluster_health::ClusterHealth, finding::Finding, halt::Halt,
-    health_fields, names::PodName, plan::Plan, record::SnapshotRecord, version::Version,
+    health_fields, names::PodName, plan::Plan, record::SnapshotRecord, verification::VerifyPhase,
+    version::Version,
 };
 pub use timings::PodTimings;
 
@@ -224,6 +225,16 @@ pub enum EventKind {
     SnapshotVerified {
         /// What it is.
         snapshot: SnapshotRecord,
+    },
+    /// The user's `--verify` command succeeded.
+    VerifyPassed {
+        /// The phase it ran for.
+        phase: VerifyPhase,
+        /// The new pod, in phase `after-pod`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pod: Option<PodName>,
+        /// How long it took.
+        ms: u64,
     },
     /// Something a person should know that stops nothing.
     Warning {

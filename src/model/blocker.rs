@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     names::{PodName, Pool},
     node::UnsealKeys,
+    verification::VerifyPhase,
 };
 
 /// One reason to wait. `Display` is what a person and a condition on the
@@ -230,6 +231,16 @@ pub enum Blocker {
         /// So long it may.
         limit_ms: u64,
     },
+    /// The user's `--verify` command is running.
+    Verifying {
+        /// The phase it runs for.
+        phase: VerifyPhase,
+        /// The new pod, in phase `after-pod`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pod: Option<PodName>,
+        /// Its timeout.
+        limit_ms: u64,
+    },
     /// The Job of an earlier hook was deleted and is still there.
     HookGoing {
         /// Its name.
@@ -295,6 +306,7 @@ impl Blocker {
             | Self::VotePending { pod, .. }
             | Self::EvictionRefused { pod, .. } => Some(pod),
             Self::SteppingDown { node } => Some(node),
+            Self::Verifying { pod, .. } => pod.as_ref(),
             Self::LeaderDisputed { leader, .. } | Self::LeaderUnsettled { leader, .. } => {
                 Some(leader)
             }
@@ -324,6 +336,7 @@ impl Blocker {
     pub fn same_wait(&self, other: &Self) -> bool {
         let what = match (self, other) {
             (Self::Unseen { what, .. }, Self::Unseen { what: other, .. }) => what == other,
+            (Self::Verifying { phase, .. }, Self::Verifying { phase: other, .. }) => phase == other,
             _ => true,
         };
         what && self.code() == other.code() && self.pod() == other.pod()

@@ -37,6 +37,7 @@ impl Blocker {
             Self::VotePending { .. } => "VotePending",
             Self::Syncing { .. } => "Syncing",
             Self::HookRunning { .. } => "HookRunning",
+            Self::Verifying { .. } => "Verifying",
             Self::HookGoing { .. } => "HookGoing",
             Self::VolumesGoing { .. } => "VolumesGoing",
             Self::VolumesOwned { .. } => "VolumesOwned",

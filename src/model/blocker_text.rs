@@ -2,7 +2,7 @@
 
 use std::{fmt, time::Duration};
 
-use super::{blocker::Blocker, names::PodName};
+use super::{blocker::Blocker, names::PodName, verification};
 
 /// Seconds with one decimal, for sentences.
 fn seconds(ms: u64) -> String {
@@ -197,6 +197,13 @@ impl fmt::Display for Blocker {
                 seconds(*running_ms),
                 seconds(*limit_ms)
             ),
+            Self::Verifying { phase, pod, .. } => {
+                write!(
+                    f,
+                    "{} is running",
+                    verification::describe(*phase, pod.as_ref())
+                )
+            }
             Self::HookGoing { job } => write!(f, "the deleted Job {job} is still there"),
             Self::VolumesGoing { volumes } => {
                 write!(f, "deleted volumes are still there: {}", volumes.join(", "))

@@ -133,6 +133,8 @@ pub enum HaltReason {
     NoWayBack,
     /// The pre-promotion hook failed, or did not end in time.
     HookFailed,
+    /// The user's `--verify` command failed or timed out.
+    VerifyFailed,
     /// A Job of the hook's name is there that this run did not make.
     HookNotOurs,
     /// Volumes of green's name lie there from before.

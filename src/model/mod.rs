@@ -45,6 +45,7 @@ pub mod sanitize;
 pub mod shell;
 pub mod survey;
 pub mod upgrade_line;
+pub mod verification;
 pub mod version;
 pub mod volume;
 pub mod waiver;

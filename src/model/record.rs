@@ -20,6 +20,10 @@ use super::{
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "independent fields of a stored format"
+)]
 pub struct RunRecord {
     /// Format version. A record of another format is refused, not guessed at.
     pub v: u32,
@@ -67,6 +71,9 @@ pub struct RunRecord {
     /// It stops before the first act that cannot be undone, and has not yet.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub until_no_return: bool,
+    /// The run was given a `--verify` command. The command itself is never stored.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub verify: bool,
     /// The run puts its image into the template itself, where no operator does. `None`
     /// where others write the template.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -158,7 +165,23 @@ impl RunRecord {
             waivers: &self.waivers,
             snapshot: self.snapshot_wanted.as_deref(),
         };
-        line.to_string()
+        line.to_string() + self.verify_flag()
+    }
+
+    /// Whether a command that continues the run needs `--verify` or `--no-verify`. A rollback
+    /// does not.
+    pub(crate) const fn requires_verify(&self) -> bool {
+        self.verify && self.abandoned.is_none()
+    }
+
+    /// What such a command ends with when it is printed. The user's command can contain
+    /// secrets, so this is a placeholder.
+    pub(crate) const fn verify_flag(&self) -> &'static str {
+        if self.requires_verify() {
+            " --verify COMMAND"
+        } else {
+            ""
+        }
     }
 
     /// What goes on with it, typed where it was begun: a snapshot that is still
@@ -169,7 +192,11 @@ impl RunRecord {
             // Until its last pod is new, the upgrade is the operator's.
             return self.begin_line(cluster, None);
         }
-        let line = format!("baoctl resume {} -n {}", cluster.name, cluster.namespace);
+        let verify = self.verify_flag();
+        let line = format!(
+            "baoctl resume {} -n {}{verify}",
+            cluster.name, cluster.namespace
+        );
         match &self.snapshot_wanted {
             Some(file) if self.snapshot.is_none() => format!("{line} --snapshot {}", quoted(file)),
             _ => line,

@@ -6,12 +6,14 @@ mod clock;
 mod colours;
 mod error;
 mod nodes;
+mod verify;
 mod within;
 
 pub use clock::Clock;
 pub use colours::Colours;
 pub use error::{PortError, dry_run_of};
 pub use nodes::BaoNodes;
+pub(crate) use verify::{Execution, VerifyCommand};
 pub use within::{of_requests, within, within_or};
 
 use std::{collections::BTreeMap, time::Duration};

@@ -2,7 +2,7 @@
 
 use crate::{
     event::{EventKind, PodTimings},
-    model::{blocker::Blocker, names::PodName, version::Version},
+    model::{blocker::Blocker, names::PodName, verification, version::Version},
 };
 
 pub use super::amounts::{bytes, seconds};
@@ -148,6 +148,10 @@ pub fn event(event: &EventKind, look: Look) -> Option<(Tone, String)> {
                 snapshot.index
             ),
         ),
+        EventKind::VerifyPassed { phase, pod, ms } => {
+            let what = verification::describe(*phase, pod.as_ref());
+            (Tone::Good, format!("{what} passed in {}", seconds(*ms)))
+        }
         EventKind::Warning { message } => (Tone::Notice, format!("warning: {message}")),
         EventKind::Typed { command } => (Tone::Strong, format!("typed: {command}")),
         EventKind::FaultStruck {

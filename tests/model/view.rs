@@ -101,6 +101,7 @@ impl Fixed {
             took_over: false,
             cr_only: false,
             until_no_return: false,
+            verify: false,
             template_image: None,
             restarts: Vec::new(),
             blue_green: None,

@@ -22,6 +22,8 @@ mod sweep;
 #[cfg(test)]
 mod two_colours;
 mod unpauses;
+#[cfg(test)]
+mod verify;
 mod world;
 
 use std::{fs, time::Duration};

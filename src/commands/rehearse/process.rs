@@ -98,6 +98,7 @@ pub(super) async fn invoke(
         nonce: format!("{number:08x}"),
         stop: stop.clone(),
         begun: Arc::default(),
+        verifier: None,
     };
     let work = Box::pin(carry_out(request, &reach, invocation));
     if told.borrow().screen.is_none() {

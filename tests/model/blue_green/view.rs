@@ -156,6 +156,7 @@ impl Fixed {
             took_over: false,
             cr_only: false,
             until_no_return: false,
+            verify: false,
             template_image: None,
             restarts: Vec::new(),
             blue_green: Some(BlueGreenRun {

@@ -214,6 +214,7 @@ async fn drive(
             took_over: false,
             cr_only: false,
             until_no_return: false,
+            verify: false,
             template_image: None,
             restarts: Vec::new(),
             blue_green: Some(BlueGreenRun {

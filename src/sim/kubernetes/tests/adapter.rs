@@ -71,6 +71,7 @@ fn record(cluster: &Cluster) -> RunRecord {
         took_over: false,
         cr_only: false,
         until_no_return: false,
+        verify: false,
         template_image: None,
         restarts: Vec::new(),
         blue_green: None,

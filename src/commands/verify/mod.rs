@@ -1,0 +1,41 @@
+//! Connects `--verify` to a run.
+
+mod output;
+mod shell;
+
+use self::shell::Shell;
+use crate::{
+    cli::verify::VerifyArgs,
+    engine::Verifier,
+    error::Error,
+    model::{exit_code::ExitCode, names::ClusterRef, record::RunRecord},
+};
+
+/// The command that was passed to this process, if any. It never comes from the cluster.
+pub(super) fn verifier(args: &VerifyArgs, cluster: &ClusterRef) -> Option<Verifier> {
+    let shell = Shell::new(args.verify.clone()?, cluster.clone());
+    Some(Verifier::new(Box::new(shell), args.verify_timeout))
+}
+
+/// Notes in the record whether the run has a command.
+///
+/// # Errors
+/// The run was started with a command, and neither flag was passed.
+pub(super) fn record(
+    args: &VerifyArgs,
+    run: &mut RunRecord,
+    cluster: &ClusterRef,
+) -> Result<(), Error> {
+    if args.verify.is_some() || args.no_verify {
+        run.verify = !args.no_verify;
+    } else if run.requires_verify() {
+        let message = format!(
+            "run {} on {cluster} was started with --verify, and baoctl does not store the command; nothing was changed",
+            run.id
+        );
+        return Err(Error::new(ExitCode::PreflightFailed, message)
+            .hint("run the same command again with --verify COMMAND")
+            .hint("to continue without the smoke test, pass --no-verify instead"));
+    }
+    Ok(())
+}
