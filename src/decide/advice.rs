@@ -15,7 +15,7 @@ use crate::model::{
 };
 
 use super::{
-    another_target, blue_green, heirs,
+    another_target, blocked_eviction, blue_green, heirs, idle,
     in_the_way::{give_vote, in_the_way},
     leadership, one_way_door,
     out_of_service::out_of_service,
@@ -159,7 +159,7 @@ pub fn advice(
             }
             if let Some(pod) = halt.pod.as_ref().filter(|pod| !listed(pod)) {
                 lines.push(format!(
-                    "{pod} was removed from the cluster, and joins it again with an empty volume only"
+                    "if {pod} was removed from the cluster, it can rejoin only with an empty volume"
                 ));
             }
             lines.push(format!("then: {resume}"));
@@ -220,6 +220,17 @@ pub fn advice(
             }
             lines.push(format!("then: {resume}"));
         }
+        HaltReason::EvictionBlocked => {
+            lines.extend(blocked_eviction::advice(run, observed, cluster));
+            lines.push(format!("then: {resume}"));
+        }
+        // Without a pod, it is the wait for a client's write that timed out.
+        HaltReason::NotCaughtUp if halt.pod.is_none() && idle::cannot_write(observed) => {
+            lines.push(idle::remedy());
+            lines.push(format!("then: {resume}"));
+            lines.push(format!("or let baoctl write: {resume} --token-file FILE"));
+            return lines;
+        }
         HaltReason::NoLeader => {
             lines.extend(out_of_service(halt, observed));
             lines.push(format!("to go on once that is mended: {resume}"));
@@ -276,14 +287,20 @@ pub fn advice(
     if let Some(pod) =
         one_way_door::stranded(run, observed).filter(|_| halt.reason == HaltReason::NoLeader)
     {
-        let held = json!({ "spec": { "updateStrategy": {
-            "type": "RollingUpdate", "rollingUpdate": { "partition": pod.ordinal },
-        } } });
-        let set = observed.set_of(&pod.pod.name).map_or("", |set| &set.name);
+        let namespace = &cluster.namespace;
+        // The chart's StatefulSet must stay at OnDelete.
+        let replace = if run.follows_template() {
+            format!("kubectl -n {namespace} delete pod {}", pod.pod.name)
+        } else {
+            let held = json!({ "spec": { "updateStrategy": {
+                "type": "RollingUpdate", "rollingUpdate": { "partition": pod.ordinal },
+            } } });
+            let set = observed.set_of(&pod.pod.name).map_or("", |set| &set.name);
+            let patch = quoted(&held.to_string());
+            format!("kubectl -n {namespace} patch statefulset {set} --type merge -p {patch}")
+        };
         lines.push(format!(
-            "where their logs say \"failed to load response wrapping policy\", a {to} node has led and no {from} node can any more; one {to} node ends that: kubectl -n {} patch statefulset {set} --type merge -p {}, then {resume}",
-            cluster.namespace,
-            quoted(&held.to_string())
+            "where their logs say \"failed to load response wrapping policy\", a {to} node has led and no {from} node can any more; one {to} node ends that: {replace}, then {resume}"
         ));
     }
     let passed = one_way_door::shut_by(from, run, observed).is_some();

@@ -41,6 +41,8 @@ pub struct History {
     pub members: Option<Membership>,
     /// The entries committed lately.
     pub commits: Commits,
+    /// When the leader's committed index was last seen to change.
+    pub last_commit_at: Duration,
     /// The readings of each incarnation, by UID.
     pub readings: BTreeMap<String, Reading>,
     /// How those get closer that are behind, by UID.
@@ -96,7 +98,12 @@ impl History {
         {
             self.members = Some(members.clone());
         }
+        let committed = |history: &Self| history.commits.last.map(|(index, _)| index);
+        let before = committed(self);
         self.observe_indexes(observed, now);
+        if committed(self) != before {
+            self.last_commit_at = now;
+        }
         // Remembered, since what the operator does until it is paused again shows only later.
         if self.begun && self.unpaused.is_none() {
             self.unpaused = Unpaused::seen(observed);

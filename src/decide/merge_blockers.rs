@@ -1,9 +1,16 @@
 //! What is one wait: several blockers may have one cause, and a cause has one
 //! patience.
 
+use std::time::Duration;
+
 use crate::model::{blocker::Blocker, names::PodName, raft::quorum};
 
-use super::{cluster_health, downtime, gates, leadership, pod_failure, pod_state, world::World};
+use super::{
+    cluster_health, downtime, gates, idle, leadership, pod_failure, pod_state, world::World,
+};
+
+/// A budget normally allows the next eviction within 2 s (`docs/facts/kubernetes.md` K21).
+const BUDGET_IS_SLOW: Duration = Duration::from_secs(10);
 
 /// The waits behind these blockers.
 #[must_use]
@@ -76,6 +83,19 @@ pub fn joined(mut blockers: Vec<Blocker>, world: &World<'_>) -> Vec<Blocker> {
             || !is_about_start(blocker)
             || blocker.pod().is_none_or(|pod| !starting.contains(pod))
     });
+    for blocker in &mut blockers {
+        if idle::needs_write(blocker, world) {
+            *blocker = Blocker::NeedsWrite;
+        }
+    }
+    if let Some(budget) = &world.observed.budget
+        && blockers.contains(&Blocker::BudgetExhausted)
+        && (budget.never_allows
+            || world.history.waited(&Blocker::BudgetExhausted, world.now) >= BUDGET_IS_SLOW)
+    {
+        let budget = budget.clone();
+        blockers.push(Blocker::BudgetStatus { budget });
+    }
     blockers
 }
 

@@ -105,6 +105,7 @@ pub(super) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
         | Blocker::NotMember { .. }
         | Blocker::VotePending { .. }
         | Blocker::EndpointsLag { .. }
+        | Blocker::NeedsWrite
         | Blocker::Verifying { .. }
         | Blocker::NotVoter { .. } => RECHECK_NODE,
         Blocker::Unseen { .. }
@@ -115,6 +116,7 @@ pub(super) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
         | Blocker::PodTerminating { .. }
         | Blocker::WrongRevision { .. }
         | Blocker::BudgetExhausted
+        | Blocker::BudgetStatus { .. }
         | Blocker::HookRunning { .. }
         | Blocker::HookGoing { .. }
         | Blocker::VolumesGoing { .. }

@@ -10,8 +10,8 @@ use crate::model::{
 };
 
 use super::{
-    Decision, catch_up_progress::CatchUp, gates, heirs, leaderless, limits::START_TIMEOUT,
-    merge_blockers::joined, pod_failure, pod_state, unseal, world::World,
+    Decision, blocked_eviction, catch_up_progress::CatchUp, gates, heirs, leaderless,
+    limits::START_TIMEOUT, merge_blockers::joined, pod_failure, pod_state, unseal, world::World,
 };
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -94,6 +94,7 @@ fn overdue(blocker: &Blocker, world: &World<'_>) -> Option<Halt> {
                     waited.as_secs()
                 )
             }
+            _ if timeout.is_zero() => blocker.to_string(),
             // By this process: whoever waited before it may have seen the same.
             _ => format!("{blocker}; waited {} s", waited.as_secs()),
         },
@@ -103,6 +104,10 @@ fn overdue(blocker: &Blocker, world: &World<'_>) -> Option<Halt> {
         .cloned();
     Some(match blocker {
         Blocker::NoLeader => leaderless::explain(halt, world),
+        Blocker::BudgetExhausted => match &world.observed.budget {
+            Some(budget) => halt.evidence(budget.to_string()),
+            None => halt,
+        },
         Blocker::CannotLead { pod } => {
             let others = heirs::that_could_not(world.observed);
             let others: Vec<&str> = others
@@ -207,10 +212,20 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         // Autopilot removes dead servers by itself, where it may; a pod that is
         // restarting is back within minutes.
         Blocker::VotersAreNoPods { .. } => (MINUTE, HaltReason::VotersAreNoPods),
+        // Every voter is up, so waiting adds none.
+        Blocker::NoQuorumMargin { alive, voters, .. }
+            if alive == voters && world.run.blue_green.is_none() =>
+        {
+            (Duration::ZERO, HaltReason::NoQuorumMargin)
+        }
         Blocker::NoQuorumMargin { .. } => (5 * MINUTE, HaltReason::NoQuorumMargin),
         // One that lost its volume gets its vote back once it is in step.
         Blocker::NotVoter { .. } => (start(10 * MINUTE), HaltReason::NotVoter),
         Blocker::NotCaughtUp { .. } => (start(10 * MINUTE), HaltReason::NotCaughtUp),
+        Blocker::NeedsWrite => (
+            world.start_timeout.max(10 * MINUTE),
+            HaltReason::NotCaughtUp,
+        ),
         // It joins before it is unsealed, or never (O25, O26).
         Blocker::NotMember { .. } => (MINUTE, HaltReason::NotMember),
         // Six of autopilot's rounds.
@@ -237,8 +252,11 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         Blocker::EndpointsLag { .. } => (2 * MINUTE, HaltReason::WaitedTooLong),
         // Its setup takes moments, and is not tried again.
         Blocker::CannotLead { .. } => (15 * SECOND, HaltReason::CannotLead),
-        Blocker::BudgetExhausted | Blocker::EvictionRefused { .. } => {
-            (10 * MINUTE, HaltReason::WaitedTooLong)
+        _ if blocked_eviction::is_permanent(blocker, world) => {
+            (Duration::ZERO, HaltReason::EvictionBlocked)
         }
+        Blocker::BudgetExhausted
+        | Blocker::BudgetStatus { .. }
+        | Blocker::EvictionRefused { .. } => (10 * MINUTE, HaltReason::WaitedTooLong),
     }
 }

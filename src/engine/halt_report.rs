@@ -63,7 +63,7 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
             halt.evidence.extend(events(evidence.events));
             let whose = blamed.map_or("log".to_owned(), |other| format!("log of {}", other.name));
             let asked = blamed.is_none() && is_about_the_process(halt.reason);
-            let cause = server_log::cause(&evidence.log).filter(|_| asked);
+            let cause = server_log::cause_of(halt.reason, &evidence.log).filter(|_| asked);
             if let Some(cause) = &cause {
                 halt.message = format!("{}; by its log, {}", halt.message, cause.what);
             }
@@ -131,7 +131,7 @@ fn why_no_vote(name: &PodName, observed: &Observation) -> Option<String> {
         Some(_) => format!(
             "the leader lists {name} without a vote: somebody took it, or autopilot has never given it one"
         ),
-        None => format!("the leader does not list {name}: somebody removed it from the cluster"),
+        None => format!("the Raft configuration has no server for pod {name}"),
     })
 }
 
@@ -161,7 +161,10 @@ fn events(warnings: Vec<Warning>) -> impl Iterator<Item = String> {
 fn telling<'l>(log: &'l [String], cause: Option<&'l str>) -> impl Iterator<Item = &'l str> {
     let last = log.len().saturating_sub(LAST_LINES);
     let early = || log[..last].iter().map(String::as_str);
-    let errors = || early().filter(|line| line.contains("[ERROR]"));
+    // Healthy servers log Raft errors whenever a peer restarts. Those must not hide others.
+    let is_own = |line: &str| server_log::is_error(line) && !line.contains("storage.raft");
+    let has_own = early().any(is_own);
+    let errors = || early().filter(|line| is_own(line) || (!has_own && server_log::is_error(line)));
     let skipped = errors().count().saturating_sub(LAST_ERRORS);
     let mut shown: Vec<&str> = errors().skip(skipped).collect();
     let unseen = cause.filter(|cause| early().any(|line| line == *cause));
@@ -179,6 +182,7 @@ mod tests {
         let mut log: Vec<String> = (0..9).map(|line| format!("line {line}")).collect();
         log[1] = "error loading configuration".to_owned();
         log[2] = "[ERROR] one".to_owned();
+        log[3] = "[ERROR] storage.raft: failed to heartbeat".to_owned();
         let shown: Vec<&str> = telling(&log, Some("error loading configuration")).collect();
         assert_eq!(
             shown,

@@ -100,7 +100,13 @@ impl Stopwatch {
             "NoLeader",
         ]) {
             self.settle += lasted;
-        } else if any(&["NotCaughtUp", "NotObserved", "PodNotReady", "NodeSilent"]) {
+        } else if any(&[
+            "NotCaughtUp",
+            "NeedsWrite",
+            "NotObserved",
+            "PodNotReady",
+            "NodeSilent",
+        ]) {
             self.catch_up += lasted;
         } else if any(&["BudgetExhausted", "EvictionRefused"]) {
             self.budget += lasted;

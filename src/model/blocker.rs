@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{
+    budget::DisruptionBudget,
     names::{PodName, Pool},
     node::UnsealKeys,
     verification::VerifyPhase,
@@ -194,6 +195,9 @@ pub enum Blocker {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         left_s: Option<u64>,
     },
+    /// Only a new write can show that the standbys follow the leader. No client writes, and
+    /// baoctl has no token to write with.
+    NeedsWrite,
     /// Whether a node could lead was not asked yet.
     NotAsked {
         /// Which.
@@ -271,6 +275,11 @@ pub enum Blocker {
         /// So long it has to.
         needed_ms: u64,
     },
+    /// The budget behind a `BudgetExhausted` that lasts longer than usual.
+    BudgetStatus {
+        /// Its name and status.
+        budget: DisruptionBudget,
+    },
     /// The disruption budget allows no eviction now.
     BudgetExhausted,
     /// An eviction was refused; the next try waits (`docs/facts/kubernetes.md`
@@ -326,6 +335,8 @@ impl Blocker {
             | Self::VolumesOwned { .. }
             | Self::EndpointsLag { .. }
             | Self::Soaking { .. }
+            | Self::NeedsWrite
+            | Self::BudgetStatus { .. }
             | Self::BudgetExhausted => None,
         }
     }

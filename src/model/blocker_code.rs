@@ -43,6 +43,8 @@ impl Blocker {
             Self::VolumesOwned { .. } => "VolumesOwned",
             Self::EndpointsLag { .. } => "EndpointsLag",
             Self::Soaking { .. } => "Soaking",
+            Self::NeedsWrite => "NeedsWrite",
+            Self::BudgetStatus { .. } => "BudgetStatus",
             Self::BudgetExhausted => "BudgetExhausted",
             Self::EvictionRefused { .. } => "EvictionRefused",
         }

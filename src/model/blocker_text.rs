@@ -4,6 +4,10 @@ use std::{fmt, time::Duration};
 
 use super::{blocker::Blocker, names::PodName, verification};
 
+/// Commits a Raft entry every second and stores nothing. The `default` policy allows it.
+pub(crate) const WRITE_LOOP: &str =
+    "while sleep 1; do bao write -wrap-ttl=1s sys/wrapping/wrap ping=1 >/dev/null; done";
+
 /// Seconds with one decimal, for sentences.
 fn seconds(ms: u64) -> String {
     format!("{:.1} s", Duration::from_millis(ms).as_secs_f64())
@@ -229,6 +233,11 @@ impl fmt::Display for Blocker {
                 seconds(*soaked_ms),
                 seconds(*needed_ms)
             ),
+            Self::NeedsWrite => write!(
+                f,
+                "no client writes, and without a token baoctl cannot make the write that shows that the standbys follow the leader. Run this with any token until the upgrade ends: {WRITE_LOOP}"
+            ),
+            Self::BudgetStatus { budget } => budget.fmt(f),
             Self::BudgetExhausted => {
                 f.write_str("the disruption budget allows no eviction at the moment")
             }

@@ -143,6 +143,8 @@ pub enum HaltReason {
     VolumesOwned,
     /// A released pod was not replaced.
     NotReplaced,
+    /// A disruption budget forbids an eviction, and waiting cannot change that.
+    EvictionBlocked,
     /// A node that could be elected next would fail to become active.
     CannotLead,
     /// Leadership did not move, or came back.

@@ -5,7 +5,7 @@ pub mod action;
 mod action_text;
 pub mod blocker;
 mod blocker_code;
-mod blocker_text;
+pub(crate) mod blocker_text;
 pub mod blue_green;
 pub mod blue_green_run;
 pub mod budget;

@@ -29,7 +29,7 @@ fn health(preflight: &Preflight<'_>) -> Finding {
             let lost =
                 members.map_or_else(Vec::new, |members| quorum::strangers(members, observed));
             let why = if lost.is_empty() {
-                "it flaps under load and decides nothing".to_owned()
+                "baoctl checks each server itself".to_owned()
             } else {
                 format!("no pod answers as {}", lost.join(", "))
             };

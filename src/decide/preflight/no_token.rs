@@ -1,6 +1,9 @@
 //! What a run without a token gives up, said once.
 
-use crate::model::{finding::Finding, waiver::Waiver};
+use crate::{
+    decide::idle,
+    model::{finding::Finding, waiver::Waiver},
+};
 
 use super::Preflight;
 
@@ -32,7 +35,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut [Finding]) {
             "auth.idle-entry" => Finding::warn(
                 &id,
                 "only clients' writes show that a restarted node follows: without any the run waits at each pod",
-            ),
+            ).remedy(idle::remedy()),
             "auth.capabilities" if wants_snapshot => Finding::fail(
                 &id,
                 "a snapshot is asked for, and only a token may take one",

@@ -1,5 +1,6 @@
 //! The rolling sequence, asked about one situation at a time.
 
+mod blocked;
 mod catching_up;
 mod changed_meanwhile;
 mod cr_only;

@@ -1,0 +1,69 @@
+//! Evictions that a disruption budget forbids for as long as the cluster stays as it is.
+
+use serde_json::json;
+
+use crate::model::{
+    blocker::Blocker, names::ClusterRef, observation::Observation, record::RunRecord,
+    shell::quoted, workload::Workload,
+};
+
+use super::{gates, pod_failure, world::World};
+
+/// Whether waiting cannot make the budget allow this eviction.
+pub(super) fn is_permanent(blocker: &Blocker, world: &World<'_>) -> bool {
+    let observed = world.observed;
+    let Some((budget, voters)) = observed.budget.as_ref().zip(observed.voters.known()) else {
+        return false;
+    };
+    match blocker {
+        Blocker::BudgetStatus { budget } => budget.never_allows,
+        // The budget may exempt unhealthy pods, so the API server is asked first.
+        Blocker::EvictionRefused { pod, why } if why.contains("disruption budget") => {
+            let is_broken = world.pod(pod).and_then(pod_failure::class).is_some();
+            let cannot_recover = i64::from(budget.required) > can_become_healthy(voters);
+            is_broken && budget.healthy < budget.required && cannot_recover
+        }
+        _ => false,
+    }
+}
+
+/// The number of pods that are Ready or can become Ready without being replaced.
+fn can_become_healthy(voters: &Workload) -> i64 {
+    let can = |name: &_| {
+        let pod = voters.pods.iter().find(|pod| pod.pod.name == *name);
+        let pod = pod.or_else(|| voters.held_up_by(name));
+        pod.and_then(pod_failure::class).is_none()
+    };
+    voters.pod_names().filter(can).map(|_| 1).sum()
+}
+
+/// What to do about the budget. The caller adds the command that resumes the run.
+pub(super) fn advice(run: &RunRecord, observed: &Observation, cluster: &ClusterRef) -> Vec<String> {
+    let Some((budget, voters)) = observed.budget.as_ref().zip(observed.voters.known()) else {
+        return Vec::new();
+    };
+    let (namespace, name) = (&cluster.namespace, &budget.name);
+    let broken: Vec<&str> = (voters.pods.iter())
+        .filter(|pod| pod_failure::may_be_mended_by_the_template(pod))
+        .filter(|pod| !gates::is_new(pod, voters, run))
+        .map(|pod| pod.pod.name.as_str())
+        .collect();
+    if broken.is_empty() {
+        return vec![format!(
+            "let the budget allow one unavailable pod: kubectl -n {namespace} edit pdb {name}"
+        )];
+    }
+    let patch = json!({ "spec": { "unhealthyPodEvictionPolicy": "AlwaysAllow" } });
+    let mut lines = vec![format!(
+        "allow the eviction of pods that are not Ready: kubectl -n {namespace} patch pdb {name} --type merge -p {}",
+        quoted(&patch.to_string())
+    )];
+    // Below a partition, a deleted pod returns on the current revision.
+    if run.follows_template() || voters.current_revision == voters.update_revision {
+        lines.push(format!(
+            "or delete the failed pods, which serve no clients: kubectl -n {namespace} delete pod {}",
+            broken.join(" ")
+        ));
+    }
+    lines
+}
