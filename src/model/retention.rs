@@ -14,6 +14,10 @@ pub struct ClaimRetention {
 
 impl ClaimRetention {
     /// Whether claims survive both a scale-down and the deletion of the StatefulSet.
+    #[expect(
+        clippy::trivially_copy_pass_by_ref,
+        reason = "serde calls it by reference"
+    )]
     pub(crate) fn retains(&self) -> bool {
         [self.when_scaled, self.when_deleted] == [ClaimPolicy::Retain; 2]
     }
