@@ -72,6 +72,14 @@ rules:
     resources: [serviceaccounts/token]
     resourceNames: [prod-upgrade-serviceaccount]
     verbs: [create]
+  # where clients are sent
+  - apiGroups: [""]
+    resources: [services]
+    verbs: [list]
+  # where clients are sent
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [list]
   # to see that no volume goes with its pod
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
@@ -173,7 +181,7 @@ rules:
   # where clients are sent; to move the clients
   - apiGroups: [""]
     resources: [services]
-    verbs: [get, patch]
+    verbs: [get, list, patch]
   # where clients are sent
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]

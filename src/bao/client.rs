@@ -14,7 +14,7 @@ use hyper::body::Bytes;
 use crate::{
     bao::{
         auth::{Jwt, Session, TokenSource, Tokens},
-        call::{Call, Caller, accepted, data, not_active, refusal},
+        call::{Call, Caller, accepted, data, not_active, refusal, whole},
         membership_changes::Change,
         peers::{AutopilotBody, ConfigurationBody, Members},
         snapshot,
@@ -22,12 +22,14 @@ use crate::{
         wire::{Errors, HealthBody, LeaderBody, SealBody, clean, parse},
     },
     model::{
+        backends::Backends,
         certificate::ServerCertificate,
         fact::Fact,
         names::PodName,
-        node::{Health, NodeView, UnsealKeys},
+        node::{Health, LeaderAnswer, NodeView},
         raft::{Autopilot, Membership},
         record::SnapshotRecord,
+        server_config::SealStatus,
         survey::Login,
         workload::Pod,
     },
@@ -70,25 +72,37 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         self.overwrites.set(true);
     }
 
-    async fn health(&self, pod: &Pod) -> Result<HealthBody, PortError> {
+    async fn health(&self, pod: &Pod) -> Result<Health, PortError> {
         let answer = self
             .caller
             .send(pod, Call::read("sys/health"), None)
             .await?;
         // The state comes with every one of these; an error body with 429 is a
         // rate limit (`docs/facts/openbao.md` O13).
-        match (answer.status().as_u16(), parse(answer.body())) {
-            (200 | 429 | 472 | 473 | 501 | 503, Ok(health)) => Ok(health),
+        match (answer.status().as_u16(), parse::<HealthBody>(answer.body())) {
+            (200 | 429 | 472 | 473 | 501 | 503, Ok(health)) => {
+                let id = answer.headers().get("x-vault-raft-node-id");
+                Ok(Health {
+                    node_id: id.and_then(|id| id.to_str().ok()).map(clean),
+                    ..health.into()
+                })
+            }
             (200, Err(why)) => Err(PortError::Other(why)),
             _ => Err(refusal(answer.status(), answer.body())),
         }
     }
 
-    /// What a sealed node waits for; told where it can be, and nothing rests on it.
-    async fn keys(&self, pod: &Pod) -> Option<UnsealKeys> {
+    async fn seal(&self, pod: &Pod) -> Result<SealBody, PortError> {
         let call = Call::read("sys/seal-status");
-        let answer = self.caller.send(pod, call, None).await.ok()?;
-        parse::<SealBody>(answer.body()).ok()?.keys()
+        whole(&self.caller.send(pod, call, None).await?)
+    }
+
+    /// Adds the unseal progress and the storage type. No gate depends on them.
+    async fn add_seal_status(&self, pod: &Pod, health: &mut Health) {
+        if let Ok(seal) = self.seal(pod).await {
+            health.keys = seal.keys().filter(|_| health.sealed);
+            health.storage = SealStatus::from(seal).storage;
+        }
     }
 
     async fn leader(&self, pod: &Pod) -> Result<LeaderBody, PortError> {
@@ -168,26 +182,41 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
 
 impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
     async fn probe(&self, pod: &Pod) -> NodeView {
-        let health = match self.health(pod).await {
+        let mut health = match self.health(pod).await {
             // Nobody there: asking again would cost another dial.
             Err(error @ PortError::NoAnswer(_)) => return NodeView::unknown(&error.to_string()),
-            health => health.map(Health::from),
-        };
-        let health = match health {
-            Ok(health) if health.sealed && health.initialized => Ok(Health {
-                keys: self.keys(pod).await,
-                ..health
-            }),
             health => health,
         };
+        if let Ok(health) = &mut health
+            && health.sealed
+            && health.initialized
+        {
+            self.add_seal_status(pod, health).await;
+        }
+        let leader = self.leader(pod).await.map(LeaderAnswer::from);
+        // An unsealed server without a Raft index uses another storage.
+        if let (Ok(health), Ok(leader)) = (&mut health, &leader)
+            && !health.sealed
+            && leader.applied_index.is_none()
+        {
+            self.add_seal_status(pod, health).await;
+        }
         let view = NodeView {
-            health: Fact::from(health),
-            leader: Fact::from(self.leader(pod).await).map(Into::into),
+            health: health.into(),
+            leader: leader.into(),
         };
         if view.is_active() {
             self.active.replace(Some(pod.clone()));
         }
         view
+    }
+
+    async fn seal_status(&self, pod: &Pod) -> Result<SealStatus, PortError> {
+        self.seal(pod).await.map(Into::into)
+    }
+
+    async fn backends(&self, leader: &Pod) -> Result<Backends, PortError> {
+        Box::pin(self.read_backends(leader)).await
     }
 
     async fn membership(&self, leader: &Pod, pods: &[PodName]) -> Result<Membership, PortError> {

@@ -7,6 +7,7 @@
 
 mod archive;
 mod auth;
+mod backends;
 mod call;
 mod certificate;
 mod client;
@@ -14,6 +15,7 @@ mod connections;
 mod membership_changes;
 mod noop_entry;
 mod peers;
+mod pod_names;
 mod rights;
 mod security;
 mod snapshot;

@@ -6,7 +6,10 @@ use rustls::{ClientConfig, crypto::ring, version};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject};
 use tokio_rustls::TlsConnector;
 
-use crate::{bao::trust::Trust, ports::PortError};
+use crate::{
+    bao::{pod_names::PodNameVerifier, trust::Trust},
+    ports::PortError,
+};
 
 /// How the listeners of a cluster are spoken to.
 pub enum Security {
@@ -89,10 +92,20 @@ impl Security {
             return Ok(None);
         };
         let unusable = |error: rustls::Error| PortError::Other(error.to_string());
-        let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        let provider = ring::default_provider();
+        let algorithms = provider.signature_verification_algorithms;
+        let config = ClientConfig::builder_with_provider(Arc::new(provider))
             .with_protocol_versions(&[&version::TLS13, &version::TLS12])
-            .map_err(unusable)?
-            .with_root_certificates(trust.roots());
+            .map_err(unusable)?;
+        let roots = trust.roots();
+        let config = if server_name.is_some() {
+            config.with_root_certificates(roots)
+        } else {
+            let verifier = Arc::new(PodNameVerifier { roots, algorithms });
+            config
+                .dangerous()
+                .with_custom_certificate_verifier(verifier)
+        };
         let mut config = match identity {
             None => config.with_no_client_auth(),
             Some(Identity { chain, key }) => {

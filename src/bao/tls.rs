@@ -64,6 +64,8 @@ pub struct TlsTransport<D, C> {
     clock: C,
     names: ServerNames,
     connector: Option<Connector>,
+    /// Pods whose spec disables TLS are reached without it.
+    allows_plain_pods: bool,
     connections: Connections,
 }
 
@@ -85,8 +87,16 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
             clock,
             names,
             connector,
+            allows_plain_pods: false,
             connections: Connections::default(),
         })
+    }
+
+    /// Takes the scheme from each pod, for an upgrade that turns TLS on or off.
+    #[must_use]
+    pub fn with_plain_pods(mut self, allowed: bool) -> Self {
+        self.allows_plain_pods = allowed;
+        self
     }
 
     /// A connection out of the map that is ready for a request.
@@ -138,6 +148,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
     fn begin(&self, pod: &Pod, now: Duration) -> Result<Dialling, PortError> {
         let tls = match &self.connector {
             None => None,
+            Some(_) if self.allows_plain_pods && pod.plain_http => None,
             Some(Connector { tls, server_name }) => {
                 let name = server_name.clone();
                 let name = name.unwrap_or_else(|| self.names.of(&pod.pod.name));

@@ -10,6 +10,7 @@ use serde::{Deserialize, de::DeserializeOwned};
 use crate::model::{
     node::{Health, LeaderAnswer, UnsealKeys},
     sanitize::is_hostile,
+    server_config::{SHAMIR, SealStatus},
 };
 
 /// The longest text of a server's that is passed on.
@@ -97,6 +98,8 @@ impl From<HealthBody> for Health {
                 .server_time_utc
                 .and_then(|seconds| Timestamp::from_second(seconds).ok()),
             keys: None,
+            storage: None,
+            node_id: None,
         }
     }
 }
@@ -108,6 +111,9 @@ pub(super) struct SealBody {
     kind: String,
     t: u32,
     progress: u32,
+    #[serde(default)]
+    recovery_seal: bool,
+    storage_type: Option<String>,
 }
 
 impl SealBody {
@@ -117,6 +123,17 @@ impl SealBody {
             given: self.progress,
             needed: self.t,
         })
+    }
+}
+
+impl From<SealBody> for SealStatus {
+    fn from(body: SealBody) -> Self {
+        // With auto-unseal, `shamir` can only be the type of the recovery keys.
+        let is_recovery = body.recovery_seal && body.kind == SHAMIR;
+        Self {
+            seal: present(Some(body.kind)).filter(|_| !is_recovery),
+            storage: present(body.storage_type),
+        }
     }
 }
 
@@ -130,6 +147,7 @@ pub(super) struct LeaderBody {
     is_self: bool,
     active_time: Option<String>,
     leader_address: Option<String>,
+    leader_cluster_address: Option<String>,
     raft_committed_index: Option<u64>,
     raft_applied_index: Option<u64>,
 }
@@ -139,6 +157,7 @@ impl From<LeaderBody> for LeaderAnswer {
         Self {
             is_self: body.is_self,
             leader_address: present(body.leader_address),
+            leader_cluster_address: present(body.leader_cluster_address),
             // 2.4 and 2.5 write Go's zero time on standbys: the year 1.
             active_time: body
                 .active_time

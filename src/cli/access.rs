@@ -40,7 +40,7 @@ pub struct AccessArgs {
     )]
     pub jwt_audience: String,
     /// Certificates to verify the servers by; by default the Secret
-    /// CLUSTER-tls-ca
+    /// CLUSTER-tls-ca, or $BAO_CACERT for the Helm chart
     #[arg(
         long,
         value_name = "FILE",

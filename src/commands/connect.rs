@@ -168,7 +168,8 @@ impl Side<SystemClock> {
         (streams, security): (Streams, Security),
     ) -> Result<Reach<Tls, SystemClock>, Error> {
         let transport =
-            TlsTransport::new(streams, self.clock, self.server_names(&cluster), security)?;
+            TlsTransport::new(streams, self.clock, self.server_names(&cluster), security)?
+                .with_plain_pods(has_mixed_tls(&cluster));
         let source = token((access, waivers), &self, &cluster)?;
         let way = Way {
             forward: forwards(access, self.in_cluster),
@@ -181,7 +182,7 @@ impl Side<SystemClock> {
 
     /// How the servers' listeners are spoken to.
     async fn security(&self, access: &AccessArgs, cluster: &Cluster) -> Result<Security, Error> {
-        if cluster.spec.plain_http {
+        if cluster.spec.plain_http && !has_mixed_tls(cluster) {
             return Ok(Security::Plain);
         }
         let named = access.tls_server_name.clone();
@@ -206,11 +207,7 @@ impl Side<SystemClock> {
     async fn trust(&self, access: &AccessArgs, cluster: &Cluster) -> Result<Trust, Error> {
         let bundle = match &access.ca_cert {
             Some(file) => read("--ca-cert", file)?,
-            None if cluster.chart.is_some() => {
-                let message = "the CA of the servers' certificates is not known";
-                return Err(Error::new(ExitCode::Unreachable, message)
-                    .hint("give it with --ca-cert FILE: no Secret of the Helm chart is known to hold it"));
-            }
+            None if cluster.chart.is_some() => ca_from_environment()?,
             None => self
                 .first_reads
                 .read(&self.clock, || self.kube.ca_bundle())
@@ -238,6 +235,21 @@ impl Side<SystemClock> {
             namespace: reference.namespace.clone(),
         }
     }
+}
+
+fn has_mixed_tls(cluster: &Cluster) -> bool {
+    cluster.chart.as_ref().is_some_and(|chart| chart.mixed_tls)
+}
+
+/// The CA bundle that the `bao` CLI would use.
+fn ca_from_environment() -> Result<Vec<u8>, Error> {
+    for variable in ["BAO_CACERT", "VAULT_CACERT"] {
+        if let Some(file) = env::var_os(variable).filter(|file| !file.is_empty()) {
+            return read(variable, Path::new(&file));
+        }
+    }
+    let message = "the CA of the servers' certificates is not known";
+    Err(Error::new(ExitCode::Unreachable, message).hint("pass --ca-cert FILE or set BAO_CACERT"))
 }
 
 fn read(flag: &str, file: &Path) -> Result<Vec<u8>, Error> {

@@ -18,6 +18,7 @@ mod first_reads;
 mod flags;
 mod live_names;
 mod only_cluster;
+mod outdated_config;
 mod pause;
 mod paused;
 mod preflight;

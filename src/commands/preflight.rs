@@ -33,6 +33,7 @@ use super::{
     first_look::first_look,
     first_reads::FirstReads,
     flags::with_flags,
+    outdated_config::OutdatedConfig,
     preflight_evaluation::evaluated,
     reach::{Reach, Side},
     refusal::{refusal, warns},
@@ -94,7 +95,17 @@ async fn judged<T: Transport, C: Clock + Clone + 'static>(
     let (mut run, resuming) = match choose(&goal, &beginning)? {
         RunChoice::Run { run, resumed } => (*run, resumed),
         RunChoice::Nothing(_) | RunChoice::EndPause(_) => {
-            let mut report = PreflightReport::new(ExitCode::Ok, Vec::new());
+            let outdated = Box::pin(OutdatedConfig::find(&reach.side, &observed)).await;
+            let findings = outdated.iter().map(OutdatedConfig::finding);
+            let findings: Vec<_> = findings
+                .filter(|it| checks::is_asked_for(&it.id, &arguments.only))
+                .collect();
+            let code = if arguments.fail_on == FailOn::Warn && warns(&findings) {
+                ExitCode::PreflightWarned
+            } else {
+                ExitCode::Ok
+            };
+            let mut report = PreflightReport::new(code, findings);
             report.cluster = Some(cluster.reference);
             // They run it already.
             let version = arguments.to.clone().or(cluster.spec.version.parse().ok());
@@ -102,7 +113,7 @@ async fn judged<T: Transport, C: Clock + Clone + 'static>(
             report.to = version;
             let document = Document::PreflightReport(Box::new(report));
             let mut shows = reports::beside(screen.quiet(), &arguments.reports);
-            return shown(shows.close(&document), ExitCode::Ok);
+            return shown(shows.close(&document), code);
         }
     };
     let intent = Intent {

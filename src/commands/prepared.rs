@@ -7,7 +7,7 @@ use crate::{
         outline::outline,
         preflight::{self, Invoker, Preflight},
         run_choice::{Beginning, RunChoice, choose},
-        verification,
+        services, verification,
     },
     engine::{Events, StopReason},
     error::Error,
@@ -28,6 +28,7 @@ use super::{
     first_look::first_look,
     first_reads::PATIENCE,
     flags::with_flags,
+    outdated_config::OutdatedConfig,
     preflight_evaluation::{caught_up, evaluated},
     reach::Reach,
     refusal::refusal,
@@ -88,7 +89,17 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
     let (mut record, resumed) = match choose(&request.goal, &beginning)? {
         RunChoice::Run { run, resumed } => (*run, resumed),
         RunChoice::Nothing(why) => {
-            show.result.message = Some(why);
+            let outdated = Box::pin(OutdatedConfig::find(&reach.side, &observed)).await;
+            show.result.message = Some(match outdated {
+                Some(outdated) => {
+                    show.result.next = vec![outdated.restart.clone()];
+                    format!(
+                        "{why}, but {}. To apply it now, use --restart",
+                        outdated.message()
+                    )
+                }
+                None => why,
+            });
             return Ok(Prepared::Over(ExitCode::Ok));
         }
         RunChoice::EndPause(pause) => return Ok(Prepared::EndPause(pause)),
@@ -115,6 +126,9 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
         |record, survey| {
             if !resumed && record.blue_green.is_none() {
                 (record.order, order_reason) = order_choice::choose(intent.order, record, survey);
+            }
+            if let Some(all) = survey.services.known().filter(|_| !resumed) {
+                record.services = services::to_track(all, &survey.observed);
             }
             judge(reach, &intent, (record, resumed), invoker, survey)
         },

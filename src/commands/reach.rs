@@ -151,6 +151,21 @@ impl<C: Clock + Clone + 'static> Side<C> {
 
     /// Why there is no such cluster, and what to do.
     async fn unread(&self, error: PortError) -> Error {
+        let reference = self.kube.reference();
+        let namespace = &reference.namespace;
+        let charts = self
+            .first_reads
+            .read(&self.clock, || k8s::chart_clusters(&self.own, namespace));
+        let mut charts = charts.await.unwrap_or_default();
+        charts.retain(|name| *name != reference.name);
+        if !charts.is_empty() {
+            let message = format!("there is no cluster {reference}");
+            return Error::new(ExitCode::Unreachable, message).hint(format!(
+                "a Helm chart cluster is named after its StatefulSet, not its release. Namespace \
+                 {namespace} has: {}",
+                charts.join(", ")
+            ));
+        }
         if let Some(error) = not_served(&self.own, &self.clock, self.first_reads).await {
             return error;
         }

@@ -6,8 +6,8 @@ use crate::{
     bao::Transport,
     cli::{kind::KindArg, status::StatusArgs, target::TargetArgs},
     decide::{
-        absence::nobody_answers, cluster_health::cluster_health,
-        safe_to_unpause::replaced_by_unpausing, versions::is_one_way,
+        absence::nobody_answers, cluster_health::cluster_health, image_version,
+        safe_to_unpause::replaced_by_unpausing, storage_type, versions::is_one_way,
     },
     engine,
     error::Error,
@@ -27,6 +27,7 @@ use super::{
     clusters,
     driver::driver,
     first_reads::FirstReads,
+    outdated_config::OutdatedConfig,
     reach::{Reach, Side},
     shown, signals, watch,
 };
@@ -131,6 +132,15 @@ async fn look<T: Transport, C: Clock + Clone + 'static>(
     let live = holder.known().is_some_and(Option::is_some);
     if let Some(cluster) = observed.cluster.known() {
         status.next = next(cluster, live);
+    }
+    if let Some(storage) = storage_type::other_than_raft(&observed) {
+        status.without_raft(storage);
+    } else if let Some(template) = status.template.as_mut().filter(|_| status.run.is_none()) {
+        template.downgrades_from = image_version::downgraded_from(&observed);
+        if let Some(outdated) = OutdatedConfig::find(&reach.side, &observed).await {
+            template.outdated_config = outdated.pods;
+            status.next.push(outdated.restart);
+        }
     }
     (status, holder)
 }

@@ -1,6 +1,6 @@
 //! Why a pod's node does not serve, in a few words that follow its name.
 
-use crate::model::{names::PodName, observation::Observation, workload::Pod};
+use crate::model::{names::PodName, node::Health, observation::Observation, workload::Pod};
 
 use super::pod_state;
 
@@ -9,7 +9,7 @@ use super::pod_state;
 pub fn why(name: &PodName, observed: &Observation) -> Option<String> {
     let health = observed.node(name).map(|node| &node.health);
     if let Some(health) = health.and_then(|health| health.known()) {
-        return (health.sealed || !health.initialized).then(|| "is sealed".to_owned());
+        return unavailable(health).map(|state| format!("is {state}"));
     }
     let Some(pod) = observed.pod(name) else {
         return Some("is not there".to_owned());
@@ -26,8 +26,8 @@ pub fn why(name: &PodName, observed: &Observation) -> Option<String> {
 #[must_use]
 pub fn in_short(name: &PodName, observed: &Observation) -> String {
     let health = observed.node(name).and_then(|node| node.health.known());
-    if health.is_some_and(|health| health.sealed) {
-        return "sealed".to_owned();
+    if let Some(state) = health.and_then(unavailable) {
+        return state.to_owned();
     }
     match observed.pod(name) {
         None => "not there".to_owned(),
@@ -46,6 +46,14 @@ pub fn nobody_answers(observed: &Observation) -> bool {
         node.is_some_and(|node| node.health.known().is_some())
     };
     ready.peek().is_some() && !ready.any(answers)
+}
+
+fn unavailable(health: &Health) -> Option<&'static str> {
+    if health.initialized {
+        health.sealed.then_some("sealed")
+    } else {
+        Some("empty (not initialized)")
+    }
 }
 
 fn of_kubernetes(pod: &Pod) -> String {

@@ -15,7 +15,7 @@ use crate::model::{
 };
 
 use super::{
-    another_target, blocked_eviction, blue_green, heirs, idle,
+    another_target, blocked_eviction, blue_green, config_advice, heirs, idle,
     in_the_way::{give_vote, in_the_way},
     leadership, one_way_door,
     out_of_service::out_of_service,
@@ -230,6 +230,9 @@ pub fn advice(
             lines.push(format!("then: {resume}"));
             lines.push(format!("or let baoctl write: {resume} --token-file FILE"));
             return lines;
+        }
+        HaltReason::NotInitialized | HaltReason::NodeIdChanged | HaltReason::ServiceMismatch => {
+            lines.extend(config_advice::steps(halt, cluster, run, &resume));
         }
         HaltReason::NoLeader => {
             lines.extend(out_of_service(halt, observed));

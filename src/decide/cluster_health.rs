@@ -61,11 +61,13 @@ pub fn cluster_health(observed: &Observation, before: Option<&Membership>) -> Cl
         }
         // A node that is yet to get its vote opens its seal seconds after its
         // start, and costs nobody anything until then.
-        let is_sealed = node
+        match node
             .and_then(|node| node.health.known())
-            .is_some_and(|answer| answer.sealed);
-        if has_one && is_sealed {
-            health.sealed.push(name.clone());
+            .filter(|_| has_one)
+        {
+            Some(answer) if !answer.initialized => health.empty.push(name.clone()),
+            Some(answer) if answer.sealed => health.sealed.push(name.clone()),
+            _ => {}
         }
         health.versions.push((name, version));
     }

@@ -138,6 +138,7 @@ impl Example {
             verify: false,
             template_image: None,
             restarts: Vec::new(),
+            services: Vec::new(),
             blue_green: None,
         };
         Self {

@@ -18,7 +18,7 @@ use crate::model::{
     revision::Revision,
     survey::Survey,
     version::Version,
-    workload::{ContainerState, Pod},
+    workload::{ContainerState, Labels, Pod},
 };
 
 use super::{
@@ -77,6 +77,8 @@ pub(super) fn pod(ordinal: u32, version: &str) -> Pod {
         warnings: Vec::new(),
         node: Some("node-a".to_owned()),
         ip: Some(format!("10.244.0.{}", 10 + ordinal)),
+        labels: Labels::default(),
+        plain_http: false,
     }
 }
 
@@ -90,9 +92,12 @@ pub(super) fn node(version: &str, active: bool) -> NodeView {
             cluster_id: Some("cluster-id".to_owned()),
             server_time: Some(start()),
             keys: None,
+            storage: None,
+            node_id: None,
         }),
         leader: Fact::Known(LeaderAnswer {
             is_self: active,
+            leader_cluster_address: None,
             leader_address: Some(address(0)),
             active_time: active.then(|| start() - Duration::from_secs(86_400)),
             committed_index: Some(100),
@@ -217,6 +222,9 @@ pub(super) fn survey(observed: &Observation) -> Survey {
         permissions: Vec::new(),
         dry_runs: Vec::new(),
         config: Fact::Unknown("not asked".to_owned()),
+        servers: Fact::Unknown("not asked".to_owned()),
+        services: Fact::Known(Vec::new()),
+        backends: None,
         login: Fact::Unknown("not asked".to_owned()),
         idle_entry: Fact::Known(true),
         autopilot: Fact::Known(None),

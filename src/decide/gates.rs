@@ -17,7 +17,7 @@ use super::{
     history::History,
     leadership::{self, Leader},
     limits::LEADER_SETTLES,
-    pod_state, unseal,
+    node_id, pod_state, services, unseal,
 };
 
 /// The agreed leader, once it has led long enough.
@@ -67,6 +67,15 @@ pub fn trouble(
         found.extend(vote_trouble(pod, observed));
     }
     if found.is_empty() {
+        found.extend(node_id::mismatch(pod, observed, history));
+        if observed
+            .set_of(name)
+            .is_some_and(|set| is_new(pod, set, record))
+        {
+            found.extend(services::unselectable(pod, record, observed, history));
+        }
+    }
+    if found.is_empty() {
         found.extend(index_trouble(pod, observed, history));
     }
     if found.is_empty() {
@@ -103,11 +112,14 @@ fn node_trouble(pod: &Pod, record: &RunRecord, observed: &Observation) -> Option
     }
 }
 
-/// That a node is sealed, and who opens it.
+/// That a server is empty, or that it is sealed and how to unseal it.
 pub(super) fn sealed(pod: &Pod, record: &RunRecord, observed: &Observation) -> Option<Blocker> {
     let name = &pod.pod.name;
     let health = observed.node(name)?.health.known()?;
-    (health.sealed || !health.initialized).then(|| Blocker::NodeSealed {
+    if !health.initialized {
+        return Some(Blocker::NodeEmpty { pod: name.clone() });
+    }
+    health.sealed.then(|| Blocker::NodeSealed {
         pod: name.clone(),
         keys: health.keys,
         unseal: unseal::is_by_people(record).then(|| {

@@ -14,6 +14,7 @@ use crate::model::{
     observation::Observation,
     record::RunRecord,
     version::Version,
+    waiver::Waiver,
     workload::{Pod, Workload},
 };
 
@@ -172,9 +173,17 @@ fn version<'a>(world: &World<'a>, pod: &Pod) -> Option<&'a Version> {
     world.observed.node(&pod.pod.name)?.version()
 }
 
+/// The check for `disable_standby_reads`, with which no standby can show that it could lead.
+pub(super) const STANDBY_READS_CHECK: &str = "bao.standby-reads";
+
+fn is_waived(run: &RunRecord) -> bool {
+    let mut waivers = run.waivers.iter();
+    waivers.any(|waiver| matches!(waiver, Waiver::IgnoreCheck(id) if id == STANDBY_READS_CHECK))
+}
+
 pub(super) fn unproven(world: &World<'_>, pod: &Pod) -> Option<Blocker> {
     let name = &pod.pod.name;
-    if version(world, pod).is_some_and(|version| !standbys_read(version)) {
+    if version(world, pod).is_some_and(|version| !standbys_read(version)) || is_waived(world.run) {
         return None;
     }
     match world.observed.candidates.get(name) {

@@ -16,8 +16,9 @@ use crate::model::{
     names::{PodName, PodRef, Pool},
     node::NodeView,
     observation::Observation,
-    raft::Membership,
+    raft::{Identity, Membership},
     record::RunRecord,
+    service::Service,
 };
 
 use super::{
@@ -85,6 +86,10 @@ pub struct History {
     pub members_asked: BTreeMap<PodName, MemberRequest>,
     /// The Job of the pre-promotion hook.
     pub hook: HookSeen,
+    /// The node ID of each new server, by pod UID; `None` if nothing states it.
+    pub identities: BTreeMap<String, Option<Identity>>,
+    /// The latest reading of the Services, if the run tracks any.
+    pub services: Option<Fact<Vec<Service>>>,
     /// Leader moves seen.
     pub leader_moves: u32,
 }

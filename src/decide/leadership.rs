@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use crate::model::{
     blocker::Blocker,
     names::PodName,
-    node::NodeView,
+    node::{LeaderAnswer, NodeView},
     observation::Observation,
     raft::quorum,
     workload::{ContainerState, Pod, Workload},
@@ -165,8 +165,20 @@ fn named_leader(observed: &Observation, pod: &Pod) -> Option<PodName> {
     if answer.is_self {
         return Some(pod.pod.name.clone());
     }
-    let address = answer.leader_address.as_deref()?;
-    pod_at(observed.candidates_for_leader(), address).map(|found| found.pod.name.clone())
+    pod_named_by(answer, observed).map(|found| found.pod.name.clone())
+}
+
+/// The leader's pod according to a response. Behind a load balancer all servers share one
+/// API address, and only the cluster address identifies the pod.
+pub(super) fn pod_named_by<'a>(
+    answer: &LeaderAnswer,
+    observed: &'a Observation,
+) -> Option<&'a Pod> {
+    let mut addresses = answer
+        .leader_cluster_address
+        .iter()
+        .chain(&answer.leader_address);
+    addresses.find_map(|address| pod_at(observed.candidates_for_leader(), address))
 }
 
 /// The pod an API address belongs to: exactly its name as the first label of
@@ -195,6 +207,18 @@ mod tests {
     #[test]
     fn one_claim_and_agreement_make_a_leader() {
         let world = Example::three("2.6.2");
+        assert_eq!(leader(&world.observed).expect("a leader").pod.ordinal, 0);
+    }
+
+    #[test]
+    fn the_cluster_address_identifies_a_leader_behind_a_shared_api_address() {
+        let mut world = Example::three("2.6.2");
+        for ordinal in 0..3 {
+            if let Fact::Known(answer) = &mut world.node(ordinal).leader {
+                answer.leader_address = Some("http://prod-active:8200".to_owned());
+                answer.leader_cluster_address = Some("https://prod-0.internal:8201".to_owned());
+            }
+        }
         assert_eq!(leader(&world.observed).expect("a leader").pod.ordinal, 0);
     }
 

@@ -8,6 +8,7 @@ use crate::model::{
     observation::Observation,
     plan::{Plan, PlanStep},
     record::RunRecord,
+    server_config::changes,
     survey::Survey,
     workload::{Pod, Workload},
 };
@@ -17,6 +18,7 @@ use super::{
     downtime, gates, leadership,
     order_choice::expected_moves,
     outline_colours,
+    preflight::{config::to_be_replaced, services::sent_to_sealed_pods},
     preparing::runs_the_target,
     start_steps_done::{is_declared, is_locked, is_recorded, seen},
     statefulset_step::is_held,
@@ -26,6 +28,19 @@ use super::{
 /// Lays out what is left to do for a run.
 #[must_use]
 pub fn outline(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
+    let servers = survey.servers.known().map_or(&[][..], Vec::as_slice);
+    Plan {
+        config_changes: changes(to_be_replaced(servers, run, &survey.observed)),
+        client_impact: if downtime::is_unavoidable(run) {
+            Some("the cluster has no quorum and serves no requests while a pod restarts".to_owned())
+        } else {
+            sent_to_sealed_pods(survey)
+        },
+        ..steps(run, survey, order_reason)
+    }
+}
+
+fn steps(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
     let observed = &survey.observed;
     let leader = leadership::leader(observed).ok().map(|leader| leader.pod);
     let reference = observed.cluster.known().map_or_else(
@@ -112,6 +127,8 @@ pub fn outline(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
         point_of_no_return: draft.point_of_no_return,
         colours: None,
         waivers: run.waivers.clone(),
+        config_changes: Vec::new(),
+        client_impact: None,
     }
 }
 

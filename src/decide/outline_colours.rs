@@ -67,6 +67,8 @@ pub(super) fn outline(
         point_of_no_return,
         colours: Some(colours.clone()),
         waivers: run.waivers.clone(),
+        config_changes: Vec::new(),
+        client_impact: None,
         cluster,
     }
 }

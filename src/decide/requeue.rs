@@ -96,6 +96,10 @@ pub(super) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
         | Blocker::LeaderDisputed { .. }
         | Blocker::NodeSilent { .. }
         | Blocker::NodeSealed { .. }
+        | Blocker::NodeEmpty { .. }
+        | Blocker::WrongNodeId { .. }
+        | Blocker::NotSelected { .. }
+        | Blocker::LeaderUnreached { .. }
         | Blocker::WrongVersion { .. }
         | Blocker::WrongCluster { .. }
         | Blocker::VotersAreNoPods { .. }

@@ -19,6 +19,7 @@ use super::{
     next_pod::{choose, where_nobody_leads},
     quorum,
     rollout_hold::{against_a_rollout, held},
+    services,
     world::World,
 };
 
@@ -158,6 +159,7 @@ fn pods(world: &World<'_>, workload: &Workload, kind: Pool) -> Next {
                 // voter list holds nobody else (S8).
                 let mut blockers = out_of_step(world, None);
                 blockers.extend(quorum::stranger(world));
+                blockers.extend(services::leader_unreached(world));
                 if blockers.is_empty() {
                     Next::Done
                 } else {

@@ -205,6 +205,12 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
             unseal: Some(_), ..
         } => (unseal::TIMEOUT.max(world.start_timeout), HaltReason::Sealed),
         Blocker::NodeSealed { .. } => (90 * SECOND, HaltReason::Sealed),
+        // With `retry_join`, an empty server joins within seconds.
+        Blocker::NodeEmpty { .. } => (90 * SECOND, HaltReason::NotInitialized),
+        Blocker::WrongNodeId { .. } => (Duration::ZERO, HaltReason::NodeIdChanged),
+        // The server labels its pod as it starts, and retries a failed attempt.
+        Blocker::NotSelected { .. } => (30 * SECOND, HaltReason::ServiceMismatch),
+        Blocker::LeaderUnreached { .. } => (2 * MINUTE, HaltReason::ServiceMismatch),
         Blocker::WrongVersion { .. } | Blocker::WrongRevision { .. } => {
             (10 * SECOND, HaltReason::UnexpectedRevision)
         }

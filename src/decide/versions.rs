@@ -119,6 +119,23 @@ pub fn removed_plugins(from: &Version, to: &Version) -> &'static [&'static str] 
     }
 }
 
+/// The same as [`removed_plugins`], by plugin type and by each name that a mount can have.
+pub(crate) fn removed_backends(
+    from: &Version,
+    to: &Version,
+) -> &'static [(&'static str, &'static str)] {
+    if removed_plugins(from, to).is_empty() {
+        return &[];
+    }
+    &[
+        ("auth", "ldap"),
+        ("auth", "kerberos"),
+        ("auth", "radius"),
+        ("secret", "ldap"),
+        ("secret", "openldap"),
+    ]
+}
+
 /// A hole that is known of a version, and the first release without it.
 #[must_use]
 pub fn vulnerable(to: &Version) -> Option<&'static str> {

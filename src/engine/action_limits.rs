@@ -151,6 +151,19 @@ mod tests {
     }
 
     #[test]
+    fn the_time_left_to_a_refused_eviction_counts_down_across_attempts() {
+        let busy = PortError::TooManyRequests("no budget left".to_owned());
+        let mut limits = ActionLimits::default();
+        for minute in 1..=4 {
+            limits.refused(&eviction(), &busy, minute * MINUTE);
+        }
+        assert_eq!(
+            limits.refused_release(4 * MINUTE),
+            Some((3 * MINUTE, 7 * MINUTE))
+        );
+    }
+
+    #[test]
     fn no_answer_for_five_minutes_is_no_answer() {
         let gone = PortError::NoAnswer("504 Gateway Timeout".to_owned());
         let mut limits = ActionLimits::default();

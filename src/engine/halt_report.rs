@@ -55,6 +55,13 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
         if let Some(pod) = observed.pod(name) {
             let blamed = pod_failure::to_blame(pod);
             let mut evidence = kube.evidence(pod, blamed).await;
+            if halt.reason == HaltReason::ServiceMismatch {
+                // The server is healthy. Only its attempts to label the pod are relevant.
+                evidence
+                    .log
+                    .retain(|line| line.contains("service_registration"));
+                evidence.events.clear();
+            }
             if halt.reason == HaltReason::NotVoter {
                 // Its server is well, and says nothing of it.
                 evidence.log.clear();
@@ -143,6 +150,7 @@ const fn is_about_the_process(reason: HaltReason) -> bool {
         HaltReason::CrashLoop
             | HaltReason::PodNotReady
             | HaltReason::Sealed
+            | HaltReason::NotInitialized
             | HaltReason::CannotLead
             | HaltReason::StepDownFailed
             | HaltReason::StepDownIgnored

@@ -68,6 +68,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             run_state.last_fresh = now;
         }
         run_state.history.observe(&observed, now);
+        Box::pin(self.inspect_new_pods(run_state, &observed)).await;
         if is_seen(&observed) {
             let health = cluster_health(&observed, run_state.history.members.as_ref());
             if run_state

@@ -19,6 +19,7 @@ mod lease;
 mod lease_state;
 mod leaving;
 mod look;
+mod new_pods;
 mod observe;
 mod outcome;
 mod pass;

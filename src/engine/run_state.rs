@@ -35,6 +35,7 @@ pub(super) struct RunState {
     pub(super) last_heartbeat: Duration,
     pub(super) last_fresh: Duration,
     pub(super) last_touch: Duration,
+    pub(super) services_read: Duration,
     pub(super) action_limits: ActionLimits,
     pub(super) conflicts: u32,
     /// Acts that were done since the run last had to wait.

@@ -10,8 +10,10 @@ use crate::{
         downtime, leadership,
         permissions::{Access, permissions_with},
         planned_writes,
+        versions::removed_plugins,
     },
     model::{
+        backends::Backends,
         certificate::ServerCertificate,
         fact::Fact,
         intent::StepDownVia,
@@ -22,12 +24,13 @@ use crate::{
         record::RunRecord,
         rights::PATHS,
         room::Room,
+        server_config::Server,
         survey::{DryRun, Login, Survey},
         workload::Pod,
     },
     ports::{
-        BaoNodes, Checkpoints, Clock, Colours, Freshness, Leases, PortError, Workloads, WriteMode,
-        dry_run_of,
+        BaoNodes, Checkpoints, Clock, Colours, Freshness, Inspection, Leases, PortError, Workloads,
+        WriteMode, dry_run_of,
     },
 };
 
@@ -82,17 +85,21 @@ pub async fn survey<K: Kube, B: BaoNodes, C: Clock>(
         room,
         claims,
         kube_nodes,
+        servers,
+        services,
     ) = futures::join!(
         kube.server(),
         kube.review(&wanted),
         dry_runs(ports, &observed, run),
         config,
-        token(ports, &observed, leader.clone()),
+        token(ports, &observed, leader.clone(), needs_backends(run)),
         kube.lease(),
         certificate(&nodes, leader, &made),
         room,
         kube.claims(&pods),
         kube.kube_nodes(&hosts),
+        Box::pin(servers(ports, &observed)),
+        kube.services(),
     );
     let (server_version, clock_skew_s) = match server {
         Ok((version, skew)) => (Fact::Known(version), skew),
@@ -101,6 +108,9 @@ pub async fn survey<K: Kube, B: BaoNodes, C: Clock>(
             Fact::Unknown(error.to_string()),
         ),
     };
+    let login_deferred = access.jwt && matches!(token.login, Err(PortError::NotFound(_)));
+    let postponed = (login_deferred && needs_backends(run))
+        .then(|| Fact::Unknown("the login is postponed".to_owned()));
     Survey {
         observed,
         server_version,
@@ -108,7 +118,10 @@ pub async fn survey<K: Kube, B: BaoNodes, C: Clock>(
         permissions,
         dry_runs,
         config,
-        login_deferred: access.jwt && matches!(token.login, Err(PortError::NotFound(_))),
+        servers,
+        services: services.into(),
+        backends: token.backends.or(postponed),
+        login_deferred,
         login: token.login.into(),
         idle_entry: token.idle_entry,
         autopilot: token.autopilot,
@@ -129,6 +142,42 @@ struct Token {
     idle_entry: Fact<bool>,
     autopilot: Fact<Option<Autopilot>>,
     forwards: Vec<(PodName, Fact<()>)>,
+    backends: Option<Fact<Backends>>,
+}
+
+fn needs_backends(run: &RunRecord) -> bool {
+    !removed_plugins(&run.from, &run.target.version).is_empty()
+}
+
+/// Each voter's configuration, together with what its server reports.
+async fn servers<K: Kube, B: BaoNodes, C: Clock>(
+    ports: Ports<'_, K, B, C>,
+    observed: &Observation,
+) -> Fact<Vec<Server>> {
+    let (Some(cluster), Some(voters)) = (observed.cluster.known(), observed.voters.known()) else {
+        return Fact::Unknown("the StatefulSet could not be read".to_owned());
+    };
+    let responds = |pod: &&Pod| {
+        let node = observed.node(&pod.pod.name);
+        node.is_some_and(|node| node.health.known().is_some())
+    };
+    let reports = voters
+        .pods
+        .iter()
+        .filter(responds)
+        .map(|pod| async move { (&pod.pod.name, ports.nodes.seal_status(pod).await.ok()) });
+    let (servers, reports) = futures::join!(
+        ports.kube.servers(cluster, voters, Inspection::Containers),
+        join_all(reports),
+    );
+    Fact::from(servers).map(|mut servers| {
+        for (pod, report) in reports {
+            if let Some(server) = servers.iter_mut().find(|server| server.pod == *pod) {
+                server.reported = report;
+            }
+        }
+        servers
+    })
 }
 
 /// Logs in, and tries what no list of capabilities tells: a batch token that may
@@ -137,6 +186,7 @@ async fn token<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     observed: &Observation,
     leader: Result<Pod, String>,
+    reads_backends: bool,
 ) -> Token {
     let leader = match leader {
         Ok(leader) => leader,
@@ -146,6 +196,7 @@ async fn token<K: Kube, B: BaoNodes, C: Clock>(
                 idle_entry: Fact::Unknown(why.clone()),
                 autopilot: Fact::Unknown(why),
                 forwards: Vec::new(),
+                backends: None,
             };
         }
     };
@@ -174,11 +225,18 @@ async fn token<K: Kube, B: BaoNodes, C: Clock>(
         Fact::Known(true) => forwards(&ports.nodes, observed, &leader).await,
         Fact::Known(false) | Fact::Unknown(_) => Vec::new(),
     };
+    let backends = match &login {
+        Ok(login) if reads_backends && !login.is_root() => {
+            Some(ports.nodes.backends(&leader).await.into())
+        }
+        _ => None,
+    };
     Token {
         login,
         idle_entry,
         autopilot,
         forwards,
+        backends,
     }
 }
 
@@ -214,7 +272,8 @@ pub async fn catch_up<K: Kube, B: BaoNodes, C: Clock>(
     let leader = leadership::leader(&survey.observed)
         .map(|leader| leader.pod.clone())
         .map_err(|blocker| blocker.to_string());
-    let token = token(ports, &survey.observed, leader).await;
+    let token = token(ports, &survey.observed, leader, survey.backends.is_some()).await;
+    survey.backends = token.backends.or(survey.backends.take());
     survey.login = token.login.into();
     survey.idle_entry = token.idle_entry;
     survey.autopilot = token.autopilot;

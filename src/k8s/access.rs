@@ -17,10 +17,10 @@ use serde_json::{Value, json};
 
 use super::{
     adapter::Kube,
-    chart_config,
     config_files::CONFIG,
     errors::{clean, port_error},
     names::{self, core_path},
+    server_config::CHART_KEY,
     wire,
 };
 use crate::{
@@ -287,7 +287,7 @@ impl<C: Clock + 'static> Kube<C> {
         let what = format!("configmap {name}");
         let path = core_path(&self.reference.namespace, "configmaps", &name);
         let key = match cluster.chart {
-            Some(_) => chart_config::KEY,
+            Some(_) => CHART_KEY,
             None => CONFIG,
         };
         wire::get::<ConfigMap>(&self.own, &what, &path)
@@ -295,7 +295,6 @@ impl<C: Clock + 'static> Kube<C> {
             .ok_or_else(|| PortError::NotFound(what.clone()))?
             .data
             .and_then(|mut data| data.remove(key))
-            .map(chart_config::in_hcl)
             .ok_or_else(|| PortError::NotFound(format!("key {key} of {what}")))
     }
 }

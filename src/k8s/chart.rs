@@ -64,6 +64,8 @@ fn cluster_of(
     let version = |image: Option<&String>| image.and_then(|image| tag(image).map(str::to_owned));
     let old = pods.iter().find(|pod| pod.image != wanted);
     let running = old.or(pods.first()).and_then(|pod| pod.image.as_ref());
+    let plain_template = server(set).is_some_and(is_plain);
+    let mixed_tls = pods.iter().any(|pod| pod.plain_http != plain_template);
     let spec = set.spec.as_ref();
     let object = json!({
         "metadata": {
@@ -75,14 +77,14 @@ fn cluster_of(
             "version": version(wanted.as_ref()).unwrap_or_else(|| "unknown".to_owned()),
             "image": wanted,
             "replicas": spec.and_then(|spec| spec.replicas).unwrap_or(1),
-            "tls": { "enabled": !server(set).is_some_and(is_plain) },
+            "tls": { "enabled": !plain_template && !mixed_tls },
         },
         "status": { "currentVersion": version(running) },
     });
     let object =
         serde_json::from_value(object).map_err(|error| PortError::Other(error.to_string()))?;
     Ok(Cluster {
-        chart: Some(chart),
+        chart: Some(Chart { mixed_tls, ..chart }),
         ..cluster::parse(&object)?
     })
 }
@@ -105,12 +107,13 @@ pub(super) fn chart(set: &StatefulSet) -> Option<Chart> {
         selector: sanitized(&selector.join(","), LONGEST),
         headless_service: sanitized(spec.service_name.as_deref()?, LONGEST),
         owner: owner(set),
+        mixed_tls: false,
     })
 }
 
 /// Without TLS the chart names the port `http`, and gives its own commands an address
 /// that begins so (`docs/facts/chart.md` H6).
-fn is_plain(server: &Container) -> bool {
+pub(super) fn is_plain(server: &Container) -> bool {
     let mut ports = server.ports.iter().flatten();
     let mut variables = server.env.iter().flatten();
     ports.any(|port| port.name.as_deref() == Some("http"))

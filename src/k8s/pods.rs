@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::ResourceExt;
 
-use super::{errors::clean, names::CONTAINER};
+use super::{chart::is_plain, errors::clean, names::CONTAINER};
 use crate::model::{
     names::{PodName, PodRef},
     other_container::{ContainerKind, OtherContainer},
@@ -40,6 +40,8 @@ pub(super) fn parse(
     let container = status
         .and_then(|status| status.container_statuses.as_ref())
         .and_then(|all| all.iter().find(|container| container.name == CONTAINER));
+    let mut containers = pod.spec.iter().flat_map(|spec| &spec.containers);
+    let server = containers.find(|container| container.name == CONTAINER);
     Some(workload::Pod {
         ordinal,
         revision: pod
@@ -54,13 +56,9 @@ pub(super) fn parse(
         unschedulable: condition(status, "PodScheduled")
             .filter(|scheduled| scheduled.status == "False")
             .map(|scheduled| clean(scheduled.message.as_deref().unwrap_or("no reason given"))),
-        image: pod.spec.as_ref().and_then(|spec| {
-            spec.containers
-                .iter()
-                .find(|container| container.name == CONTAINER)
-                .and_then(|container| container.image.as_ref())
-                .map(text)
-        }),
+        image: server.and_then(|server| server.image.as_ref()).map(text),
+        labels: pod.labels().clone().into(),
+        plain_http: server.is_some_and(is_plain),
         container: container
             .and_then(|container| container.state.as_ref())
             .map_or(ContainerState::Absent, container_state),

@@ -60,7 +60,7 @@ pub(super) fn parse(
 
 /// A pod with addresses of two families stands in two slices, and is ready when
 /// both say so.
-fn endpoints(slices: &[Rc<EndpointSlice>]) -> Vec<Endpoint> {
+pub(super) fn endpoints(slices: &[Rc<EndpointSlice>]) -> Vec<Endpoint> {
     let mut found = BTreeMap::new();
     for stored in slices.iter().flat_map(|slice| &slice.endpoints) {
         *found.entry(pod(stored)).or_insert(true) &= is_ready(stored);

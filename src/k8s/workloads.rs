@@ -23,10 +23,12 @@ use crate::{
         kube_node::KubeNode,
         names::{PodName, PodRef, Pool},
         other_container::OtherContainer,
+        server_config::Server,
+        service::Service,
         warning::Warning,
         workload::{self, Workload},
     },
-    ports::{Clock, Freshness, PodEvidence, PortError, Workloads, WriteMode},
+    ports::{Clock, Freshness, Inspection, PodEvidence, PortError, Workloads, WriteMode},
 };
 
 impl<C: Clock + 'static> Workloads for Kube<C> {
@@ -92,6 +94,19 @@ impl<C: Clock + 'static> Workloads for Kube<C> {
 
     async fn claims(&self, pods: &[PodName]) -> Result<Vec<MountedClaim>, PortError> {
         self.read_claims(pods).await
+    }
+
+    async fn servers(
+        &self,
+        cluster: &Cluster,
+        workload: &Workload,
+        inspection: Inspection,
+    ) -> Result<Vec<Server>, PortError> {
+        Box::pin(self.read_servers(cluster, workload, inspection)).await
+    }
+
+    async fn services(&self) -> Result<Vec<Service>, PortError> {
+        Box::pin(self.read_services()).await
     }
 
     async fn kube_nodes(&self, names: &[String]) -> Result<Option<Vec<KubeNode>>, PortError> {

@@ -148,6 +148,36 @@ pub enum Blocker {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         unseal: Option<String>,
     },
+    /// A server is not initialized: it has no data and has not joined the cluster.
+    NodeEmpty {
+        /// Its pod.
+        pod: PodName,
+    },
+    /// A server's node ID is not the one that Raft lists for its pod.
+    WrongNodeId {
+        /// Its pod.
+        pod: PodName,
+        /// The ID that it uses.
+        id: String,
+        /// The ID in the Raft configuration.
+        listed: String,
+    },
+    /// A new pod lacks a label by which a Service selected the old pods.
+    NotSelected {
+        /// The pod.
+        pod: PodName,
+        /// The Service.
+        service: String,
+        /// The label, with its value if a specific one is required.
+        label: String,
+    },
+    /// Services that reached the leader before the run do not reach it now.
+    LeaderUnreached {
+        /// The leader's pod.
+        leader: PodName,
+        /// The Services.
+        services: Vec<String>,
+    },
     /// A node runs another version than its pod's image promises.
     WrongVersion {
         /// Which.
@@ -305,6 +335,9 @@ impl Blocker {
             | Self::WrongRevision { pod, .. }
             | Self::NodeSilent { pod, .. }
             | Self::NodeSealed { pod, .. }
+            | Self::NodeEmpty { pod }
+            | Self::WrongNodeId { pod, .. }
+            | Self::NotSelected { pod, .. }
             | Self::WrongVersion { pod, .. }
             | Self::WrongCluster { pod }
             | Self::NotVoter { pod }
@@ -334,6 +367,7 @@ impl Blocker {
             | Self::VolumesGoing { .. }
             | Self::VolumesOwned { .. }
             | Self::EndpointsLag { .. }
+            | Self::LeaderUnreached { .. }
             | Self::Soaking { .. }
             | Self::NeedsWrite
             | Self::BudgetStatus { .. }

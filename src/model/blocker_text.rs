@@ -129,6 +129,29 @@ impl fmt::Display for Blocker {
                 }
                 unseal.iter().try_for_each(|line| write!(f, ": {line}"))
             }
+            Self::NodeEmpty { pod } => {
+                write!(
+                    f,
+                    "{pod} is empty: its server is not initialized and has no data"
+                )
+            }
+            Self::WrongNodeId { pod, id, listed } => write!(
+                f,
+                "{pod} uses the node ID {id:?}, but Raft lists it as {listed:?}, so it cannot be elected"
+            ),
+            Self::NotSelected {
+                pod,
+                service,
+                label,
+            } => write!(
+                f,
+                "{pod} lacks the label {label}, by which Service {service} selected the old pods"
+            ),
+            Self::LeaderUnreached { leader, services } => write!(
+                f,
+                "Service {} no longer reaches the leader, which is now {leader}",
+                services.join(", ")
+            ),
             Self::WrongVersion {
                 pod,
                 version,

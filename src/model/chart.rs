@@ -16,6 +16,9 @@ pub struct Chart {
     pub headless_service: String,
     /// Who writes the template.
     pub owner: Option<TemplateOwner>,
+    /// Some of the pods and the template use TLS, and some do not.
+    #[serde(default)]
+    pub mixed_tls: bool,
 }
 
 impl Chart {

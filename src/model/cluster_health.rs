@@ -34,6 +34,9 @@ pub struct ClusterHealth {
     pub quorum: usize,
     /// Sealed nodes.
     pub sealed: Vec<PodName>,
+    /// Voters whose server is not initialized and has no data.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub empty: Vec<PodName>,
     /// Why the cluster cannot be seen: all else is how it was last seen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unseen: Option<String>,
@@ -69,6 +72,8 @@ impl ClusterHealth {
             Some("nobody leads: no client is served")
         } else if self.serving == self.quorum && missing > 1 {
             Some("one more loss would stop it")
+        } else if !self.empty.is_empty() {
+            Some("an empty server cannot vote until it gets its data back or rejoins")
         } else if self.sealed.is_empty() {
             None
         } else {

@@ -117,6 +117,13 @@ pub enum HaltReason {
     NodeLost,
     /// The new node stays sealed.
     Sealed,
+    /// The new server is not initialized: it started without its data.
+    NotInitialized,
+    /// The new server's node ID is not the one that Raft lists for its pod.
+    NodeIdChanged,
+    /// A Service that reached the leader before the run cannot select a new pod, or no
+    /// longer reaches the leader.
+    ServiceMismatch,
     /// A pod does not go away.
     StuckTerminating,
     /// The new pod does not become Ready in time, for none of these reasons.

@@ -3,6 +3,7 @@
 
 pub mod action;
 mod action_text;
+pub mod backends;
 pub mod blocker;
 mod blocker_code;
 pub(crate) mod blocker_text;
@@ -42,7 +43,10 @@ pub mod revision;
 pub mod rights;
 pub mod room;
 pub mod sanitize;
+pub mod server_config;
+pub mod service;
 pub mod shell;
+pub mod storage;
 pub mod survey;
 pub mod upgrade_line;
 pub mod verification;

@@ -75,6 +75,12 @@ pub struct Health {
     /// While it is sealed and people hold the keys: how far they have come.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub keys: Option<UnsealKeys>,
+    /// The storage type. It is only requested from a server that reports no Raft index.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub storage: Option<String>,
+    /// The Raft node ID, if `enable_response_header_raft_node_id` is set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node_id: Option<String>,
 }
 
 /// Keys of a Shamir seal, as a sealed node counts them. They are lost with the
@@ -98,6 +104,9 @@ pub struct LeaderAnswer {
     /// The API address of the node this one believes active: a hint, stale for
     /// seconds after a change.
     pub leader_address: Option<String>,
+    /// That server's cluster address. Unlike the API address, it is never shared.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub leader_cluster_address: Option<String>,
     /// When this node became active, by its own clock; only on the active node.
     pub active_time: Option<Timestamp>,
     /// This node's raft commit index.

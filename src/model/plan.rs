@@ -6,6 +6,7 @@ use super::{
     blue_green_run::BlueGreenRun,
     intent::Order,
     names::{ClusterRef, PodName, Pool},
+    server_config::ConfigChange,
     version::Version,
     waiver::Waiver,
 };
@@ -41,6 +42,12 @@ pub struct Plan {
     pub colours: Option<BlueGreenRun>,
     /// Waivers in force.
     pub waivers: Vec<Waiver>,
+    /// The settings in which the new pods differ from the running ones.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub config_changes: Vec<ConfigChange>,
+    /// How clients are affected, apart from the pause at each leader move.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub client_impact: Option<String>,
 }
 
 impl Plan {

@@ -92,6 +92,25 @@ impl Peer {
     }
 }
 
+/// A running server's node ID.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Identity {
+    /// The ID that the server uses.
+    pub id: String,
+    /// The ID for its address in the member list that it logged at startup. A run without a
+    /// token has no other list.
+    pub listed_at_start: Option<String>,
+}
+
+impl Identity {
+    pub(crate) const fn new(id: String) -> Self {
+        Self {
+            id,
+            listed_at_start: None,
+        }
+    }
+}
+
 /// Autopilot's summary.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]

@@ -8,6 +8,7 @@ use super::{
     intent::Order,
     names::{ClusterRef, PodRef},
     revision::Revision,
+    service::TrackedService,
     shell::quoted,
     upgrade_line::{Opening, UpgradeLine},
     version::Version,
@@ -82,6 +83,9 @@ pub struct RunRecord {
     /// has not changed. Empty for an upgrade.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub restarts: Vec<String>,
+    /// The Services that reached the leader before the run, and must reach it afterwards.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub services: Vec<TrackedService>,
     /// The strategy is blue/green; `None` for a rolling run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub blue_green: Option<BlueGreenRun>,

@@ -3,8 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::{
-    action::Action, certificate::ServerCertificate, claim::MountedClaim, fact::Fact,
-    kube_node::KubeNode, names::PodName, observation::Observation, raft::Autopilot, room::Room,
+    action::Action, backends::Backends, certificate::ServerCertificate, claim::MountedClaim,
+    fact::Fact, kube_node::KubeNode, names::PodName, observation::Observation, raft::Autopilot,
+    room::Room, server_config::Server, service::Service,
 };
 
 /// Everything preflight judges. All of it comes from reads, access reviews and
@@ -22,8 +23,14 @@ pub struct Survey {
     pub permissions: Vec<(Permission, Fact<bool>)>,
     /// The answer of a server-side dry run for each kind of planned write.
     pub dry_runs: Vec<(Action, DryRun)>,
-    /// The server configuration in the cluster's ConfigMap.
+    /// The text of the configuration file that the operator or the chart generates.
     pub config: Fact<String>,
+    /// The effective configuration of each voter and of its next pod.
+    pub servers: Fact<Vec<Server>>,
+    /// The Services in the namespace.
+    pub services: Fact<Vec<Service>>,
+    /// The mounted auth methods and secrets engines; `None` if they were not requested.
+    pub backends: Option<Fact<Backends>>,
     /// The login with the identity the run will use.
     pub login: Fact<Login>,
     /// Whether the token can have an entry committed that changes nothing: it was

@@ -10,10 +10,16 @@ use super::sanitize::sanitized;
 /// image can have (OCI distribution specification).
 const LONGEST: usize = 128;
 
+/// Suffixes that mark a pre-release of OpenBao, as in `2.6.0-beta20260622`.
+const PRE_RELEASES: [&str; 3] = ["alpha", "beta", "rc"];
+/// Suffixes that mark a pre-release in some image tags and an image variant in others.
+const AMBIGUOUS: [&str; 5] = ["dev", "nightly", "pre", "preview", "snapshot"];
+
 /// An OpenBao version. Build metadata (`+hsm`) is kept for display and
 /// ignored in every comparison, as semver says and as the servers need:
 /// `sys/health` of an HSM build says `2.6.2+hsm` where autopilot says `2.6.2`
-/// (`docs/facts/openbao.md` O5).
+/// (`docs/facts/openbao.md` O5). The same applies to a vendor's suffix, as in
+/// `2.7.2-ubi`, which names an image and which the server does not report.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(try_from = "String", into = "String")]
@@ -37,6 +43,65 @@ impl Version {
     pub const fn major(&self) -> u64 {
         self.0.major
     }
+
+    /// Splits what follows the patch number into a pre-release and a vendor's suffix.
+    fn suffixes(&self) -> (&str, &str) {
+        let all = self.0.pre.as_str();
+        let (first, rest) = all.split_once('-').unwrap_or((all, ""));
+        if PRE_RELEASES
+            .iter()
+            .chain(&AMBIGUOUS)
+            .any(|known| *known == word(first))
+        {
+            (first, rest)
+        } else {
+            ("", all)
+        }
+    }
+
+    fn with_suffix(&self, suffix: &str) -> Self {
+        Self(semver::Version {
+            pre: suffix.parse().unwrap_or_default(),
+            ..self.0.clone()
+        })
+    }
+
+    /// The three numbers alone.
+    pub(crate) const fn release(&self) -> Self {
+        Self::new(self.0.major, self.0.minor, self.0.patch)
+    }
+
+    /// The vendor's suffix, such as `ubi`.
+    pub(crate) fn vendor_suffix(&self) -> Option<&str> {
+        Some(self.suffixes().1).filter(|suffix| !suffix.is_empty())
+    }
+
+    /// The version as the server reports it.
+    pub(crate) fn without_vendor_suffix(&self) -> Self {
+        self.with_suffix(self.suffixes().0)
+    }
+
+    /// This version with the vendor's suffix of another, unless it has its own.
+    pub(crate) fn in_variant_of(&self, other: &Self) -> Self {
+        match (self.suffixes(), other.vendor_suffix()) {
+            (("", ""), Some(variant)) => self.with_suffix(variant),
+            ((pre, ""), Some(variant)) => self.with_suffix(&format!("{pre}-{variant}")),
+            _ => self.clone(),
+        }
+    }
+
+    /// The suffix, if an image tag with it may or may not be a pre-release.
+    pub(crate) fn ambiguous_suffix(&self) -> Option<&str> {
+        Some(word(self.suffixes().0)).filter(|word| AMBIGUOUS.contains(word))
+    }
+}
+
+/// The letters at the start of a suffix.
+fn word(suffix: &str) -> &str {
+    suffix
+        .split(|c: char| !c.is_ascii_alphabetic())
+        .next()
+        .unwrap_or_default()
 }
 
 impl PartialEq for Version {
@@ -55,7 +120,11 @@ impl PartialOrd for Version {
 
 impl Ord for Version {
     fn cmp(&self, other: &Self) -> Ordering {
-        self.0.cmp_precedence(&other.0)
+        if self.0.pre.is_empty() && other.0.pre.is_empty() {
+            return self.0.cmp_precedence(&other.0);
+        }
+        let [own, other] = [self, other].map(Self::without_vendor_suffix);
+        own.0.cmp_precedence(&other.0)
     }
 }
 
@@ -126,6 +195,18 @@ mod tests {
         assert!(v("2.7.0-rc9") < v("2.7.0"));
         assert!(v("2.7.0-rc.9") < v("2.7.0-rc.10"));
         assert_eq!(v("v2.7.2"), v("2.7.2"));
+    }
+
+    #[test]
+    fn a_vendor_suffix_is_kept_for_display_and_ignored_in_comparisons() {
+        assert_eq!(v("2.7.2-ubi"), v("2.7.2"));
+        assert_eq!(v("2.7.2-ubi").to_string(), "2.7.2-ubi");
+        assert_eq!(v("2.7.0-rc1-ubi"), v("2.7.0-rc1"));
+        assert!(v("2.7.0-rc1-ubi") < v("2.7.0-acme-1.0.0"));
+        assert_eq!(
+            v("2.7.0-rc1").in_variant_of(&v("2.6.2-ubi")).to_string(),
+            "2.7.0-rc1-ubi"
+        );
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! A StatefulSet with its pods, as one pass saw them.
 
-use std::fmt;
+use std::{collections::BTreeMap, fmt, sync::Arc};
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -130,6 +130,7 @@ impl fmt::Display for UpdateStrategy {
 /// One pod of a StatefulSet.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
+#[expect(clippy::struct_excessive_bools, reason = "independent observations")]
 pub struct Pod {
     /// Name and UID.
     pub pod: PodRef,
@@ -172,6 +173,12 @@ pub struct Pod {
     pub node: Option<String>,
     /// The pod's IP address.
     pub ip: Option<String>,
+    /// Its labels. They are shared, because every observation copies the pod.
+    #[serde(default)]
+    pub labels: Labels,
+    /// Its spec marks the API port as plain HTTP (`docs/facts/chart.md` H6).
+    #[serde(default)]
+    pub plain_http: bool,
 }
 
 impl Pod {
@@ -198,7 +205,29 @@ impl Pod {
             warnings: Vec::new(),
             node: None,
             ip: None,
+            labels: Labels(None),
+            plain_http: false,
         }
+    }
+}
+
+/// The labels of a pod.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub struct Labels(Option<Arc<BTreeMap<String, String>>>);
+
+impl Labels {
+    pub(crate) fn get(&self, key: &str) -> Option<&String> {
+        self.0.as_ref()?.get(key)
+    }
+
+    pub(crate) fn contains_key(&self, key: &str) -> bool {
+        self.get(key).is_some()
+    }
+}
+
+impl From<BTreeMap<String, String>> for Labels {
+    fn from(labels: BTreeMap<String, String>) -> Self {
+        Self((!labels.is_empty()).then(|| Arc::new(labels)))
     }
 }
 

@@ -44,6 +44,11 @@ pub enum PortError {
 }
 
 impl PortError {
+    /// The result of a call that was added after a port's implementation was written.
+    pub(crate) fn unsupported() -> Self {
+        Self::Other("this adapter does not support the request".to_owned())
+    }
+
     /// Whether the same call may well succeed a moment later: nobody has decided
     /// anything, the server was busy, away or just overtaken.
     #[must_use]

@@ -33,6 +33,8 @@ use crate::model::{
     other_container::OtherContainer,
     pause::PauseRequest,
     record::RunRecord,
+    server_config::Server,
+    service::Service,
     survey::Permission,
     warning::Warning,
     workload::{Pod, Workload},
@@ -55,6 +57,15 @@ pub enum Freshness {
     Watched,
     /// A read from the API server.
     Fresh,
+}
+
+/// How far baoctl goes to learn a running server's configuration.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Inspection {
+    /// It reads only Kubernetes objects.
+    Objects,
+    /// If those changed after the server started, it also reads the file in the container.
+    Containers,
 }
 
 /// What a pod's events and last log lines say about why it does not come up.
@@ -98,6 +109,21 @@ pub trait Workloads {
 
     /// The claims of the volumes that these pods mount.
     async fn claims(&self, pods: &[PodName]) -> Result<Vec<MountedClaim>, PortError>;
+
+    /// The effective configuration of each pod of a StatefulSet and of its replacement.
+    async fn servers(
+        &self,
+        _cluster: &Cluster,
+        _workload: &Workload,
+        _inspection: Inspection,
+    ) -> Result<Vec<Server>, PortError> {
+        Err(PortError::unsupported())
+    }
+
+    /// The Services in the cluster's namespace.
+    async fn services(&self) -> Result<Vec<Service>, PortError> {
+        Err(PortError::unsupported())
+    }
 
     /// The nodes of Kubernetes of these names; `None` where they may not be read.
     async fn kube_nodes(&self, names: &[String]) -> Result<Option<Vec<KubeNode>>, PortError>;

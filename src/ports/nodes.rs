@@ -4,12 +4,14 @@ use std::path::Path;
 
 use super::PortError;
 use crate::model::{
+    backends::Backends,
     certificate::ServerCertificate,
     fact::Fact,
     names::PodName,
     node::NodeView,
     raft::{Autopilot, Membership},
     record::SnapshotRecord,
+    server_config::SealStatus,
     survey::Login,
     workload::Pod,
 };
@@ -23,6 +25,16 @@ pub trait BaoNodes {
     /// `sys/health` and `sys/leader` of one node. Never an error: what could
     /// not be learned is a [`Fact::Unknown`].
     async fn probe(&self, pod: &Pod) -> NodeView;
+
+    /// The seal and storage types that a server reports.
+    async fn seal_status(&self, _pod: &Pod) -> Result<SealStatus, PortError> {
+        Err(PortError::unsupported())
+    }
+
+    /// The auth methods and secrets engines that the token can read.
+    async fn backends(&self, _leader: &Pod) -> Result<Backends, PortError> {
+        Err(PortError::unsupported())
+    }
 
     /// The members by the active node's list.
     async fn membership(&self, leader: &Pod, pods: &[PodName]) -> Result<Membership, PortError>;

@@ -48,6 +48,13 @@ pub fn write(out: &mut dyn Write, look: Look, plan: &Plan) -> io::Result<()> {
             look.line(&format!("  {name:<8} "), Tone::Normal, value)
         )?;
     }
+    if let Some(impact) = &plan.client_impact {
+        writeln!(out, "{}", look.line("  clients  ", Tone::Notice, impact))?;
+    }
+    for change in &plan.config_changes {
+        let text = change.to_string();
+        writeln!(out, "{}", look.line("  config   ", Tone::Notice, &text))?;
+    }
     for waiver in &plan.waivers {
         let text = format!("{waiver}");
         writeln!(out, "{}", look.line("  waived   ", Tone::Notice, &text))?;
@@ -118,6 +125,8 @@ mod tests {
             ],
             point_of_no_return: Some(1),
             colours: None,
+            config_changes: Vec::new(),
+            client_impact: None,
             waivers: vec![Waiver::AcceptOneWay],
         };
         let mut out = Vec::new();

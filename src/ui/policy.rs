@@ -4,10 +4,10 @@ use std::io::{self, Write};
 
 use serde_json::{Map, Value, json};
 
-use crate::model::rights::{BY_DEFAULT, PATHS, PathNeed, Purpose};
+use crate::model::rights::{BY_DEFAULT, MOUNT_READS, PATHS, PathNeed, Purpose};
 
 fn needs(purpose: Purpose) -> impl Iterator<Item = &'static PathNeed> {
-    let needs = PATHS.iter().chain(BY_DEFAULT);
+    let needs = PATHS.iter().chain(MOUNT_READS).chain(BY_DEFAULT);
     needs.filter(move |need| need.purposes.contains(&purpose))
 }
 

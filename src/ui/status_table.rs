@@ -136,6 +136,12 @@ fn facts(look: Look, status: &UpgradeStatus) -> Vec<(&'static str, Tone, String)
         let (tone, text) = raft(health);
         fact("raft", tone, Some(text));
     }
+    let no_raft = |storage| format!("{storage}; baoctl upgrades only clusters with Raft storage");
+    fact(
+        "storage",
+        Tone::Notice,
+        status.storage.as_ref().map(no_raft),
+    );
     fact("operator", Tone::Bad, disagreement::told(status));
     for why in &status.unknown {
         fact("unknown", Tone::Notice, Some(why.clone()));
@@ -162,6 +168,25 @@ fn unfinished(run: &RunRecord, look: Look) -> String {
 fn followed(template: &TemplateStatus) -> (Tone, String) {
     let of = template.owner.as_deref().unwrap_or("the StatefulSet");
     let behind: Vec<&str> = template.behind.iter().map(PodName::as_str).collect();
+    if let Some(running) = &template.downgrades_from {
+        let text = format!(
+            "{of} has an older version than the pods, so any pod that restarts is downgraded. Set \
+             the image back to {running} now"
+        );
+        return (Tone::Bad, text);
+    }
+    if !template.outdated_config.is_empty() {
+        let pods: Vec<&str> = template
+            .outdated_config
+            .iter()
+            .map(PodName::as_str)
+            .collect();
+        let text = format!(
+            "every pod matches {of}, but the configuration changed after {} started",
+            pods.join(", ")
+        );
+        return (Tone::Notice, text);
+    }
     if behind.is_empty() {
         return (Tone::Normal, format!("every pod is made from that of {of}"));
     }

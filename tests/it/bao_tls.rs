@@ -329,6 +329,25 @@ async fn listeners_without_tls_are_spoken_to_without() {
 }
 
 #[tokio::test]
+async fn the_scheme_follows_the_pod_only_if_that_is_allowed() {
+    let server = Server::plain(&[Does::Answer(OK); 1]).await;
+    let mut plain = pod(0);
+    plain.plain_http = true;
+    assert!(server.client().call(&plain, Method::GET).await.is_err());
+    let mut client = server.client();
+    client.transport = client.transport.with_plain_pods(true);
+    assert!(client.call(&pod(1), Method::GET).await.is_err());
+    assert_eq!(client.call(&plain, Method::GET).await, Ok(StatusCode::OK));
+    assert_eq!(server.seen().len(), 1);
+}
+
+#[tokio::test]
+async fn a_certificate_for_another_dns_name_of_the_pod_is_accepted() {
+    let server = Server::start("*.openbao.ns.svc.cluster.local", &[Does::Answer(OK); 1]).await;
+    assert_eq!(server.client().get().await, Ok(StatusCode::OK));
+}
+
+#[tokio::test]
 async fn servers_of_one_name_are_asked_for_by_it() {
     let server = Server::start("bao.example.com", &[Does::Answer(OK); 1]).await;
     let client = server.spoken_to(Security::Tls {

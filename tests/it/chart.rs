@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use crate::{
     at_rest::told,
+    bao_server::authority,
     golden,
     rehearse::{play, rehearse, sound},
     served::Server,
@@ -35,7 +36,8 @@ fn install(server: &Server, namespace: &str, revisions: [&str; 3]) {
                 "ownerReferences": [{ "apiVersion": "apps/v1", "kind": "StatefulSet",
                     "name": "bao-openbao", "uid": set["metadata"]["uid"], "controller": true }],
             },
-            "spec": { "containers": [{ "name": "openbao", "image": image }] },
+            "spec": { "containers": [{ "name": "openbao", "image": image,
+                "ports": [{ "name": "http", "containerPort": 8200 }] }] },
             "status": {
                 "phase": "Running", "podIP": format!("10.0.1.{ordinal}"),
                 "conditions": [{ "type": "Ready", "status": "True" }],
@@ -70,6 +72,76 @@ fn a_chart_that_was_brought_to_every_pod_has_nothing_left() {
     install(&server, "bao", ["new", "new", "new"]);
     // The only one there needs no name.
     golden::check("chart/done.txt", &told(&server, "status -n bao"));
+}
+
+/// Changes the server container in the template, as `helm upgrade` does.
+fn upgrade(server: &Server, namespace: &str, container: &Value) {
+    let patch = json!({ "spec": { "template": { "spec": { "containers": [container] } } },
+        "status": { "observedGeneration": 2 } });
+    let set = Key::new(Kind::StatefulSet, namespace, "bao-openbao");
+    let mut world = server.world();
+    let now = world.now();
+    assert!(world.kubernetes.edit(&set, patch.clone(), "helm", now));
+    let status = json!({ "status": patch["status"] });
+    assert!(
+        world
+            .kubernetes
+            .edit(&set, status, "kube-controller-manager", now)
+    );
+}
+
+#[test]
+fn a_release_name_leads_to_the_statefulset() {
+    let server = Server::start("chart-release", "name: x\nto: 2.7.2\n");
+    install(&server, "bao", ["new", "new", "new"]);
+    let text = told(&server, "status bao -n bao");
+    assert!(
+        text.contains("has: bao-openbao") && text.ends_with("10\n\n"),
+        "{text}"
+    );
+}
+
+#[test]
+fn status_warns_that_a_rolled_back_template_downgrades_pods() {
+    let server = Server::start("chart-rolled-back", "name: x\nto: 2.7.2\n");
+    install(&server, "bao", ["new", "new", "new"]);
+    let ports = json!([{ "name": "http", "containerPort": 8200 }]);
+    let image = "quay.io/openbao/openbao:2.6.2";
+    upgrade(
+        &server,
+        "bao",
+        &json!({ "name": "openbao", "image": image, "ports": ports }),
+    );
+    let text = told(&server, "status -n bao");
+    assert!(
+        text.contains("is downgraded") && text.contains("back to 2.7.2"),
+        "{text}"
+    );
+}
+
+#[test]
+fn turning_tls_on_takes_the_ca_from_the_environment() {
+    let server = Server::start("chart-tls", "name: x\nto: 2.7.2\n");
+    install(&server, "bao", ["old", "old", "old"]);
+    let image = "quay.io/openbao/openbao:2.7.2";
+    upgrade(
+        &server,
+        "bao",
+        &json!({ "name": "openbao", "image": image }),
+    );
+    let ca = format!("{}/chart-ca.pem", env!("CARGO_TARGET_TMPDIR"));
+    fs::write(&ca, authority().pem()).expect("written");
+    let status = |ca: &str| {
+        let mut command = server.command("status -n bao -o json");
+        let output = command
+            .env("BAO_CACERT", ca)
+            .env("VAULT_CACERT", "")
+            .output();
+        String::from_utf8(output.expect("baoctl runs").stdout).expect("UTF-8")
+    };
+    assert!(status("").contains("CA of the servers"));
+    assert!(!status(&ca).contains("CA of the servers"));
+    assert!(status("/no/such/file").contains("BAO_CACERT /no/such/file"));
 }
 
 /// There is no resource to hold it.

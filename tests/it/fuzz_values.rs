@@ -178,7 +178,7 @@ fn run(from: &Version, to: &Version, image: &str) -> RunRecord {
     serde_json::from_value(record).expect("a record")
 }
 
-fn survey(config: String) -> Survey {
+fn survey() -> Survey {
     fn unknown<T>() -> Fact<T> {
         Fact::Unknown("not asked".to_owned())
     }
@@ -202,7 +202,10 @@ fn survey(config: String) -> Survey {
         clock_skew_s: unknown(),
         permissions: Vec::new(),
         dry_runs: Vec::new(),
-        config: Fact::Known(config),
+        config: unknown(),
+        servers: unknown(),
+        services: unknown(),
+        backends: None,
         login: unknown(),
         idle_entry: Fact::Known(true),
         autopilot: Fact::Known(None),
@@ -218,29 +221,17 @@ fn survey(config: String) -> Survey {
     }
 }
 
-/// Lines close to a server's configuration.
-fn config() -> impl Strategy<Value = String> {
-    const PARTS: [&str; 12] = [
-        "seal", "storage", " ", "\"", "static", "awskms", "file", " {", "}", "\n", "=", "#",
-    ];
-    let part = (0..PARTS.len() + 2, text()).prop_map(|(at, text)| match PARTS.get(at) {
-        Some(part) => (*part).to_owned(),
-        None => text,
-    });
-    vec(part, 0..30).prop_map(|parts| parts.concat())
-}
-
 #[test]
-fn pairs_of_versions_images_and_configurations() {
+fn pairs_of_versions_and_images() {
     let reference = ClusterRef {
         namespace: "vault".to_owned(),
         name: "prod".to_owned(),
     };
-    let strategy = (version(), version(), text(), config());
+    let strategy = (version(), version(), text());
     feed(
-        "pairs of versions, images, configurations",
+        "pairs of versions, images",
         &strategy,
-        |(from, to, image, config)| {
+        |(from, to, image)| {
             let or = |text: &str, other: Version| text.parse().unwrap_or(other);
             let from = or(&from, Version::new(2, 6, 2));
             let to = or(&to, Version::new(2, 7, 2));
@@ -256,7 +247,7 @@ fn pairs_of_versions_images_and_configurations() {
                 take_over: false,
                 end_pause: false,
             };
-            let survey = survey(config);
+            let survey = survey();
             let findings = check(&Preflight {
                 intent: &intent,
                 run: &run,

@@ -4,6 +4,7 @@
 mod artifacts; // what is shipped beside the code says what the code says
 mod at_rest; // what commands say of a cluster that nobody upgrades
 mod bao_archive; // recorded snapshots pass, and nothing cut or changed does
+mod bao_backends; // the mounts of every namespace, and the storage type
 mod bao_changes; // each change of the raft membership, to the letter
 mod bao_download; // a download becomes a file, and no other file is touched
 mod bao_server; // a TLS server on the loopback to test sockets against

@@ -273,20 +273,13 @@ fn a_run_stops_before_the_new_version_leads_and_is_resumed() {
     assert_eq!(output.status.code(), Some(0), "{told}");
 }
 
-/// With this seed the disruption budget refuses an eviction for good.
+/// With this seed, two pods crash and the disruption budget never allows their eviction.
 #[test]
-fn the_time_left_to_a_refused_eviction_runs_down() {
-    let output =
-        rehearse("--to 2.7.2 --any-cluster --faults all --seed 3986 --speed max -o ndjson");
-    let told = String::from_utf8_lossy(&output.stdout);
-    let left: Vec<u64> = told
-        .lines()
-        .filter(|line| line.contains("heartbeat") && line.contains("evictionRefused"))
-        .map(|line| serde_json::from_str::<Value>(line).expect("an event"))
-        .filter_map(|line| line["event"]["leftS"].as_u64())
-        .collect();
-    assert!(left.is_sorted_by(|one, next| one > next), "{left:?}");
-    assert!(left.last().is_some_and(|last| *last <= 30), "{left:?}");
+fn an_eviction_that_cannot_become_allowed_halts_at_once_with_a_remedy() {
+    let result = report("--to 2.7.2 --any-cluster --faults all --seed 3986 --speed max");
+    assert_eq!(result["halt"]["reason"], "EvictionBlocked");
+    let next = result["halt"]["next"].to_string();
+    assert!(next.contains("unhealthyPodEvictionPolicy"), "{next}");
 }
 
 /// With this seed somebody deletes a new pod, and later changes the template.

@@ -68,6 +68,7 @@ pub(crate) fn image(version: &Version) -> String {
 }
 
 impl Fixed {
+    #[expect(clippy::too_many_lines, reason = "one line for each field")]
     pub(crate) fn new(n: u8, one_way: bool, order: Order) -> Self {
         let old = Version::new(2, if one_way { 6 } else { 7 }, 1);
         let new = Version::new(2, 7, 2);
@@ -104,6 +105,7 @@ impl Fixed {
             verify: false,
             template_image: None,
             restarts: Vec::new(),
+            services: Vec::new(),
             blue_green: None,
         };
         let blank = Observation {
@@ -322,6 +324,8 @@ impl Fixed {
             cluster_id: None,
             server_time: Some(now),
             keys: None,
+            storage: None,
+            node_id: None,
         };
         let leader = if sealed {
             Fact::Unknown("sealed".to_owned())
@@ -338,6 +342,7 @@ impl Fixed {
             });
             Fact::Known(LeaderAnswer {
                 is_self: active,
+                leader_cluster_address: None,
                 leader_address: named.map(|leader| self.addresses[usize::from(leader)].clone()),
                 active_time: active.then(|| now - TICK * u32::from(state.led)),
                 committed_index: Some(COMMITTED),

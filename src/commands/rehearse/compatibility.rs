@@ -24,7 +24,7 @@ use crate::{
         scenario::Scenario,
         world::{Death, Shared},
     },
-    ui::document::Document,
+    ui::document::{Document, UpgradeResult},
 };
 
 use super::{
@@ -37,8 +37,8 @@ use super::{
 };
 
 const ANNOTATION: &str = "baoctl.openbao.org/run";
-const DONE: Ended<ExitCode> = Ended::With(ExitCode::Ok);
-const REFUSED: Ended<ExitCode> = Ended::With(ExitCode::PreflightFailed);
+pub(super) const DONE: Ended<ExitCode> = Ended::With(ExitCode::Ok);
+pub(super) const REFUSED: Ended<ExitCode> = Ended::With(ExitCode::PreflightFailed);
 const KILLED: Ended<ExitCode> = Ended::By(Death::Killed);
 
 fn released<T: DeserializeOwned>(name: &str) -> T {
@@ -55,16 +55,16 @@ struct Interrupted {
 }
 
 /// A simulated cluster on which commands run one after another.
-struct Cluster {
+pub(super) struct Cluster {
     scenario: Scenario,
-    world: Shared,
+    pub(super) world: Shared,
     executor: Executor,
     told: Rc<RefCell<Told>>,
     processes: u32,
 }
 
 impl Cluster {
-    fn new(scenario: &str) -> Self {
+    pub(super) fn new(scenario: &str) -> Self {
         let scenario = Scenario::parse(scenario).expect(scenario);
         let world = Shared::new(fixture::world(&scenario, 1));
         let executor =
@@ -109,16 +109,16 @@ impl Cluster {
         cluster
     }
 
-    fn start(&mut self, purpose: Purpose) -> Ended<ExitCode> {
+    pub(super) fn start(&mut self, purpose: Purpose) -> Ended<ExitCode> {
         self.run(command_line(&self.scenario, purpose))
     }
 
-    fn resume(&mut self, flags: &str) -> Ended<ExitCode> {
+    pub(super) fn resume(&mut self, flags: &str) -> Ended<ExitCode> {
         let line = format!("baoctl resume prod -n vault {flags}");
         self.run(line.split_whitespace().map(str::to_owned).collect())
     }
 
-    fn run(&mut self, mut words: Vec<String>) -> Ended<ExitCode> {
+    pub(super) fn run(&mut self, mut words: Vec<String>) -> Ended<ExitCode> {
         words.push("--yes".to_owned());
         self.processes += 1;
         let (_stopper, stop) = Stop::new();
@@ -136,7 +136,7 @@ impl Cluster {
             Ended::With(Ok(ExitCode::Ok)) => DONE,
             Ended::With(result) => {
                 self.world.lock().oracle.begun_again();
-                Ended::With(result.unwrap_or_else(|error| panic!("{:?}", error.body())))
+                Ended::With(result.unwrap_or_else(|error| error.exit_code()))
             }
             Ended::By(death) => {
                 self.world.lock().revive();
@@ -172,20 +172,22 @@ impl Cluster {
         );
     }
 
-    /// A check that did not pass in the last command.
-    fn finding(&self, id: &str) -> Finding {
+    /// The result of the last command.
+    pub(super) fn result(&self) -> UpgradeResult {
         let Some(Document::UpgradeResult(result)) = self.told.borrow().result.clone() else {
             panic!("no result");
         };
-        result
-            .findings
-            .into_iter()
-            .find(|finding| finding.id == id)
-            .expect(id)
+        *result
+    }
+
+    /// A check that did not pass in the last command.
+    pub(super) fn finding(&self, id: &str) -> Finding {
+        let mut findings = self.result().findings.into_iter();
+        findings.find(|finding| finding.id == id).expect(id)
     }
 
     #[track_caller]
-    fn assert_resumes(&mut self, flags: &str) {
+    pub(super) fn assert_resumes(&mut self, flags: &str) {
         let violations = self.finish(flags);
         assert!(
             violations.is_empty(),

@@ -4,6 +4,8 @@ mod calls;
 mod command_line;
 #[cfg(test)]
 mod compatibility;
+#[cfg(test)]
+mod configurations;
 mod crashes;
 mod event_tap;
 mod file;

@@ -17,7 +17,7 @@ use super::{
 use crate::decide::{
     Decision,
     at_rest::{self, at_rest_with},
-    gates, pod_state, quorum,
+    gates, pod_state, quorum, services,
     world::World,
 };
 
@@ -97,7 +97,9 @@ fn at_rest(world: &World<'_>, colours: &Colours<'_>) -> Decision {
 fn sound(world: &World<'_>, colours: &Colours<'_>) -> Vec<Blocker> {
     let trouble = before_promotion::trouble(world, colours);
     if trouble.is_empty() {
-        before_promotion::out_of_step(world, colours)
+        let mut blockers = before_promotion::out_of_step(world, colours);
+        blockers.extend(services::leader_unreached(world));
+        blockers
     } else {
         trouble
     }

@@ -8,7 +8,7 @@ use crate::model::{
     survey::{DryRun, Permission},
 };
 
-use super::{Preflight, deferred, judge, workload};
+use super::{Preflight, deferred, judge, services, workload};
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let survey = preflight.survey;
@@ -108,7 +108,7 @@ fn permissions(preflight: &Preflight<'_>) -> Finding {
         .collect();
     if missing
         .iter()
-        .any(|permission| !workload::is_optional(preflight, permission))
+        .any(|it| !workload::is_optional(preflight, it) && !services::is_optional(preflight, it))
     {
         return Finding::fail(ID, format!("not allowed: {}", list(&missing)))
             .remedy("grant the verbs named; `baoctl rbac` prints the least Role");

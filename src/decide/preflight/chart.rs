@@ -118,6 +118,9 @@ fn behind(preflight: &Preflight<'_>, set: &Workload) -> Finding {
             "all of them will be: the run changes the template first",
         );
     }
+    if preflight.run.is_restart() {
+        return Finding::skipped(ID, "a restart does not change the template");
+    }
     let is_new = |pod: &&Pod| pod.revision == set.update_revision;
     let new: Vec<&Pod> = set.pods.iter().filter(is_new).collect();
     let node = |pod: &Pod| preflight.survey.observed.node(&pod.pod.name);

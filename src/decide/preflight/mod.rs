@@ -7,12 +7,18 @@ mod backup;
 pub mod chart;
 mod cluster;
 pub mod colours;
+pub(super) mod config;
 mod disruption_budget;
 mod no_token;
+mod node_id;
 mod nodes;
 mod ownership_marks;
+mod plugins;
 mod raft;
 mod room;
+mod seal;
+pub(super) mod services;
+mod storage;
 mod version;
 mod workload;
 
@@ -65,9 +71,14 @@ pub fn check(preflight: &Preflight<'_>) -> Vec<Finding> {
     ownership_marks::check(preflight, &mut findings);
     version::check(preflight, &mut findings);
     workload::check(preflight, &mut findings);
+    findings.push(storage::check(preflight));
+    findings.push(config::differences(preflight));
+    findings.push(seal::unchanged(preflight));
+    services::check(preflight, &mut findings);
     colours::check(preflight, &mut findings);
     nodes::check(preflight, &mut findings);
     raft::check(preflight, &mut findings);
+    findings.push(node_id::check(preflight));
     autopilot::check(preflight, &mut findings);
     backup::check(preflight, &mut findings);
     chart::check(preflight, &mut findings);
@@ -229,6 +240,23 @@ pub const CHECKS: &[(&str, &str)] = &[
         "workload.downtime",
         "the cluster keeps serving, or downtime was accepted",
     ),
+    (
+        "workload.storage",
+        "the Raft data is on a persistent volume, at the same place in the new pods",
+    ),
+    (
+        "config.changes",
+        "the new pods get the same settings as the running ones",
+    ),
+    ("config.seal", "the seal type stays the same"),
+    (
+        "service.selectors",
+        "the Services that reach the leader can select the new pods",
+    ),
+    (
+        "service.not-ready-addresses",
+        "no Service sends clients to sealed pods",
+    ),
     ("bao.unsealed", "every node is unsealed"),
     ("bao.auto-unseal", "a restarted node unseals by itself"),
     ("bao.tls", "the nodes' certificates are verified and last"),
@@ -256,6 +284,10 @@ pub const CHECKS: &[(&str, &str)] = &[
     (
         "raft.addresses",
         "nodes advertise addresses that lead to their own pods",
+    ),
+    (
+        "raft.node-id",
+        "each new pod gets the node ID that Raft lists",
     ),
     ("raft.autopilot", "autopilot sees no trouble"),
     (

@@ -2,15 +2,17 @@
 
 use std::collections::BTreeSet;
 
+use crate::decide::{heirs::STANDBY_READS_CHECK, versions::is};
 use crate::model::{
     fact::Fact,
     finding::Finding,
     names::{PodName, Pool},
-    node::NodeView,
+    node::{Health, NodeView},
+    server_config::{SHAMIR, Server},
     waiver::Waiver,
 };
 
-use super::{Preflight, deferred, judge, version::stanzas};
+use super::{Preflight, deferred};
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     findings.push(unsealed(preflight));
@@ -55,13 +57,19 @@ fn silent(preflight: &Preflight<'_>) -> Option<String> {
 fn unsealed(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = "bao.unsealed";
     let all = nodes(preflight);
-    let sealed: Vec<String> = all
-        .iter()
-        .filter(|(_, node)| {
-            node.is_some_and(|node| node.health.known().is_some() && !node.is_unsealed())
-        })
-        .map(|(name, _)| name.to_string())
-        .collect();
+    let pods_with = |is_wanted: fn(&Health) -> bool| -> Vec<String> {
+        let found = all.iter().filter(|(_, node)| {
+            node.and_then(|node| node.health.known())
+                .is_some_and(is_wanted)
+        });
+        found.map(|(name, _)| name.to_string()).collect()
+    };
+    let empty = pods_with(|health| !health.initialized);
+    if !empty.is_empty() {
+        return Finding::fail(ID, format!("empty (not initialized): {}", empty.join(", ")))
+            .remedy("check the Raft path and volume of each. If the data is gone, join the server to the cluster");
+    }
+    let sealed = pods_with(|health| health.sealed);
     if !sealed.is_empty() {
         return Finding::fail(ID, format!("sealed: {}", sealed.join(", ")))
             .remedy("unseal them, or find out why auto-unseal did not");
@@ -75,28 +83,28 @@ fn unsealed(preflight: &Preflight<'_>) -> Finding {
 
 fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = "bao.auto-unseal";
-    judge(
-        ID,
-        "the server configuration",
-        &preflight.survey.config,
-        |config| {
-            let seal = stanzas(config, "seal").into_iter().next();
-            let waits = preflight.run.waivers.contains(&Waiver::WaitForUnseal)
-                || preflight.intent.waives(&Waiver::WaitForUnseal);
-            match seal {
-                Some(seal) if seal != "shamir" => Finding::pass(ID, seal),
-                _ if waits => by_people(preflight),
-                _ => Finding::fail(
-                    ID,
-                    "no auto-unseal is configured: a restarted node stays sealed",
-                )
-                .remedy(
-                    "have those who hold the keys at hand and say --wait-for-unseal, or configure \
-                     a seal that needs no person",
-                ),
-            }
-        },
-    )
+    let servers = match &preflight.survey.servers {
+        Fact::Known(servers) if servers.is_empty() => return Finding::skipped(ID, "no server"),
+        Fact::Known(servers) => servers,
+        Fact::Unknown(why) => {
+            return Finding::unknown(
+                ID,
+                format!("the server configuration could not be read: {why}"),
+            );
+        }
+    };
+    let waits = preflight.run.waivers.contains(&Waiver::WaitForUnseal)
+        || preflight.intent.waives(&Waiver::WaitForUnseal);
+    match servers.iter().find_map(Server::next_seal) {
+        Some(seal) if seal != SHAMIR => Finding::pass(ID, seal),
+        Some(_) if waits => by_people(preflight),
+        Some(_) => Finding::fail(
+            ID,
+            "no auto-unseal is configured: a restarted node stays sealed",
+        )
+        .remedy("configure auto-unseal, or pass --wait-for-unseal and have the unseal key holders ready"),
+        None => Finding::unknown(ID, "neither the configuration nor a server states the seal type"),
+    }
 }
 
 /// Where people unseal each new pod, it has to be left running until they have.
@@ -183,7 +191,7 @@ fn versions_uniform(preflight: &Preflight<'_>) -> Finding {
         0 => Finding::unknown(ID, "no node says its version"),
         1 if versions
             .iter()
-            .all(|version| *version == preflight.run.from.to_string())
+            .all(|version| is(version, &preflight.run.from))
             || preflight.resuming
             || preflight.intent.take_over =>
         {
@@ -226,20 +234,23 @@ fn one_cluster_id(preflight: &Preflight<'_>) -> Finding {
 /// Whether a server's setup has succeeded shows by a read that it answers itself. Where that
 /// is switched off each standby looks as if it could not lead (O20).
 fn standby_reads(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "bao.standby-reads";
+    const ID: &str = STANDBY_READS_CHECK;
     let run = preflight.run;
     if run.target.replicas == 1 && run.blue_green.is_none() {
         return Finding::pass(ID, "there is no standby");
     }
-    let Fact::Known(config) = &preflight.survey.config else {
+    let Some(next) = preflight
+        .survey
+        .servers
+        .known()
+        .and_then(|all| Some(&all.first()?.next))
+    else {
         return Finding::skipped(ID, "the configuration is not known, see bao.auto-unseal");
     };
-    let is_off = config.lines().any(|line| {
-        let setting = line.split_once('=');
-        setting.is_some_and(|(name, value)| {
-            name.trim() == "disable_standby_reads" && value.trim().starts_with("true")
-        })
-    });
+    let is_off = next.standby_reads_disabled;
+    if let Some(gap) = next.gap.as_ref().filter(|_| !is_off) {
+        return Finding::skipped(ID, format!("disable_standby_reads is unknown: {gap}"));
+    }
     let told = "disable_standby_reads is set: no standby can show that it could lead";
     if !is_off {
         return Finding::pass(ID, "standbys answer reads");
@@ -248,11 +259,10 @@ fn standby_reads(preflight: &Preflight<'_>) -> Finding {
         // The way back may need none.
         return Finding::warn(ID, told);
     }
-    Finding::fail(
-        ID,
-        format!("{told}, and the run would stop at its first pod"),
-    )
-    .remedy("take it out of the configuration until the upgrade is done")
+    Finding::fail(ID, told).remedy(format!(
+        "to upgrade without that proof, pass --ignore-check {ID}. A new server whose setup failed \
+         is then noticed only after it is elected"
+    ))
 }
 
 /// A standby that cannot reach its leader answers every question as a healthy

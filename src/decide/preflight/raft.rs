@@ -66,17 +66,15 @@ fn addresses(preflight: &Preflight<'_>) -> Finding {
         let foreign: Vec<&str> = workload
             .pods
             .iter()
-            .filter_map(|pod| {
-                observed
-                    .node(&pod.pod.name)?
-                    .leader
-                    .known()?
-                    .leader_address
-                    .as_deref()
+            .filter_map(|pod| observed.node(&pod.pod.name)?.leader.known())
+            .filter(|answer| leadership::pod_named_by(answer, observed).is_none())
+            .filter_map(|answer| {
+                answer
+                    .leader_cluster_address
+                    .as_ref()
+                    .or(answer.leader_address.as_ref())
             })
-            .filter(|address| {
-                leadership::pod_at(observed.candidates_for_leader(), address).is_none()
-            })
+            .map(String::as_str)
             .collect();
         // Standbys go on naming a leader whose pod is gone until another leads.
         if !foreign.is_empty() && !observed.nodes.values().any(NodeView::is_active) {
@@ -91,7 +89,7 @@ fn addresses(preflight: &Preflight<'_>) -> Finding {
                     foreign.join(", ")
                 ),
             )
-            .remedy("set api_addr to each pod's own DNS name");
+            .remedy("set cluster_addr to each pod's own DNS name");
         }
         let loopback: Vec<&str> = observed
             .membership

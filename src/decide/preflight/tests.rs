@@ -3,6 +3,7 @@
 mod access;
 mod backup;
 mod colours;
+mod configuration;
 mod consent;
 mod ownership_marks;
 mod resource;
@@ -98,6 +99,9 @@ impl Fine {
             permissions: vec![(permission, Fact::Known(true))],
             dry_runs: vec![(Action::Complete, DryRun::Accepted)],
             config: Fact::Known("seal \"static\" {\n}\nstorage \"raft\" {\n}\n".to_owned()),
+            servers: Fact::Known((0..3).map(configuration::server).collect()),
+            services: Fact::Known(Vec::new()),
+            backends: None,
             login: Fact::Known(Login {
                 source: "TokenRequest".to_owned(),
                 policies: vec!["openbao-operator-upgrade".to_owned()],
@@ -245,10 +249,10 @@ fn each_thing_wrong_with_versions_workload_and_nodes_fails_its_own_check() {
         ("version.image-tag", |f| f.run.target.image = image("2.7.1")),
         ("version.image-tag", |f| f.run.target.image = String::new()),
         ("version.removed-seal", |f| {
-            f.survey.config = Fact::Known("seal \"awskms\" {".to_owned());
+            f.next(|config| config.seal = Some("awskms".to_owned()));
         }),
         ("version.removed-storage", |f| {
-            f.survey.config = Fact::Known("storage \"file\" {".to_owned());
+            f.next(|config| config.storage = Some("file".to_owned()));
         }),
         ("workload.statefulset", |f| {
             f.world.voters_mut().ordered_ready = false;
@@ -271,7 +275,7 @@ fn each_thing_wrong_with_versions_workload_and_nodes_fails_its_own_check() {
             }
         }),
         ("bao.auto-unseal", |f| {
-            f.survey.config = Fact::Known("storage \"raft\" {".to_owned());
+            f.next(|config| config.seal = None);
         }),
         ("bao.tls", |f| {
             f.survey.certificate = certificate(start());
@@ -325,7 +329,7 @@ fn what_cannot_be_seen_is_unknown_and_stops_like_a_failure() {
             f.survey.login = Fact::Unknown("x".to_owned());
         }),
         ("version.removed-seal", |f| {
-            f.survey.config = Fact::Unknown("x".to_owned());
+            f.survey.servers = Fact::Unknown("x".to_owned());
         }),
         ("workload.disruption-budget", |f| {
             f.world.observed.disruptions_allowed = Fact::Unknown("x".to_owned());

@@ -2,19 +2,13 @@
 
 use crate::{
     decide::{
-        another_target, one_way_door, restore_path,
-        versions::{
-            is_one_way, known_bad, removed_plugins, removed_seals, removed_storage,
-            stops_before_the_door, vulnerable,
-        },
+        another_target, downtime, image_version, one_way_door, restore_path,
+        versions::{is_one_way, known_bad, removed_storage, stops_before_the_door, vulnerable},
     },
-    model::{
-        fact::Fact, finding::Finding, image::tag, sanitize::sanitized, version::Version,
-        waiver::Waiver,
-    },
+    model::{finding::Finding, version::Version, waiver::Waiver},
 };
 
-use super::{Preflight, is_door_ahead};
+use super::{Preflight, config::judge_replaced, is_door_ahead, plugins, seal};
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let run = preflight.run;
@@ -25,8 +19,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     findings.push(Finding::pass("version.semver", format!("{from} to {to}")));
     findings.push(image_tag(preflight, to));
     findings.push(if to < from {
-        Finding::fail("version.no-downgrade", format!("{to} is older than {from}"))
-            .remedy(by_snapshot(preflight, to).join("\n"))
+        downgrade(preflight)
     } else if let Some(newest) = one_way_door::shut_by(to, run, &preflight.survey.observed) {
         Finding::fail(
             "version.no-downgrade",
@@ -50,19 +43,9 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
         None => Finding::pass("version.known-bad-pair", "nothing known against it"),
     });
     findings.push(one_way(preflight, from, to));
-    findings.push(removed(
-        preflight,
-        "version.removed-seal",
-        "seal",
-        removed_seals(from, to),
-    ));
-    findings.push(removed(
-        preflight,
-        "version.removed-storage",
-        "storage",
-        removed_storage(from, to),
-    ));
-    findings.push(removed_plugins_of(from, to));
+    findings.push(seal::removed(preflight));
+    findings.push(storage(preflight));
+    findings.push(plugins::check(preflight));
     findings.push(match vulnerable(to).filter(|_| !back) {
         Some(why) => Finding::warn("version.vulnerable", why).remedy("go to a later release"),
         None => Finding::pass("version.vulnerable", "none is known"),
@@ -89,22 +72,21 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     });
 }
 
-/// What is mounted is not for the role of an upgrade to read, so this can only
-/// remind.
-fn removed_plugins_of(from: &Version, to: &Version) -> Finding {
-    const ID: &str = "version.removed-plugins";
-    let removed = removed_plugins(from, to);
-    if removed.is_empty() {
-        return Finding::pass(ID, "none");
+fn downgrade(preflight: &Preflight<'_>) -> Finding {
+    const ID: &str = "version.no-downgrade";
+    let run = preflight.run;
+    let (from, to) = (&run.from, &run.target.version);
+    if !run.follows_template() || run.template_image.is_some() {
+        return Finding::fail(ID, format!("{to} is older than {from}"))
+            .remedy(by_snapshot(preflight, to).join("\n"));
     }
-    Finding::warn(
-        ID,
-        format!(
-            "{to} has no longer built in: {}; what this cluster mounts was not asked",
-            removed.join(", ")
-        ),
-    )
-    .remedy("see `bao auth list` and `bao secrets list`; install the plugin of each that is there first")
+    let message = format!(
+        "the template has {to} and the pods run {from}, so any pod that restarts is downgraded"
+    );
+    Finding::fail(ID, message).remedy(format!(
+        "set the image back to {from} now, for example with `helm rollback` to that revision. \
+         Returning to {to} requires a snapshot from before the upgrade"
+    ))
 }
 
 fn image_tag(preflight: &Preflight<'_>, to: &Version) -> Finding {
@@ -117,16 +99,14 @@ fn image_tag(preflight: &Preflight<'_>, to: &Version) -> Finding {
         )
         .remedy("name it with --image");
     }
-    match tag(image).map(str::parse::<Version>) {
-        Some(Ok(tag)) if tag != *to => {
+    match image_version::by_tag(image, &preflight.survey.observed) {
+        Some(tag) if tag != *to => {
             Finding::fail(ID, format!("{image} is tagged {tag}, the target is {to}"))
                 .remedy("give the image of the target version with --image")
         }
-        Some(Ok(_)) => Finding::pass(ID, image.clone()),
-        Some(Err(_)) | None => {
-            Finding::warn(ID, format!("{image} does not say which version it carries"))
-                .remedy("each node's own answer is checked when it comes up")
-        }
+        Some(_) => Finding::pass(ID, image.clone()),
+        None => Finding::warn(ID, format!("{image} does not say which version it carries"))
+            .remedy("each node's own answer is checked when it comes up"),
     }
 }
 
@@ -143,10 +123,12 @@ fn one_way(preflight: &Preflight<'_>, from: &Version, to: &Version) -> Finding {
     }
     let accepted = preflight.run.waivers.contains(&Waiver::AcceptOneWay)
         || preflight.intent.waives(&Waiver::AcceptOneWay);
-    let what = format!(
-        "once a {to} node has been active, no {from} node can be again; baoctl makes that the last \
-         step-down"
-    );
+    let when = if downtime::is_unavoidable(preflight.run) {
+        "with fewer than three servers, that can happen at the first new pod"
+    } else {
+        "baoctl makes that the last step-down"
+    };
+    let what = format!("once a {to} node has been active, no {from} node can be again; {when}");
     if accepted {
         Finding::warn(ID, format!("{what}; accepted"))
     } else if preflight.invoker.asked {
@@ -190,58 +172,25 @@ pub(super) fn is_not_waived_by_id(preflight: &Preflight<'_>, finding: &Finding) 
     }
 }
 
-fn removed(preflight: &Preflight<'_>, id: &str, stanza: &str, removed: &[&str]) -> Finding {
+fn storage(preflight: &Preflight<'_>) -> Finding {
+    const ID: &str = "version.removed-storage";
+    let to = &preflight.run.target.version;
+    let removed = removed_storage(&preflight.run.from, to);
     if removed.is_empty() {
-        return Finding::pass(id, "nothing was removed between the two");
+        return Finding::pass(ID, "nothing was removed between the two");
     }
-    match &preflight.survey.config {
-        Fact::Unknown(why) => Finding::unknown(
-            id,
-            format!("the server configuration could not be read: {why}"),
-        ),
-        Fact::Known(config) => {
-            let used = stanzas(config, stanza);
-            if let Some(kind) = used.iter().find(|kind| removed.contains(&kind.as_str())) {
-                return Finding::fail(id, format!("the configuration has {stanza} \"{kind}\", which the target removed"))
-                    .remedy("the server would not start (it exits with `unknown wrapper` or `unknown storage type`): migrate first");
+    judge_replaced(preflight, ID, |servers| {
+        let reported = servers
+            .iter()
+            .find_map(|it| it.reported.as_ref()?.storage.as_deref());
+        match servers[0].next.storage.as_deref().or(reported) {
+            Some(kind) if removed.contains(&kind) => {
+                Finding::fail(ID, format!("{to} does not include {kind} storage")).remedy(
+                    "migrate to Raft first, or the server exits with `unknown storage type`",
+                )
             }
-            let shown = &used[..used.len().min(MOST_LABELS)];
-            Finding::pass(id, format!("{stanza} {}", shown.join(", ")))
+            Some(kind) => Finding::pass(ID, format!("storage {kind}")),
+            None => Finding::skipped(ID, "the storage type is unknown; see workload.storage"),
         }
-    }
-}
-
-/// The longest label shown; those that matter are short.
-const LONGEST_LABEL: usize = 40;
-/// The most labels shown; a server has one storage and a few seals.
-const MOST_LABELS: usize = 8;
-
-/// The labels of all stanzas of a kind in an HCL text: `seal "static" {`.
-pub(super) fn stanzas(config: &str, stanza: &str) -> Vec<String> {
-    config
-        .lines()
-        .filter_map(|line| {
-            let rest = line.trim().strip_prefix(stanza)?;
-            let label = rest.trim_start().strip_prefix('"')?;
-            Some(sanitized(label.split('"').next()?, LONGEST_LABEL))
-        })
-        .collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{LONGEST_LABEL, stanzas};
-
-    #[test]
-    fn every_label_is_read_and_none_can_steer_a_terminal() {
-        let many = "seal \"static\" {}\n".repeat(500) + "seal \"awskms\" {";
-        assert_eq!(
-            stanzas(&many, "seal").last().map(String::as_str),
-            Some("awskms")
-        );
-        let hostile = format!("storage \"\u{1b}[2J{}\" {{", "x".repeat(5000));
-        let found = stanzas(&hostile, "storage").remove(0);
-        assert_eq!(found.chars().count(), LONGEST_LABEL);
-        assert!(found.starts_with("\u{fffd}[2J"), "{found}");
-    }
+    })
 }

@@ -25,7 +25,7 @@ pub use self::{
     refusal::Refusal,
 };
 
-use crate::model::fact::Fact;
+use crate::{decide::storage_type, model::fact::Fact};
 
 /// Looks at the resource and decides.
 ///
@@ -33,6 +33,13 @@ use crate::model::fact::Fact;
 /// Why nothing of what is asked for may be done, and what to type in its place.
 pub fn choose(goal: &Goal, beginning: &Beginning<'_>) -> Result<RunChoice, Refusal> {
     let cluster = beginning.cluster;
+    if let Some(storage) = storage_type::other_than_raft(beginning.observed) {
+        let why = format!(
+            "{} uses {storage} storage, and baoctl upgrades only clusters with Raft storage",
+            cluster.reference
+        );
+        return Err(Refusal::new(why));
+    }
     let stored = match &cluster.run {
         Fact::Known(stored) => stored.as_ref(),
         Fact::Unknown(why) => {
@@ -47,7 +54,7 @@ pub fn choose(goal: &Goal, beginning: &Beginning<'_>) -> Result<RunChoice, Refus
     if let Some(refusal) = stored.and_then(|run| stale_record::refusal(run, beginning)) {
         return Err(refusal);
     }
-    match goal {
+    match &target_image::in_current_variant(goal, cluster) {
         Goal::Colours(goal) => colours::chosen(goal, stored, beginning),
         Goal::To { version, image } if cluster.chart.is_some() => {
             template::chosen(version.as_ref(), image.as_deref(), stored, beginning)

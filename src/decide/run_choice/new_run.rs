@@ -46,7 +46,13 @@ impl Beginning<'_> {
             Refusal::new("status.currentVersion is empty: the version it runs is not known")
         })?;
         let from = parse("status.currentVersion", current)?;
-        let there = from == *version && image.is_none() && at_rest_with(self.cluster, current);
+        let is_same_variant = version
+            .vendor_suffix()
+            .is_none_or(|it| from.vendor_suffix() == Some(it));
+        let there = from == *version
+            && is_same_variant
+            && image.is_none()
+            && at_rest_with(self.cluster, current);
         Ok((!there).then_some(from))
     }
 
@@ -107,6 +113,7 @@ impl Beginning<'_> {
             verify: false,
             template_image: None,
             restarts: Vec::new(),
+            services: Vec::new(),
             blue_green: None,
         }
     }

@@ -67,6 +67,7 @@ pub(super) fn chosen(
     let told = observed.nodes.values().find_map(NodeView::version);
     let version = match (running.parse::<Version>(), told) {
         (Err(_), Some(told)) => told.clone(),
+        (Ok(_), Some(told)) if cluster.chart.is_some() => told.clone(),
         _ => parse("the version that runs", running)?,
     };
     let image = cluster.spec.image.clone().or_else(|| voters.image.clone());

@@ -4,6 +4,29 @@ use crate::model::{
     cluster::Cluster, image::is_reference, observation::Observation, version::Version,
 };
 
+use super::goal::{ColourGoal, Goal};
+
+/// Adds the vendor suffix of `spec.version` to a target that names no image. The operator
+/// requires `spec.version` to match the image tag.
+pub(super) fn in_current_variant(goal: &Goal, cluster: &Cluster) -> Goal {
+    let mut goal = goal.clone();
+    if let Goal::To {
+        version: Some(version),
+        image: None,
+    }
+    | Goal::Colours(ColourGoal::To {
+        version,
+        image: None,
+        ..
+    }) = &mut goal
+        && cluster.chart.is_none()
+        && let Ok(current) = cluster.spec.version.parse()
+    {
+        *version = version.in_variant_of(&current);
+    }
+    goal
+}
+
 /// The image of the pods that are not of the template's revision, or of all
 /// where they are of one.
 pub(super) fn old_image(observed: &Observation) -> Option<String> {
@@ -17,7 +40,7 @@ pub(super) fn old_image(observed: &Observation) -> Option<String> {
         .clone()
 }
 
-/// The present image with the target's tag, when its tag is the present
+/// The present image with the target's tag and its own vendor suffix, when its tag is the present
 /// version; `None` for anything else, a digest above all, and where no tag can say the
 /// target: `2.7.2+hsm` is one.
 pub(super) fn derive(
@@ -41,9 +64,9 @@ fn swap_tag(image: &str, from: &Version, to: &Version) -> Option<String> {
     }
     let (repository, tag) = image.rsplit_once(':')?;
     let prefix = if tag.starts_with('v') { "v" } else { "" };
-    let same = tag.parse::<Version>().is_ok_and(|tag| tag == *from);
-    let image = format!("{repository}:{prefix}{to}");
-    (same && !tag.contains('/') && is_reference(&image)).then_some(image)
+    let tag = tag.parse::<Version>().ok().filter(|tag| tag == from)?;
+    let image = format!("{repository}:{prefix}{}", to.in_variant_of(&tag));
+    is_reference(&image).then_some(image)
 }
 
 #[cfg(test)]
@@ -64,6 +87,12 @@ mod tests {
         );
         let hsm = swap_tag("openbao/openbao:2.6.2", &v("2.6.2"), &v("2.7.2+hsm"));
         assert_eq!(hsm, None);
+        assert_eq!(
+            swap("r.io/bao:2.6.2-ubi").as_deref(),
+            Some("r.io/bao:2.7.2-ubi")
+        );
+        let variant = swap_tag("r.io/bao:2.6.2-ubi", &v("2.6.2"), &v("2.7.2-fips"));
+        assert_eq!(variant.as_deref(), Some("r.io/bao:2.7.2-fips"));
         assert_eq!(swap("openbao/openbao:latest"), None);
         assert_eq!(swap("r.io:5000/bao"), None);
         assert_eq!(swap("openbao/openbao@sha256:0123"), None);

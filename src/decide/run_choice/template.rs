@@ -4,11 +4,9 @@
 use std::collections::BTreeSet;
 
 use crate::{
-    decide::{another_target, one_way_door, template::has_set_its_image},
+    decide::{another_target, image_version, one_way_door, template::has_set_its_image},
     model::{
         fact::Fact,
-        image::tag,
-        node::NodeView,
         record::{PinnedTarget, RunRecord, TemplateImage},
         version::Version,
         workload::{Pod, Workload},
@@ -140,23 +138,25 @@ fn version(
     voters: &Workload,
     beginning: &Beginning<'_>,
 ) -> Result<Version, Refusal> {
-    let tag = beginning.cluster.spec.version.parse::<Version>();
+    let image = voters.image.as_deref().unwrap_or_default();
+    let tag = image_version::by_tag(image, beginning.observed);
     // What was said of this image once need not be said again.
     let asked = asked.or_else(|| match &tag {
-        Ok(_) => None,
-        Err(_) => said_before(stored?, voters.image.as_deref()),
+        Some(_) => None,
+        None => stored
+            .and_then(|run| said_before(run, voters.image.as_deref()))
+            .or_else(|| image_version::by_server(image, beginning.observed)),
     });
     match (asked, tag) {
-        (Some(asked), Ok(tag)) if *asked != tag => Err(Refusal::new(format!(
+        (Some(asked), Some(tag)) if *asked != tag => Err(Refusal::new(format!(
             "the template of StatefulSet {} asks for {tag}, not for {asked}",
             voters.name
         ))
         .hint(where_to(&format!("to that of {asked}"), beginning))),
-        (Some(asked), _) => Ok(asked.clone()),
-        (None, Ok(tag)) => Ok(tag),
-        (None, Err(_)) => Err(Refusal::new(format!(
-            "the template's image {} does not say which version it carries",
-            voters.image.as_deref().unwrap_or_default()
+        (Some(asked), _) => Ok(asked.without_vendor_suffix()),
+        (None, Some(tag)) => Ok(tag),
+        (None, None) => Err(Refusal::new(format!(
+            "the template's image {image} does not say which version it carries"
         ))
         .hint(format!(
             "say it: baoctl upgrade rolling {} -n {} --to VERSION; each node's own answer is checked when it comes up",
@@ -200,9 +200,7 @@ pub(super) fn leaves<'a>(
     beginning: &Beginning<'_>,
 ) -> Result<Option<(Version, Option<String>)>, Refusal> {
     let runs = |pod: &Pod| {
-        let node = beginning.observed.node(&pod.pod.name);
-        let told = node.and_then(NodeView::version).cloned();
-        let version = told.or_else(|| tag(pod.image.as_deref()?)?.parse().ok());
+        let version = image_version::of_pod(pod, beginning.observed);
         let version = version.ok_or_else(|| {
             let name = &pod.pod.name;
             Refusal::new(format!("which version {name} runs is not known")).hint(

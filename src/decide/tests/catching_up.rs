@@ -16,6 +16,7 @@ fn a_node_that_comes_closer_is_waited_for_however_long_it_takes() {
     let mut applied = 1000;
     let behind = |world: &mut Example, applied: u64| {
         world.node(2).leader = Fact::Known(LeaderAnswer {
+            leader_cluster_address: None,
             is_self: false,
             leader_address: None,
             active_time: None,

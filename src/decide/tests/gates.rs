@@ -35,7 +35,7 @@ fn a_node_that_is_not_initialized_or_answers_half_is_not_fine() {
     if let Fact::Known(health) = &mut world.node(1).health {
         health.initialized = false;
     }
-    assert_eq!(codes(Pool::Voters, 1, &world), ["NodeSealed"]);
+    assert_eq!(codes(Pool::Voters, 1, &world), ["NodeEmpty"]);
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.node(1).leader = Fact::Unknown("timed out".to_owned());
     assert_eq!(codes(Pool::Voters, 1, &world), ["NodeSilent"]);

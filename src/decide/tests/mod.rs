@@ -12,6 +12,7 @@ mod history;
 mod holding;
 mod images;
 mod leaderless;
+mod new_pods;
 mod ownership;
 mod plan;
 mod preparing;

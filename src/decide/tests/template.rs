@@ -26,6 +26,7 @@ pub(super) fn upgraded(from: &str) -> Example {
     world.history.published = None;
     let cluster = world.cluster();
     cluster.chart = Some(Chart {
+        mixed_tls: false,
         selector: "component=server".to_owned(),
         headless_service: "prod-internal".to_owned(),
         owner: Some(TemplateOwner::HelmRelease("prod".to_owned())),

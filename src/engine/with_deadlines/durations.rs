@@ -12,3 +12,6 @@ pub(super) const PROBE: Duration = Duration::from_secs(2);
 
 /// A request that the node may have to forward or to sign.
 pub(super) const NODE: Duration = Duration::from_secs(5);
+
+/// Three requests for each OpenBao namespace, of which there can be hundreds.
+pub(super) const ALL_NAMESPACES: Duration = Duration::from_secs(120);

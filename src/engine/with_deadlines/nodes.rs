@@ -4,12 +4,14 @@ use std::path::Path;
 
 use crate::{
     model::{
+        backends::Backends,
         certificate::ServerCertificate,
         fact::Fact,
         names::PodName,
         node::NodeView,
         raft::{Autopilot, Membership},
         record::SnapshotRecord,
+        server_config::SealStatus,
         survey::Login,
         workload::Pod,
     },
@@ -17,7 +19,7 @@ use crate::{
 };
 
 use super::WithDeadlines;
-use super::durations::{NODE, PROBE};
+use super::durations::{ALL_NAMESPACES, NODE, PROBE};
 
 impl<P: BaoNodes, C: Clock> BaoNodes for WithDeadlines<'_, P, C> {
     async fn probe(&self, pod: &Pod) -> NodeView {
@@ -25,6 +27,14 @@ impl<P: BaoNodes, C: Clock> BaoNodes for WithDeadlines<'_, P, C> {
             NodeView::unknown(&why)
         })
         .await
+    }
+
+    async fn seal_status(&self, pod: &Pod) -> Result<SealStatus, PortError> {
+        within(self.clock, PROBE, self.port.seal_status(pod)).await
+    }
+
+    async fn backends(&self, leader: &Pod) -> Result<Backends, PortError> {
+        within(self.clock, ALL_NAMESPACES, self.port.backends(leader)).await
     }
 
     async fn membership(&self, leader: &Pod, pods: &[PodName]) -> Result<Membership, PortError> {

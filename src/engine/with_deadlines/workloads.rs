@@ -9,10 +9,15 @@ use crate::{
         kube_node::KubeNode,
         names::{PodName, PodRef, Pool},
         other_container::OtherContainer,
+        server_config::Server,
+        service::Service,
         warning::Warning,
         workload::{Pod, Workload},
     },
-    ports::{Clock, Freshness, PodEvidence, PortError, Workloads, WriteMode, within, within_or},
+    ports::{
+        Clock, Freshness, Inspection, PodEvidence, PortError, Workloads, WriteMode, of_requests,
+        within, within_or,
+    },
 };
 
 use super::WithDeadlines;
@@ -47,6 +52,25 @@ impl<P: Workloads, C: Clock> Workloads for WithDeadlines<'_, P, C> {
 
     async fn claims(&self, pods: &[PodName]) -> Result<Vec<MountedClaim>, PortError> {
         within(self.clock, self.api, self.port.claims(pods)).await
+    }
+
+    async fn servers(
+        &self,
+        cluster: &Cluster,
+        workload: &Workload,
+        inspection: Inspection,
+    ) -> Result<Vec<Server>, PortError> {
+        let limit = of_requests(self.api);
+        within(
+            self.clock,
+            limit,
+            self.port.servers(cluster, workload, inspection),
+        )
+        .await
+    }
+
+    async fn services(&self) -> Result<Vec<Service>, PortError> {
+        within(self.clock, self.api, self.port.services()).await
     }
 
     async fn kube_nodes(&self, names: &[String]) -> Result<Option<Vec<KubeNode>>, PortError> {

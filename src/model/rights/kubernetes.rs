@@ -168,6 +168,7 @@ pub const NEEDS: &[Need] = &[
     any("batch", "jobs", &["get", "create", "delete"], UPGRADES, "the executor Job")
         .only(&[StepDownJob, OwnWrites]),
     any("", "configmaps", &["get"], UPGRADES, "seal and storage").of(Object::Config),
+    any("", "configmaps", &["get"], &[Status], "seal and storage").of(Object::Config).only(&[OnTheLease]),
     any("", "configmaps", &["get"], COLOURS, "a colour's configuration"),
     any("", "configmaps", &["create", "patch", "delete"], COLOURS, MAKE_COLOUR).only(&[OwnWrites]),
     any("", "secrets", &["get"], LOOKS, "the nodes' CA").of(Object::TlsCa).only(&[CaFromSecret]),
@@ -177,6 +178,8 @@ pub const NEEDS: &[Need] = &[
     any("", "services", &["get"], FRONT, CLIENTS),
     any("", "services", &["patch"], COLOURS, "to move the clients").only(&[OwnWrites]),
     any("discovery.k8s.io", "endpointslices", &["list"], FRONT, CLIENTS),
+    any("", "services", &["list"], UPGRADES, CLIENTS),
+    any("discovery.k8s.io", "endpointslices", &["list"], UPGRADES, CLIENTS),
     any("", CLAIMS, &["list"], UPGRADES, "to see that no volume goes with its pod"),
     any("", CLAIMS, &["delete"], COLOURS, "the volumes of a colour"),
     any("", "resourcequotas", &["list"], COLOURS, "room for green"),

@@ -13,6 +13,7 @@ mod subject;
 pub use cluster_kind::ClusterKind;
 pub use grants::Grants;
 pub use kubernetes::{Condition, NEEDS, Need, Object};
+pub(crate) use openbao::MOUNT_READS;
 pub use openbao::{BY_DEFAULT, PATHS, PathNeed, line};
 pub use operator::operator_groups;
 pub use purpose::Purpose;

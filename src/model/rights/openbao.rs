@@ -46,6 +46,19 @@ pub const PATHS: &[PathNeed] = &[
     need("sys/storage/raft/remove-peer", &["update"], COLOURS, "to remove a colour"),
 ];
 
+/// The reads that find mounts which the target version cannot serve. Preflight warns
+/// without them.
+#[rustfmt::skip] // One row a line.
+pub(crate) const MOUNT_READS: &[PathNeed] = &[
+    need("sys/auth", &["read"], UPGRADES, "to find auth methods that the new version lacks"),
+    need("sys/mounts", &["read"], UPGRADES, "to find secrets engines that the new version lacks"),
+    need("sys/plugins/catalog", &["read"], UPGRADES, "to find plugins that replace them"),
+    need("sys/namespaces", &["list"], UPGRADES, "to repeat these checks in each namespace"),
+    need("+/sys/auth", &["read"], UPGRADES, "the auth methods of a namespace"),
+    need("+/sys/mounts", &["read"], UPGRADES, "the secrets engines of a namespace"),
+    need("+/sys/namespaces", &["list"], UPGRADES, "to detect nested namespaces"),
+];
+
 /// What OpenBao's policy `default` grants too, which a role may go without.
 #[rustfmt::skip] // One row a line.
 pub const BY_DEFAULT: &[PathNeed] = &[

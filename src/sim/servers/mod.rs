@@ -19,6 +19,7 @@ mod leader;
 mod lifecycle;
 mod log;
 mod membership;
+mod mounts;
 mod node;
 mod operations;
 mod refusal;
@@ -133,6 +134,8 @@ pub struct Servers {
     traffic: Traffic,
     way: Way,
     faults: Faults,
+    /// The mounts as `(listing path, mount path, type)`, if tokens may list them.
+    mounts: Option<Vec<(&'static str, String, String)>>,
     identities: u64,
     /// Until when there is nothing to settle.
     quiet_until: SimTime,
@@ -186,6 +189,7 @@ impl Servers {
             leaving: BTreeMap::new(),
             downloads: BTreeMap::new(),
             faults: Faults::default(),
+            mounts: None,
             identities: 0,
             quiet_until: SimTime::START,
             generation: 0,

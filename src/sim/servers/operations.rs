@@ -10,6 +10,7 @@ use super::{
     answer::{Outcome, set},
     ask::{Asked, MOUNTS, Verb},
     membership::Change,
+    mounts::{AUTH, CATALOG, NAMESPACES, SECRETS},
     refusal,
 };
 
@@ -69,6 +70,7 @@ impl Servers {
             "sys/wrapping/wrap" => return self.wrap(node, asked.at),
             "auth/token/revoke-self" => return self.revoke(node, &token, asked.at),
             "sys/capabilities-self" => return self.capabilities_self(node, asked),
+            AUTH | SECRETS | CATALOG | NAMESPACES => return self.list_mounts(node, asked.path),
             "sys/storage/raft/configuration" => self.raft_configuration(node),
             "sys/storage/raft/autopilot/state" => {
                 let state = self.autopilot_state(node);

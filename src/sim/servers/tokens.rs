@@ -10,7 +10,13 @@ use hyper::body::Bytes;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{Servers, answer::Outcome, ask::Asked, log::Entry};
+use super::{
+    Servers,
+    answer::Outcome,
+    ask::Asked,
+    log::Entry,
+    mounts::{AUTH, CATALOG, NAMESPACES, SECRETS},
+};
 use crate::sim::sim_time::SimTime;
 
 /// A token's life.
@@ -288,6 +294,7 @@ impl Servers {
             | "sys/health"
             | "sys/ha-status"
             | "auth/token/lookup-self" => &["read"],
+            AUTH | SECRETS | CATALOG | NAMESPACES if self.mounts.is_some() => &["read"],
             "auth/token/renew-self" if rights.renews => &["update"],
             "sys/wrapping/wrap" if rights.wraps => &["update"],
             "auth/token/revoke-self" | "sys/capabilities-self" => &["update"],

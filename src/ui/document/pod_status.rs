@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::model::{
     blue_green::Colour,
     names::{PodName, Pool},
-    node::NodeView,
+    node::{Health, NodeView},
     observation::Observation,
     version::Version,
     workload::{ContainerState, Pod, Workload},
@@ -50,6 +50,8 @@ pub enum PodRole {
     ReadReplica,
     /// A pod of either colour that has no vote.
     NonVoter,
+    /// The only server, without Raft.
+    Standalone,
     /// It does not answer.
     Unknown,
 }
@@ -63,6 +65,7 @@ impl PodRole {
             Self::Standby => "standby",
             Self::ReadReplica => "read replica",
             Self::NonVoter => "non-voter",
+            Self::Standalone => "standalone",
             Self::Unknown => "unknown",
         }
     }
@@ -114,11 +117,7 @@ pub(super) fn pods(observed: &Observation) -> Vec<PodStatus> {
                     image: pod.image.clone(),
                     updated: pod.revision == workload.update_revision,
                     ready: pod.ready,
-                    state: state(
-                        pod,
-                        node.and_then(|node| node.health.known())
-                            .is_some_and(|health| health.sealed),
-                    ),
+                    state: state(pod, node.and_then(|node| node.health.known())),
                     lag: node
                         .and_then(NodeView::applied_index)
                         .zip(committed)
@@ -130,11 +129,14 @@ pub(super) fn pods(observed: &Observation) -> Vec<PodStatus> {
         .collect()
 }
 
-fn state(pod: &Pod, sealed: bool) -> String {
+fn state(pod: &Pod, health: Option<&Health>) -> String {
     if pod.terminating {
         return "terminating".to_owned();
     }
-    if sealed {
+    if health.is_some_and(|health| !health.initialized) {
+        return "empty (not initialized)".to_owned();
+    }
+    if health.is_some_and(|health| health.sealed) {
         return "sealed".to_owned();
     }
     if pod.ready {

@@ -16,10 +16,11 @@ use crate::model::{
     pause::PauseRequest,
     record::RunRecord,
     revision::Revision,
+    version::Version,
     workload::UpdateStrategy,
 };
 
-use super::{API_VERSION, ErrorBody, PodStatus, pod_status::pods};
+use super::{API_VERSION, ErrorBody, PodRole, PodStatus, pod_status::pods};
 
 /// The result of `status`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -71,6 +72,9 @@ pub struct UpgradeStatus {
     /// On a cluster of the plain Helm chart: who writes its template, and who runs it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub template: Option<TemplateStatus>,
+    /// The storage type, if it is not Raft. Leader and quorum are then absent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub storage: Option<String>,
     /// Condition Degraded, when True.
     pub degraded: Option<Condition>,
     /// Leader and quorum.
@@ -118,6 +122,12 @@ pub struct TemplateStatus {
     pub behind: Vec<PodName>,
     /// Kubernetes replaces them by itself: the strategy is not `OnDelete`.
     pub rolls_by_itself: bool,
+    /// The running version, if the template's is older.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub downgrades_from: Option<Version>,
+    /// The pods that match the template, but started before their configuration changed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub outdated_config: Vec<PodName>,
 }
 
 /// Where a blue/green run stands.
@@ -172,6 +182,7 @@ impl UpgradeStatus {
             operator_upgrade: None,
             colours: None,
             template: None,
+            storage: None,
             degraded: None,
             health: None,
             pods: Vec::new(),
@@ -235,6 +246,15 @@ impl UpgradeStatus {
         view
     }
 
+    /// Removes what applies only to Raft.
+    pub(crate) fn without_raft(&mut self, storage: &str) {
+        self.storage = Some(storage.to_owned());
+        self.health = None;
+        if let [pod] = self.pods.as_mut_slice() {
+            pod.role = PodRole::Standalone;
+        }
+    }
+
     /// Something without which the status says little could not be seen.
     pub fn refuse(&mut self, why: String) {
         self.ended(ExitCode::Unreachable);
@@ -261,6 +281,8 @@ fn template(observed: &Observation) -> Option<TemplateStatus> {
         owner: chart.owner.as_ref().map(ToString::to_string),
         behind: behind.map(|pod| pod.pod.name.clone()).collect(),
         rolls_by_itself: voters.strategy != UpdateStrategy::OnDelete,
+        downgrades_from: None,
+        outdated_config: Vec::new(),
     })
 }
 

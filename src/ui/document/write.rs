@@ -88,6 +88,8 @@ mod tests {
             }],
             point_of_no_return: Some(0),
             colours: None,
+            config_changes: Vec::new(),
+            client_impact: None,
             waivers: vec![
                 Waiver::IgnoreCheck("raft.in-sync".into()),
                 Waiver::AcceptOneWay,

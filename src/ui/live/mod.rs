@@ -188,6 +188,7 @@ fn of_pod(blocker: &Blocker) -> Option<String> {
         } if applied < wanted => Some(format!("{} entries behind", wanted - applied)),
         Blocker::NotCaughtUp { readings, .. } => Some(format!("in step, check {readings} of 2")),
         Blocker::NodeSealed { .. } => Some("sealed".to_owned()),
+        Blocker::NodeEmpty { .. } => Some("empty".to_owned()),
         _ => None,
     }
 }

@@ -46,6 +46,7 @@ fn record() -> RunRecord {
         verify: false,
         template_image: None,
         restarts: Vec::new(),
+        services: Vec::new(),
         blue_green: None,
     }
 }

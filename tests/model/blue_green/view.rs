@@ -159,6 +159,7 @@ impl Fixed {
             verify: false,
             template_image: None,
             restarts: Vec::new(),
+            services: Vec::new(),
             blue_green: Some(BlueGreenRun {
                 blue: self.revisions[0].clone(),
                 green: self.revisions[1].clone(),
@@ -387,6 +388,7 @@ impl Fixed {
         } else {
             Fact::Known(LeaderAnswer {
                 is_self: active,
+                leader_cluster_address: None,
                 leader_address: s.leader.map(address),
                 active_time: active.then(|| if s.settled { now - LONG } else { now }),
                 committed_index: Some(COMMITTED),
@@ -402,6 +404,8 @@ impl Fixed {
                 cluster_id: None,
                 server_time: Some(now),
                 keys: None,
+                storage: None,
+                node_id: None,
             }),
             leader,
         }

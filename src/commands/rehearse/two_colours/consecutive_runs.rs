@@ -217,6 +217,7 @@ async fn drive(
             verify: false,
             template_image: None,
             restarts: Vec::new(),
+            services: Vec::new(),
             blue_green: Some(BlueGreenRun {
                 blue: Revision::of(&scenario.cluster.version.to_string(), &present, replicas),
                 green: Revision::of(&version.to_string(), &image, replicas),

@@ -103,20 +103,20 @@ fn a_certificate_lasts_an_hour_at_least() {
 
 #[test]
 fn a_seal_that_needs_a_person_is_no_auto_unseal() {
-    let seal = |config: &str| {
+    let seal = |kind: &str| {
         Fine::new().verdict("bao.auto-unseal", |f| {
-            f.survey.config = Fact::Known(config.to_owned());
+            f.next(|config| config.seal = Some(kind.to_owned()));
         })
     };
-    assert_eq!(seal("seal \"shamir\" {}"), Verdict::Fail);
-    assert_eq!(seal("seal \"static\" {}"), Verdict::Pass);
+    assert_eq!(seal("shamir"), Verdict::Fail);
+    assert_eq!(seal("static"), Verdict::Pass);
 }
 
 #[test]
 fn people_who_unseal_are_waited_for_where_a_sealed_server_is_left_running() {
     let left_running = |spares_sealed: Fact<bool>| {
         Fine::new().verdict("bao.auto-unseal", |f| {
-            f.survey.config = Fact::Known(String::new());
+            f.next(|config| config.seal = None);
             f.intent.waivers = vec![Waiver::WaitForUnseal];
             f.world.voters_mut().spares_sealed = spares_sealed.clone();
         })
@@ -295,19 +295,22 @@ fn standbys_that_answer_no_reads_stop_the_upgrade_before_it_begins() {
         &[
             (|_| (), Verdict::Pass),
             (
-                |f| f.survey.config = Fact::Known("disable_standby_reads = true\n".to_owned()),
+                |f| f.next(|config| config.standby_reads_disabled = true),
                 Verdict::Fail,
             ),
             (
                 |f| {
                     f.resuming = true;
-                    f.survey.config = Fact::Known("disable_standby_reads = true\n".to_owned());
+                    f.next(|config| config.standby_reads_disabled = true);
                 },
                 Verdict::Warn,
             ),
             (
-                |f| f.survey.config = Fact::Known("disable_standby_reads = false\n".to_owned()),
-                Verdict::Pass,
+                |f| {
+                    f.next(|config| config.standby_reads_disabled = true);
+                    f.intent.waivers = vec![Waiver::IgnoreCheck("bao.standby-reads".to_owned())];
+                },
+                Verdict::Ignored,
             ),
         ],
     );

@@ -95,7 +95,7 @@ fn what_no_run_waits_for_stops_a_resumption_too() {
             f.survey.server_version = Fact::Unknown("x".to_owned());
         }),
         ("version.removed-seal", |f| {
-            f.survey.config = Fact::Unknown("x".to_owned());
+            f.survey.servers = Fact::Unknown("x".to_owned());
         }),
         ("bao.one-cluster-id", |f| {
             if let Fact::Known(health) = &mut f.world.node(1).health {

@@ -74,6 +74,7 @@ fn record(cluster: &Cluster) -> RunRecord {
         verify: false,
         template_image: None,
         restarts: Vec::new(),
+        services: Vec::new(),
         blue_green: None,
     }
 }

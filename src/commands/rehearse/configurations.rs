@@ -1,0 +1,239 @@
+//! Whole upgrades of simulated clusters with non-default configurations.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use crate::{
+    model::{exit_code::ExitCode, finding::Verdict, halt::HaltReason},
+    sim::{
+        executor::Ended,
+        kubernetes::{Key, Kind},
+    },
+};
+
+use super::{
+    command_line::Purpose,
+    compatibility::{Cluster, DONE, REFUSED},
+};
+
+const HALTED: Ended<ExitCode> = Ended::With(ExitCode::Halted);
+const RAFT: &str =
+    "storage \"raft\" {\npath = \"/bao/data\"\nnode_id = \"HOSTNAME\"\n}\nseal \"static\" {}\n";
+
+/// A chart cluster on 2.6.2 whose template already has the new version.
+fn chart(to: &str) -> Cluster {
+    Cluster::new(&format!(
+        "name: x\nto: {to}\ncluster: {{ strategy: chart }}"
+    ))
+}
+
+impl Cluster {
+    fn edit(&self, kind: Kind, name: &str, patch: Value) {
+        let mut world = self.world.lock();
+        let now = world.now();
+        assert!(
+            world
+                .kubernetes
+                .edit(&Key::new(kind, "vault", name), patch, "helm", now)
+        );
+        world.go_on_alone(now + Duration::from_secs(2));
+    }
+
+    fn configure(&self, text: &str) {
+        let data = json!({ "data": { "extraconfig-from-values.hcl": text } });
+        self.edit(Kind::ConfigMap, "prod-config", data);
+    }
+
+    fn type_in(&mut self, line: &str) -> Ended<ExitCode> {
+        self.run(line.split(' ').map(str::to_owned).collect())
+    }
+
+    fn uids(&self) -> Vec<String> {
+        let pods = self.world.lock().kubernetes.pods().into_iter();
+        pods.map(|pod| pod.uid).collect()
+    }
+
+    fn replaced_since(&self, before: &[String]) -> usize {
+        self.uids()
+            .iter()
+            .filter(|uid| !before.contains(uid))
+            .count()
+    }
+
+    #[track_caller]
+    fn assert_refused_by(&mut self, id: &str) {
+        let before = self.uids();
+        assert_eq!(self.start(Purpose::Upgrade), REFUSED);
+        assert!(self.finding(id).verdict.stops());
+        assert_eq!(self.replaced_since(&before), 0);
+    }
+}
+
+#[test]
+fn a_dangerous_configuration_is_refused_before_any_pod_is_replaced() {
+    for (config, id) in [
+        (
+            RAFT.replace("/bao/data", "/home/openbao"),
+            "workload.storage",
+        ),
+        (RAFT.replace("\nnode_id", ", node_id"), "workload.storage"),
+        (RAFT.replace("HOSTNAME", "new-HOSTNAME"), "raft.node-id"),
+        (RAFT.replace("\"static\"", "awskms"), "version.removed-seal"),
+    ] {
+        let mut cluster = chart("2.7.2");
+        cluster.configure(&config);
+        cluster.assert_refused_by(id);
+    }
+}
+
+#[test]
+fn an_ldap_mount_is_refused_only_on_the_way_to_a_version_without_it() {
+    let with_ldap = |to| {
+        let cluster = chart(to);
+        cluster
+            .world
+            .lock()
+            .servers
+            .mount("sys/auth", "corp/", "ldap");
+        cluster
+    };
+    let mut cluster = with_ldap("2.7.2");
+    cluster.assert_refused_by("version.removed-plugins");
+    assert!(
+        cluster
+            .finding("version.removed-plugins")
+            .message
+            .contains("auth/corp/")
+    );
+    assert_eq!(with_ldap("2.6.3").start(Purpose::Upgrade), DONE);
+}
+
+#[test]
+fn the_operators_role_gets_a_warning_with_the_missing_grants() {
+    let mut cluster = Cluster::new("name: x\nto: 2.7.2");
+    assert_eq!(cluster.start(Purpose::Upgrade), DONE);
+    let finding = cluster.finding("version.removed-plugins");
+    assert_eq!(finding.verdict, Verdict::Warn);
+    assert!(
+        finding
+            .remedy
+            .expect("a remedy")
+            .contains("--openbao-policy")
+    );
+}
+
+#[test]
+fn vendor_suffixes_upgrade_on_the_chart_and_with_the_operator() {
+    assert_eq!(chart("2.6.3-acme-1.0.0").start(Purpose::Upgrade), DONE);
+    let mut cluster = Cluster::new("name: x\nto: 2.7.2-ubi");
+    assert_eq!(cluster.start(Purpose::Upgrade), DONE);
+    let world = cluster.world.lock();
+    let resource = world
+        .kubernetes
+        .object(&Key::new(Kind::OpenBaoCluster, "vault", "prod"));
+    let spec = &resource.expect("the resource")["spec"];
+    assert_eq!(spec["version"], "2.7.2-ubi");
+    assert!(
+        spec["image"]
+            .as_str()
+            .is_some_and(|image| image.ends_with(":2.7.2-ubi"))
+    );
+}
+
+#[test]
+fn an_ambiguous_tag_needs_the_version_before_the_first_change() {
+    const UPGRADE: &str = "baoctl upgrade rolling prod -n vault";
+    let mut cluster = chart("2.6.3-dev");
+    let before = cluster.uids();
+    assert_eq!(cluster.type_in(UPGRADE), REFUSED);
+    assert_eq!(cluster.replaced_since(&before), 0);
+    assert_eq!(cluster.type_in(&format!("{UPGRADE} --to 2.6.3")), DONE);
+    let beta = chart("2.6.3-beta1").type_in(&format!("{UPGRADE} --to 2.6.3"));
+    assert_eq!(beta, REFUSED);
+}
+
+#[test]
+fn a_change_of_the_configuration_alone_points_to_a_restart() {
+    let mut cluster = chart("2.6.2");
+    assert_eq!(cluster.start(Purpose::Upgrade), DONE);
+    assert!(cluster.result().next.is_empty());
+    cluster.configure(RAFT);
+    assert_eq!(cluster.start(Purpose::Upgrade), DONE);
+    let next = cluster.result().next;
+    assert_eq!(next, ["baoctl upgrade rolling prod -n vault --restart"]);
+    assert_eq!(cluster.type_in(&next[0]), DONE);
+    assert_eq!(cluster.start(Purpose::Upgrade), DONE);
+    assert!(cluster.result().next.is_empty());
+}
+
+#[test]
+fn a_label_that_a_service_needs_halts_the_run_and_its_resumption() {
+    let mut cluster = chart("2.6.3");
+    let label = json!({ "team": "a" });
+    for pod in ["prod-0", "prod-1", "prod-2"] {
+        cluster.edit(Kind::Pod, pod, json!({ "metadata": { "labels": label } }));
+    }
+    cluster.edit(
+        Kind::Service,
+        "prod",
+        json!({ "spec": { "selector": label } }),
+    );
+    let before = cluster.uids();
+    assert_eq!(cluster.start(Purpose::Upgrade), HALTED);
+    let halt = cluster.result().halt.expect("a halt");
+    assert_eq!(halt.reason, HaltReason::ServiceMismatch);
+    assert_eq!(cluster.resume(""), HALTED);
+    assert_eq!(cluster.replaced_since(&before), 1);
+    cluster.edit(
+        Kind::Service,
+        "prod",
+        json!({ "spec": { "selector": { "team": null } } }),
+    );
+    cluster.assert_resumes("");
+}
+
+#[test]
+fn blue_is_kept_while_a_service_does_not_reach_green() {
+    let mut cluster = Cluster::new("name: x\nto: 2.6.3\ncluster: { strategy: blueGreen }");
+    let public = Key::new(Kind::Service, "vault", "prod-public");
+    let spec = cluster
+        .world
+        .lock()
+        .kubernetes
+        .object(&public)
+        .expect("a Service")["spec"]
+        .clone();
+    let metadata = json!({ "name": "pinned", "namespace": "vault" });
+    let now = cluster.world.lock().now();
+    let pinned = json!({ "kind": "Service", "metadata": metadata, "spec": spec });
+    cluster
+        .world
+        .lock()
+        .kubernetes
+        .insert(pinned, "kubectl", now);
+    cluster
+        .world
+        .lock()
+        .go_on_alone(now + Duration::from_secs(2));
+    let blue = cluster.uids();
+    assert_eq!(cluster.start(Purpose::Upgrade), HALTED);
+    let halt = cluster.result().halt.expect("a halt");
+    assert_eq!(halt.reason, HaltReason::ServiceMismatch);
+    assert!(blue.iter().all(|uid| cluster.uids().contains(uid)));
+    cluster.assert_resumes("--ignore-check service.selectors");
+}
+
+#[test]
+fn a_template_that_was_rolled_back_must_be_put_forward_again() {
+    let mut cluster = chart("2.6.1");
+    cluster.assert_refused_by("version.no-downgrade");
+    let remedy = cluster
+        .finding("version.no-downgrade")
+        .remedy
+        .expect("a remedy");
+    assert!(
+        remedy.starts_with("set the image back to 2.6.2"),
+        "{remedy}"
+    );
+}

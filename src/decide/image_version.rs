@@ -1,0 +1,107 @@
+//! Which OpenBao version an image contains. The tag is only a hint.
+
+use crate::model::{
+    image::{repository, tag},
+    node::NodeView,
+    observation::Observation,
+    version::Version,
+    workload::Pod,
+};
+
+/// The image of each pod whose server responded, with the version that it reported.
+fn reported(observed: &Observation) -> impl Iterator<Item = (&str, &Version)> {
+    let pods = observed.workloads().flat_map(|workload| &workload.pods);
+    pods.filter_map(|pod| {
+        let version = observed.node(&pod.pod.name).and_then(NodeView::version)?;
+        Some((pod.image.as_deref()?, version))
+    })
+}
+
+fn tagged(image: &str) -> Option<Version> {
+    tag(image)?.parse().ok()
+}
+
+/// The version that the tag states, without a vendor suffix. `None` if the tag leaves doubt.
+pub(crate) fn by_tag(image: &str, observed: &Observation) -> Option<Version> {
+    let version = tagged(image)?;
+    let related = reported(observed).filter(|(other, _)| repository(other) == repository(image));
+    let related: Vec<(Version, &Version)> = related
+        .filter_map(|(other, runs)| Some((tagged(other)?, runs)))
+        .collect();
+    // This repository numbers its images independently of OpenBao.
+    if related
+        .iter()
+        .any(|(tag, runs)| tag.release() != runs.release())
+    {
+        return None;
+    }
+    let Some(word) = version.ambiguous_suffix() else {
+        return Some(version.without_vendor_suffix());
+    };
+    // A running image with the same suffix shows whether it marks a pre-release.
+    let mut related = related.iter();
+    let (tag, runs) = related.find(|(tag, _)| tag.ambiguous_suffix() == Some(word))?;
+    Some(if tag == *runs {
+        version.without_vendor_suffix()
+    } else {
+        version.release()
+    })
+}
+
+/// The version that a server running this exact image reports.
+pub(crate) fn by_server<'a>(image: &str, observed: &'a Observation) -> Option<&'a Version> {
+    reported(observed).find_map(|(other, version)| (other == image).then_some(version))
+}
+
+/// The version that the running servers are at, if the chart's template is older. Any pod
+/// that restarts is then downgraded.
+pub(crate) fn downgraded_from(observed: &Observation) -> Option<Version> {
+    observed.cluster.known()?.chart.as_ref()?;
+    let voters = observed.voters.known()?;
+    let template = by_tag(voters.image.as_deref()?, observed)?;
+    let versions = voters.pods.iter().filter_map(|pod| of_pod(pod, observed));
+    versions.max().filter(|newest| *newest > template)
+}
+
+/// The version that a pod's server reports, or else the one that its tag states.
+pub(crate) fn of_pod(pod: &Pod, observed: &Observation) -> Option<Version> {
+    let told = observed.node(&pod.pod.name).and_then(NodeView::version);
+    told.cloned()
+        .or_else(|| by_tag(pod.image.as_deref()?, observed))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::decide::example::Example;
+
+    /// Reads a tag on a cluster whose servers report 2.6.1 and have the tag `running`.
+    fn read(tag: &str, running: &str) -> Option<String> {
+        let mut world = Example::three("2.6.1");
+        for pod in &mut world.voters_mut().pods {
+            pod.image = Some(format!("acme/bao:{running}"));
+        }
+        by_tag(&format!("acme/bao:{tag}"), &world.observed).map(|version| version.to_string())
+    }
+
+    #[test]
+    fn vendor_suffixes_are_dropped_and_pre_releases_are_kept() {
+        for (tag, version) in [
+            ("2.6.2-acme-1.0.0", "2.6.2"),
+            ("v2.6.2-amd64", "2.6.2"),
+            ("2.6.2-alpine3.20", "2.6.2"),
+            ("2.6.2-r3", "2.6.2"),
+            ("2.7.0-beta20260622", "2.7.0-beta20260622"),
+            ("2.7.0-rc.1-ubi", "2.7.0-rc.1"),
+        ] {
+            assert_eq!(read(tag, "2.6.1").as_deref(), Some(version), "{tag}");
+        }
+    }
+
+    #[test]
+    fn a_doubtful_tag_needs_evidence_from_a_running_server() {
+        assert_eq!(read("2.6.2-dev", "2.6.1"), None);
+        assert_eq!(read("2.6.2-dev", "2.6.1-dev").as_deref(), Some("2.6.2"));
+        assert_eq!(read("1.1.0", "1.0.0"), None);
+    }
+}

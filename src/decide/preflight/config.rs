@@ -1,0 +1,83 @@
+//! What the checks of the servers' configuration share, and the list of differences.
+
+use crate::{
+    decide::gates,
+    model::{
+        fact::Fact,
+        finding::Finding,
+        observation::Observation,
+        record::RunRecord,
+        server_config::{Gap, Server, changes},
+    },
+};
+
+use super::{Preflight, workload::is_the_only_copy};
+
+/// The servers whose pods the run has yet to replace.
+pub(in crate::decide) fn to_be_replaced<'a>(
+    servers: &'a [Server],
+    run: &RunRecord,
+    observed: &Observation,
+) -> Vec<&'a Server> {
+    let is_new = |server: &Server| {
+        let found = observed.pod(&server.pod).zip(observed.voters.known());
+        found.is_some_and(|(pod, voters)| gates::is_new(pod, voters, run))
+    };
+    servers.iter().filter(|server| !is_new(server)).collect()
+}
+
+/// Evaluates a check on the servers to be replaced, of which there is at least one.
+pub(super) fn judge_replaced(
+    preflight: &Preflight<'_>,
+    id: &str,
+    check: impl FnOnce(&[&Server]) -> Finding,
+) -> Finding {
+    match &preflight.survey.servers {
+        Fact::Unknown(why) => {
+            let gap = Gap::Unreadable(why.clone());
+            unverified(preflight, id, "the server configuration", &gap)
+        }
+        Fact::Known(servers) => {
+            match to_be_replaced(servers, preflight.run, &preflight.survey.observed).as_slice() {
+                [] => Finding::skipped(id, "no pod is left to replace"),
+                servers => check(servers),
+            }
+        }
+    }
+}
+
+/// The result of a check that needs an unknown part of the configuration.
+///
+/// With several voters, a wrong setting costs one standby: the run halts at the first new
+/// pod. A lack of access is then only a warning, and so is any gap during a rollback.
+pub(super) fn unverified(preflight: &Preflight<'_>, id: &str, what: &str, gap: &Gap) -> Finding {
+    let message = format!("cannot verify {what}: {gap}");
+    let is_tolerated = matches!(gap, Gap::Inaccessible(_)) || preflight.run.abandoned.is_some();
+    let is_at_stake = preflight.run.blue_green.is_none() && is_the_only_copy(preflight);
+    if is_tolerated && !is_at_stake {
+        return Finding::warn(id, message)
+            .remedy("check it yourself. The run halts at the first new pod if it is wrong");
+    }
+    Finding::unknown(id, message).remedy(format!(
+        "make the configuration readable, or check it yourself and pass --ignore-check {id}"
+    ))
+}
+
+/// Shows what the new pods do differently. The other checks refuse the dangerous changes.
+pub(super) fn differences(preflight: &Preflight<'_>) -> Finding {
+    const ID: &str = "config.changes";
+    judge_replaced(preflight, ID, |servers| {
+        let changes = changes(servers.iter().copied());
+        if !changes.is_empty() {
+            let changes: Vec<String> = changes.iter().map(ToString::to_string).collect();
+            return Finding::warn(ID, changes.join("; "));
+        }
+        let mut configs = servers
+            .iter()
+            .flat_map(|it| it.running.iter().chain([&it.next]));
+        match configs.find_map(|config| config.gap.as_ref()) {
+            Some(gap) => Finding::skipped(ID, format!("the differences are unknown: {gap}")),
+            None => Finding::pass(ID, "the new pods get the same settings"),
+        }
+    })
+}

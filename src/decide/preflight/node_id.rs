@@ -1,0 +1,80 @@
+//! Whether each new pod gets the node ID that Raft lists for it.
+
+use crate::model::{finding::Finding, server_config::Server};
+
+use super::{
+    Preflight,
+    config::{judge_replaced, unverified},
+};
+
+const ID: &str = "raft.node-id";
+
+pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
+    if preflight.run.blue_green.is_some() {
+        return Finding::skipped(ID, "the green servers join as new members");
+    }
+    judge_replaced(preflight, ID, |servers| {
+        let findings = servers
+            .iter()
+            .filter_map(|server| of_server(preflight, server));
+        let worst = findings.min_by_key(|finding| !finding.verdict.stops());
+        worst.unwrap_or_else(|| Finding::pass(ID, "every server keeps its node ID"))
+    })
+}
+
+/// Returns `None` if the server keeps its ID.
+fn of_server(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
+    let members = preflight.survey.observed.membership.known();
+    let peer = members
+        .filter(|it| !it.assumed)
+        .and_then(|it| it.peer(&server.pod));
+    let listed = peer.map(|peer| peer.id.as_str());
+    let running = server.running.as_ref();
+    let now = running.and_then(|config| config.node_id.as_deref());
+    let now_is_generated = running.is_some_and(|it| it.gap.is_none() && it.node_id.is_none());
+    let next = server.next.node_id.as_deref();
+    if let (None, Some(gap)) = (next, &server.next.gap) {
+        // `workload.storage` reports the same gap, and each new server's ID is verified.
+        return Some(Finding::skipped(
+            ID,
+            format!("the new node ID is unknown: {gap}"),
+        ));
+    }
+    let keeps = match (next, listed) {
+        (Some(next), Some(listed)) => next == listed,
+        // A configured ID is never written to the volume, so the server would generate one.
+        (None, Some(listed)) => now != Some(listed) && (now_is_generated || is_uuid(listed)),
+        (_, None) if now.is_some() || now_is_generated => next == now,
+        (_, None) => {
+            let gap = running?.gap.as_ref()?;
+            return Some(unverified(
+                preflight,
+                ID,
+                "that the node IDs stay the same",
+                gap,
+            ));
+        }
+    };
+    if keeps {
+        return None;
+    }
+    let shown = |id: Option<&str>| id.map_or("a generated ID".to_owned(), |id| format!("{id:?}"));
+    let message = format!(
+        "the Raft node ID of {} would change from {} to {}, so the new server could not be elected",
+        server.pod,
+        shown(listed.or(now)),
+        shown(next),
+    );
+    // Without the member list, this may be the pod whose wrong ID the user is reverting.
+    if preflight.resuming && listed.is_none() && preflight.run.target.replicas > 1 {
+        return Some(Finding::warn(ID, message));
+    }
+    Some(Finding::fail(ID, message).remedy(
+        "restore the previous node ID setting before any pod restarts: server.ha.raft.setNodeId in \
+         the Helm chart, BAO_RAFT_NODE_ID, or node_id in the storage stanza",
+    ))
+}
+
+fn is_uuid(id: &str) -> bool {
+    id.split('-').map(str::len).eq([8, 4, 4, 4, 12])
+}

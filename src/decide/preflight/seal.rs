@@ -1,0 +1,82 @@
+//! Whether the new pods can use the cluster's seal.
+
+use crate::{
+    decide::versions::removed_seals,
+    model::{
+        finding::Finding,
+        server_config::{Gap, Plugin, SHAMIR, Server},
+    },
+};
+
+use super::{
+    Preflight,
+    config::{judge_replaced, unverified},
+};
+
+/// A seal that the target no longer includes must be declared as a KMS plugin.
+pub(super) fn removed(preflight: &Preflight<'_>) -> Finding {
+    const ID: &str = "version.removed-seal";
+    let to = &preflight.run.target.version;
+    let removed = removed_seals(&preflight.run.from, to);
+    if removed.is_empty() {
+        return Finding::pass(ID, "nothing was removed between the two");
+    }
+    judge_replaced(preflight, ID, |servers| {
+        let next = &servers[0].next;
+        let seal = servers.iter().find_map(|server| server.next_seal());
+        // The server also sets up a disabled seal, to migrate from it.
+        let mut used = seal
+            .into_iter()
+            .chain(next.disabled_seals.iter().map(String::as_str));
+        let lost = used.find(|seal| removed.contains(seal) && !next.declares("kms", seal));
+        match (lost, &next.gap) {
+            (Some(lost), gap) => {
+                let plugin = Plugin::new("kms", lost);
+                let message = format!("{to} does not include the {lost} seal");
+                let finding = match gap {
+                    None => Finding::fail(ID, format!("{message}, and no {plugin} is declared")),
+                    Some(gap) => Finding::unknown(
+                        ID,
+                        format!("{message}, and baoctl cannot tell if {plugin} is declared: {gap}"),
+                    ),
+                };
+                finding.remedy(format!(
+                    "declare {plugin} in the server configuration. Without it, the server exits \
+                     with `unknown wrapper`"
+                ))
+            }
+            (None, Some(gap)) if seal.is_none() || matches!(gap, Gap::Unreadable(_)) => {
+                unverified(preflight, ID, "the seal of the new pods", gap)
+            }
+            (None, _) => Finding::pass(ID, format!("seal {}", seal.unwrap_or(SHAMIR))),
+        }
+    })
+}
+
+/// Changing the seal is a migration, in which every server is unsealed manually.
+pub(super) fn unchanged(preflight: &Preflight<'_>) -> Finding {
+    const ID: &str = "config.seal";
+    judge_replaced(preflight, ID, |servers| {
+        match servers.iter().find_map(|server| change(server)) {
+            None => Finding::pass(ID, "no change of the seal type was found"),
+            Some((from, to)) => Finding::fail(
+                ID,
+                format!("the seal changes from {from} to {to}, so the new pods would not unseal"),
+            )
+            .remedy("restore the previous seal for this upgrade, and migrate the seal separately"),
+        }
+    })
+}
+
+fn change(server: &Server) -> Option<(&str, &str)> {
+    let to = server.next_seal().filter(|_| !server.keeps_its_seal())?;
+    let configured = server
+        .running
+        .as_ref()
+        .filter(|config| config.gap.is_none());
+    let configured = configured.map(|config| config.seal.as_deref().unwrap_or(SHAMIR));
+    let from = server.reported_seal().or(configured)?;
+    // The user names a plugin freely, and the server reports the plugin's own type.
+    let is_renamed = from != SHAMIR && server.next.declares("kms", to);
+    (from != to && !is_renamed).then_some((from, to))
+}

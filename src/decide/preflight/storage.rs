@@ -1,0 +1,79 @@
+//! Whether the Raft data survives the replacement of each pod.
+
+use crate::model::{
+    finding::Finding,
+    server_config::{Server, ServerConfig},
+    storage::Backing,
+};
+
+use super::{
+    Preflight,
+    config::{judge_replaced, unverified},
+};
+
+const ID: &str = "workload.storage";
+
+pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
+    judge_replaced(preflight, ID, |servers| {
+        if let Some(failure) = servers.iter().find_map(|server| data_loss(server)) {
+            return failure;
+        }
+        let next = servers.iter().map(|server| &server.next);
+        let running = servers.iter().filter_map(|server| server.running.as_ref());
+        let mut configs = next.chain(running);
+        if let Some(gap) = configs.find_map(|config| config.gap.as_ref()) {
+            return unverified(preflight, ID, "that the Raft data survives a restart", gap);
+        }
+        match servers
+            .first()
+            .and_then(|server| server.next.data_location())
+        {
+            Some(at) if matches!(at.backing, Backing::HostPath(_)) => Finding::warn(
+                ID,
+                format!("the Raft data is at {at}, which stays on its node"),
+            )
+            .remedy("make sure that each new pod is scheduled to the same node"),
+            Some(at) => Finding::pass(ID, at.to_string()),
+            None => Finding::fail(ID, "the new template configures no Raft path")
+                .remedy("restore the storage \"raft\" stanza with its path"),
+        }
+    })
+}
+
+fn data_loss(server: &Server) -> Option<Finding> {
+    let pod = &server.pod;
+    if let Some(why) = server.running.as_ref().and_then(ephemeral) {
+        let message = format!("{pod} {why}, so replacing the pod deletes its data");
+        return Some(Finding::fail(ID, message).remedy(
+            "do not delete or restart the pods. Save the data with `bao operator raft snapshot \
+             save FILE`, move the Raft path to a persistent volume, and restore the snapshot",
+        ));
+    }
+    let next = &server.next;
+    let running = server
+        .running
+        .as_ref()
+        .and_then(ServerConfig::data_location);
+    let why = match (next.storage.as_deref(), running, next.data_location()) {
+        (Some(other), ..) if other != "raft" => format!("uses {other} storage instead of Raft"),
+        (_, Some(now), Some(then)) if !now.is_same_as(&then) => {
+            format!("uses {then}, but its data is at {now}")
+        }
+        _ => ephemeral(next)?,
+    };
+    let message = format!("with the new template, {pod} {why}, so it would start without its data");
+    Some(Finding::fail(ID, message).remedy(
+        "restore the previous storage settings before any pod restarts. In the Helm chart, the \
+         path in server.ha.raft.config must be under server.dataStorage.mountPath",
+    ))
+}
+
+/// Why the data does not outlive the pod.
+fn ephemeral(config: &ServerConfig) -> Option<String> {
+    if let Some(at) = config.data_location() {
+        return (!at.backing.is_persistent()).then(|| format!("keeps its Raft data at {at}"));
+    }
+    let mut mounts = config.mounts.iter();
+    (!mounts.any(|mount| mount.backing.is_persistent()))
+        .then(|| "mounts no persistent volume".to_owned())
+}

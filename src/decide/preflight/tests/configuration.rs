@@ -1,0 +1,441 @@
+//! The checks of storage, node IDs, seals, plugins and Services.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::{
+    decide::example::Example,
+    model::{
+        backends::{Backend, Backends},
+        fact::Fact,
+        finding::Verdict::{Fail, Pass, Unknown, Warn},
+        names::PodName,
+        raft::Membership,
+        server_config::{Gap, Plugin, SealStatus, Server, ServerConfig},
+        service::{ACTIVE_LABEL, Service},
+        storage::{Backing, Mount},
+    },
+};
+
+use super::{Fine, each_is};
+
+const UUID: &str = "0f4bd3f0-8a35-4c0e-b1f9-6d1f3a0f6c9b";
+
+pub(super) fn server(ordinal: u32) -> Server {
+    let pod = PodName::of("prod", ordinal);
+    let config = ServerConfig {
+        storage: Some("raft".to_owned()),
+        path: Some("/data".to_owned()),
+        mounts: vec![Mount {
+            path: "/data".to_owned(),
+            sub_path: String::new(),
+            backing: Backing::Claim(format!("data-{pod}")),
+        }],
+        node_id: Some(pod.to_string()),
+        seal: Some("static".to_owned()),
+        service_registration: Some("kubernetes".to_owned()),
+        ..ServerConfig::default()
+    };
+    Server {
+        pod,
+        reported: Some(SealStatus {
+            seal: config.seal.clone(),
+            storage: config.storage.clone(),
+        }),
+        running: Some(config.clone()),
+        next: config,
+        next_labels: BTreeMap::new(),
+        changed_since_start: BTreeSet::new(),
+    }
+}
+
+impl Fine {
+    fn servers(&mut self) -> &mut Vec<Server> {
+        let Fact::Known(servers) = &mut self.survey.servers else {
+            panic!("no servers")
+        };
+        servers
+    }
+
+    /// Changes the configuration of the new pods.
+    pub(super) fn next(&mut self, change: impl Fn(&mut ServerConfig)) {
+        self.servers()
+            .iter_mut()
+            .for_each(|server| change(&mut server.next));
+    }
+
+    fn running(&mut self, change: impl Fn(&mut ServerConfig)) {
+        let running = self
+            .servers()
+            .iter_mut()
+            .filter_map(|it| it.running.as_mut());
+        running.for_each(change);
+    }
+
+    fn both(&mut self, change: impl Fn(&mut ServerConfig)) {
+        self.next(&change);
+        self.running(&change);
+    }
+
+    fn one_voter(&mut self) {
+        self.world = Example::of("2.6.2", 1);
+        self.run.target.replicas = 1;
+        self.servers().truncate(1);
+    }
+
+    fn with_seal(&mut self, seal: &str) {
+        self.both(|config| config.seal = Some(seal.to_owned()));
+        for reported in self
+            .servers()
+            .iter_mut()
+            .filter_map(|it| it.reported.as_mut())
+        {
+            reported.seal = Some(seal.to_owned());
+        }
+    }
+
+    /// The running servers generated their IDs, as the chart's do by default.
+    fn with_generated_ids(&mut self) {
+        self.running(|config| config.node_id = None);
+        if let Fact::Known(members) = &mut self.world.observed.membership {
+            members
+                .peers
+                .iter_mut()
+                .for_each(|peer| peer.id = UUID.to_owned());
+        }
+    }
+
+    fn without_token(&mut self) {
+        let pods: Vec<PodName> = self.world.voters().pod_names().collect();
+        self.world.observed.membership = Fact::Known(Membership::assumed(&pods));
+    }
+
+    fn with_mount(&mut self, kind: &str, name: &str, change: impl Fn(&mut Backends)) {
+        let mut backends = Backends::default();
+        backends.mounted.push(Backend {
+            path: "team/corp/".to_owned(),
+            plugin: Plugin::new(kind, name),
+            external: false,
+        });
+        change(&mut backends);
+        self.survey.backends = Some(Fact::Known(backends));
+    }
+
+    /// The chart's default Service and its `-active` Service.
+    fn with_services(&mut self) {
+        let pods = &self.world.voters().pods;
+        let service = |name: &str, selector: &[(&str, &str)], count| Service {
+            name: name.to_owned(),
+            selector: selector
+                .iter()
+                .map(|(k, v)| ((*k).to_owned(), (*v).to_owned()))
+                .collect(),
+            headless: false,
+            publishes_not_ready: true,
+            endpoints: pods.iter().take(count).map(|pod| pod.pod.clone()).collect(),
+        };
+        self.survey.services = Fact::Known(vec![
+            service("prod", &[], 3),
+            service("prod-active", &[(ACTIVE_LABEL, "true")], 1),
+        ]);
+    }
+}
+
+/// The ConfigMap was overwritten, or the file is in a Secret.
+fn hide(config: &mut ServerConfig) {
+    *config = ServerConfig {
+        mounts: config.mounts.clone(),
+        gap: Some(Gap::Inaccessible("hidden".to_owned())),
+        ..ServerConfig::default()
+    };
+}
+
+#[test]
+fn the_data_must_be_persistent_and_stay_in_place() {
+    fn outside(config: &mut ServerConfig) {
+        config.path = Some("/home/openbao".to_owned());
+    }
+    each_is(
+        "workload.storage",
+        &[
+            (|_| (), Pass),
+            (|f| f.both(outside), Fail),
+            (|f| f.running(outside), Fail),
+            (|f| f.next(outside), Fail),
+            (
+                |f| f.next(|it| it.path = Some("/data/raft".to_owned())),
+                Fail,
+            ),
+            (|f| f.next(|it| it.storage = Some("file".to_owned())), Fail),
+            (
+                |f| f.next(|it| it.mounts[0].sub_path = "new".to_owned()),
+                Fail,
+            ),
+            (
+                |f| f.both(|it| it.mounts[0].backing = Backing::HostPath("/a".to_owned())),
+                Warn,
+            ),
+            (
+                |f| {
+                    f.resuming = true;
+                    f.running(outside);
+                },
+                Fail,
+            ),
+        ],
+    );
+}
+
+#[test]
+fn an_unknown_path_stops_the_upgrade_if_the_only_copy_is_at_stake() {
+    each_is(
+        "workload.storage",
+        &[
+            (|f| f.running(hide), Warn),
+            (
+                |f| {
+                    f.one_voter();
+                    f.running(hide);
+                },
+                Unknown,
+            ),
+            (
+                |f| {
+                    f.running(hide);
+                    f.running(|it| it.mounts.clear());
+                },
+                Fail,
+            ),
+            (
+                |f| f.next(|it| it.gap = Some(Gap::Unreadable("HCL 1".to_owned()))),
+                Unknown,
+            ),
+        ],
+    );
+}
+
+#[test]
+fn the_node_id_must_stay_with_or_without_a_token() {
+    fn generated(config: &mut ServerConfig) {
+        config.node_id = None;
+    }
+    each_is(
+        "raft.node-id",
+        &[
+            (|_| (), Pass),
+            (
+                |f| {
+                    f.with_generated_ids();
+                    f.next(generated);
+                },
+                Pass,
+            ),
+            (Fine::with_generated_ids, Fail),
+            (
+                |f| {
+                    f.with_generated_ids();
+                    f.without_token();
+                },
+                Fail,
+            ),
+            (|f| f.next(generated), Fail),
+            (
+                |f| {
+                    f.next(generated);
+                    f.running(hide);
+                },
+                Fail,
+            ),
+            (
+                |f| {
+                    f.next(generated);
+                    f.without_token();
+                },
+                Fail,
+            ),
+            (
+                |f| {
+                    f.running(hide);
+                    f.without_token();
+                },
+                Warn,
+            ),
+            // The user reverts the setting after one pod started with the wrong ID.
+            (
+                |f| {
+                    f.with_generated_ids();
+                    f.next(generated);
+                    f.servers()[2].running = server(2).running;
+                },
+                Pass,
+            ),
+        ],
+    );
+}
+
+#[test]
+fn a_removed_seal_needs_its_plugin() {
+    fn plugin(config: &mut ServerConfig) {
+        config.plugins.insert(Plugin::new("kms", "awskms"));
+    }
+    each_is(
+        "version.removed-seal",
+        &[
+            (|f| f.with_seal("awskms"), Fail),
+            (
+                |f| {
+                    f.with_seal("awskms");
+                    f.next(plugin);
+                },
+                Pass,
+            ),
+            (
+                |f| {
+                    f.with_seal("gcpckms");
+                    f.next(plugin);
+                },
+                Fail,
+            ),
+            (
+                |f| f.next(|it| it.disabled_seals.extend(["pkcs11".to_owned()])),
+                Fail,
+            ),
+            // Only the server knows its seal.
+            (
+                |f| {
+                    f.with_seal("awskms");
+                    f.both(|it| it.seal = None);
+                },
+                Fail,
+            ),
+            (
+                |f| {
+                    f.with_seal("awskms");
+                    f.both(hide);
+                },
+                Unknown,
+            ),
+            (|f| f.both(hide), Pass),
+        ],
+    );
+    each_is("bao.auto-unseal", &[(|f| f.both(hide), Pass)]);
+}
+
+#[test]
+fn a_change_of_seal_is_refused_and_other_changes_are_shown() {
+    each_is(
+        "config.seal",
+        &[
+            (|f| f.next(|it| it.seal = None), Fail),
+            (
+                |f| {
+                    f.running(hide);
+                    f.next(|it| it.seal = Some("transit".to_owned()));
+                },
+                Fail,
+            ),
+            (|f| f.both(hide), Pass),
+        ],
+    );
+    let finding = Fine::new().finding("config.changes", |f| {
+        f.next(|it| it.service_registration = None);
+    });
+    assert_eq!(finding.verdict, Warn);
+    assert_eq!(finding.message.matches("service_registration").count(), 1);
+}
+
+#[test]
+fn a_mount_of_a_removed_plugin_needs_a_replacement() {
+    fn ldap() -> Plugin {
+        Plugin::new("auth", "ldap")
+    }
+    each_is(
+        "version.removed-plugins",
+        &[
+            (|f| f.with_mount("auth", "oidc", |_| ()), Pass),
+            (|f| f.with_mount("auth", "ldap", |_| ()), Fail),
+            (|f| f.with_mount("secret", "openldap", |_| ()), Fail),
+            (
+                |f| f.with_mount("auth", "ldap", |it| it.mounted[0].external = true),
+                Pass,
+            ),
+            (
+                |f| {
+                    f.with_mount("auth", "ldap", |it| {
+                        it.registered.push((ldap(), String::new()));
+                    });
+                },
+                Pass,
+            ),
+            (
+                |f| {
+                    f.with_mount("auth", "ldap", |_| ());
+                    f.next(|it| it.plugins.extend([ldap()]));
+                },
+                Warn,
+            ),
+            (
+                |f| {
+                    f.with_mount("secret", "ldap", |_| ());
+                    f.next(|it| it.plugins.extend([ldap()]));
+                },
+                Fail,
+            ),
+            (
+                |f| f.survey.backends = Some(Fact::Unknown("timeout".to_owned())),
+                Unknown,
+            ),
+        ],
+    );
+    let finding = Fine::new().finding("version.removed-plugins", |f| {
+        f.with_mount("auth", "oidc", |it| {
+            it.denied.push(("+/sys/auth".to_owned(), "read".to_owned()));
+        });
+    });
+    assert_eq!(finding.verdict, Warn);
+    assert!(
+        finding
+            .remedy
+            .expect("a remedy")
+            .contains(r#"path "+/sys/auth""#)
+    );
+}
+
+#[test]
+fn dropped_service_registration_is_announced() {
+    fn dropped(f: &mut Fine) {
+        f.with_services();
+        f.next(|it| it.service_registration = None);
+    }
+    each_is(
+        "service.selectors",
+        &[
+            (Fine::with_services, Pass),
+            (dropped, Warn),
+            (
+                |f| {
+                    f.one_voter();
+                    dropped(f);
+                },
+                Fail,
+            ),
+        ],
+    );
+}
+
+#[test]
+fn a_service_that_reaches_sealed_pods_is_named_with_its_alternative() {
+    let finding = Fine::new().finding("service.not-ready-addresses", Fine::with_services);
+    assert_eq!(finding.verdict, Warn);
+    assert!(finding.message.contains("Service prod "), "{finding:?}");
+    assert!(finding.remedy.expect("a remedy").contains("prod-active"));
+}
+
+#[test]
+fn an_uninitialized_server_is_empty_and_not_sealed() {
+    let finding = Fine::new().finding("bao.unsealed", |f| {
+        if let Fact::Known(health) = &mut f.world.node(1).health {
+            (health.initialized, health.sealed) = (false, true);
+        }
+    });
+    assert!(finding.message.starts_with("empty"), "{finding:?}");
+}

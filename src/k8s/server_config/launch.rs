@@ -1,0 +1,298 @@
+//! Combines a pod spec and its sources into a server's effective configuration.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use jiff::Timestamp;
+use k8s_openapi::api::core::v1::{Container, Pod, Volume};
+
+use super::{
+    environment::Environment,
+    sources::{Source, Sources},
+    syntax,
+    volumes::{self, Projection},
+};
+use crate::{
+    k8s::{config_files::CONFIG, errors::clean},
+    model::server_config::{Gap, Listener, Plugin, ServerConfig},
+};
+
+/// The key of the configuration in the chart's ConfigMap (`docs/facts/chart.md` H4).
+pub(in crate::k8s) const CHART_KEY: &str = "extraconfig-from-values.hcl";
+/// The chart's start script copies that key here, and passes the copy to the server.
+pub(super) const CHART_COPY: &str = "/tmp/storageconfig.hcl";
+/// The words that the script replaces in the copy with the variable of the same name.
+const CHART_PLACEHOLDERS: [&str; 6] = [
+    "HOST_IP",
+    "POD_IP",
+    "HOSTNAME",
+    "API_ADDR",
+    "TRANSIT_ADDR",
+    "RAFT_ADDR",
+];
+
+/// The ConfigMap that the platform generates, by name.
+#[derive(Clone, Copy)]
+pub(super) enum Generated<'a> {
+    /// The operator renders this one file and controls the server's arguments.
+    Operator(&'a str),
+    /// The chart lets the user add more files.
+    Chart(&'a str),
+}
+
+/// How one server is started.
+pub(super) struct Launch<'a> {
+    pub(super) generated: Generated<'a>,
+    pub(super) name: &'a str,
+    /// The current pod of that name.
+    pub(super) pod: Option<&'a Pod>,
+    pub(super) container: &'a Container,
+    pub(super) volumes: &'a [Volume],
+    /// When the server read its sources; `None` if it reads their current contents.
+    pub(super) started: Option<Timestamp>,
+    /// The contents of [`CHART_COPY`] in the running container, or why they are unknown.
+    pub(super) copy: Option<&'a Result<String, String>>,
+}
+
+/// The result of [`Launch::describe`].
+#[derive(Default)]
+pub(super) struct Description {
+    pub(super) config: ServerConfig,
+    /// The sources that still have to be read before the description is valid.
+    pub(super) unread: BTreeSet<Source>,
+    /// The sources that changed after the server started.
+    pub(super) changed: BTreeSet<Source>,
+    /// Whether [`CHART_COPY`] is needed, because its source is among them.
+    pub(super) needs_copy: bool,
+}
+
+impl Description {
+    /// Records a gap. A failure outranks a lack of access, because it stops the upgrade.
+    fn lacks(&mut self, gap: Gap) {
+        if self.config.gap.is_none() || matches!(gap, Gap::Unreadable(_)) {
+            self.config.gap = Some(gap);
+        }
+    }
+
+    fn parse(&mut self, what: &str, text: &str) {
+        if let Err(why) = syntax::merge(text, &mut self.config) {
+            self.lacks(Gap::Unreadable(format!("cannot parse {what}: {why}")));
+        }
+    }
+}
+
+impl Launch<'_> {
+    pub(super) fn describe(&self, sources: &Sources) -> Description {
+        let mut found = Description::default();
+        let env = Environment::of(self.container, (self.name, self.pod), |reference| {
+            self.read(&reference.source, reference.optional, sources, &mut found)
+        });
+        match self.generated {
+            Generated::Operator(name) => {
+                let projection = Projection::whole(Source::ConfigMap(name.to_owned()));
+                let render =
+                    |text: &str| text.replace("$${", "${").replace("${HOSTNAME}", self.name);
+                self.merge(&[projection], CONFIG, sources, &mut found, render);
+            }
+            Generated::Chart(name) => {
+                for path in self.config_paths(&env) {
+                    if path == CHART_COPY {
+                        self.merge_copy(name, &env, sources, &mut found);
+                    } else if let Some((all, within)) = self.projected(&path) {
+                        self.merge(&all, &within, sources, &mut found, str::to_owned);
+                    } else {
+                        let path = clean(&path);
+                        let why = format!("{path} does not come from a ConfigMap or Secret");
+                        found.lacks(Gap::Inaccessible(why));
+                    }
+                }
+            }
+        }
+        if let Some(source) = found.changed.first().filter(|_| found.config.gap.is_none()) {
+            let copied = found.needs_copy && found.changed.len() == 1;
+            if !copied {
+                found.lacks(Gap::Inaccessible(self.replaced(source)));
+            }
+        }
+        let config = &mut found.config;
+        env.override_files(config);
+        let directory = self.container.working_dir.as_deref().unwrap_or_default();
+        if let Some(path) = config.path.as_mut().filter(|path| !path.starts_with('/')) {
+            *path = format!("{directory}/{path}");
+        }
+        config.mounts = volumes::mounts(self.container, self.volumes, &env);
+        // The next pod gets another IP address, so the current one would be misleading.
+        if let Some(ip) = env.get("POD_IP") {
+            for address in config
+                .api_address
+                .iter_mut()
+                .chain(&mut config.cluster_address)
+            {
+                *address = address.replace(&format!("//{ip}:"), "//POD_IP:");
+            }
+        }
+        sanitize(config);
+        found
+    }
+
+    fn replaced(&self, source: &Source) -> String {
+        format!("{source} changed after {} started", self.name)
+    }
+
+    fn projected(&self, path: &str) -> Option<(Vec<Projection>, String)> {
+        volumes::projected(path, self.container, self.volumes)
+    }
+
+    /// The value of each `-config` flag. The chart passes them inside a shell script.
+    fn config_paths(&self, env: &Environment) -> Vec<String> {
+        let words = self.container.command.iter().chain(&self.container.args);
+        let script: Vec<String> = words.flatten().map(|word| env.expand(word)).collect();
+        let script = script.join(" ").replace(['"', '\''], "");
+        let mut words = script
+            .split(|c: char| c.is_whitespace() || ";&|\\".contains(c))
+            .filter(|word| !word.is_empty());
+        let mut paths = Vec::new();
+        while let Some(word) = words.next() {
+            match word
+                .strip_prefix("--config")
+                .or(word.strip_prefix("-config"))
+            {
+                Some("") => paths.extend(words.next()),
+                Some(rest) => paths.extend(rest.strip_prefix('=')),
+                None => {}
+            }
+        }
+        if paths.is_empty() {
+            paths.push(CHART_COPY);
+        }
+        paths.into_iter().map(str::to_owned).collect()
+    }
+
+    /// The data of a source as the server read it; `None` if that is unknown.
+    fn read<'s>(
+        &self,
+        source: &Source,
+        optional: bool,
+        sources: &'s Sources,
+        found: &mut Description,
+    ) -> Option<&'s BTreeMap<String, String>> {
+        match sources.get(source) {
+            None => drop(found.unread.insert(source.clone())),
+            Some(Err(gap)) => found.lacks(gap.clone()),
+            Some(Ok(None)) if optional => {}
+            Some(Ok(None)) if self.started.is_some() => drop(found.changed.insert(source.clone())),
+            Some(Ok(None)) => found.lacks(Gap::Unreadable(format!("{source} does not exist"))),
+            Some(Ok(Some(contents))) => {
+                if self
+                    .started
+                    .is_none_or(|started| contents.changed <= Some(started))
+                {
+                    return Some(&contents.data);
+                }
+                found.changed.insert(source.clone());
+            }
+        }
+        None
+    }
+
+    /// Merges the file at a path within a volume, or the files in that directory.
+    fn merge(
+        &self,
+        projections: &[Projection],
+        within: &str,
+        sources: &Sources,
+        found: &mut Description,
+        render: impl Fn(&str) -> String,
+    ) {
+        let (mut files, mut all_read) = (BTreeMap::new(), true);
+        for projection in projections {
+            let source = &projection.source;
+            let data = self.read(source, projection.optional, sources, found);
+            all_read &= data.is_some();
+            for (key, text) in data.into_iter().flatten() {
+                if let Some(path) = projection
+                    .path_of(key)
+                    .filter(|path| is_loaded(path, within))
+                {
+                    files.insert(path, (format!("{} in {source}", clean(key)), text));
+                }
+            }
+        }
+        if let Some(first) = projections.first()
+            && all_read
+            && files.is_empty()
+            && !within.is_empty()
+        {
+            let why = format!("{} has no file {}", first.source, clean(within));
+            found.lacks(Gap::Unreadable(why));
+        }
+        for (what, text) in files.values() {
+            found.parse(what, &render(text));
+        }
+    }
+
+    fn merge_copy(
+        &self,
+        name: &str,
+        env: &Environment,
+        sources: &Sources,
+        found: &mut Description,
+    ) {
+        let (projections, within) = self
+            .projected(&format!("/openbao/config/{CHART_KEY}"))
+            .unwrap_or_else(|| {
+                let source = Source::ConfigMap(name.to_owned());
+                (vec![Projection::whole(source)], CHART_KEY.to_owned())
+            });
+        self.merge(&projections, &within, sources, found, |text| {
+            let placeholders = CHART_PLACEHOLDERS.iter();
+            placeholders.fold(text.to_owned(), |text, name| match env.get(name) {
+                Some(value) => text.replace(name, value),
+                None => text,
+            })
+        });
+        let mut changed = projections.iter().map(|projection| &projection.source);
+        let Some(source) = changed.find(|source| found.changed.contains(source)) else {
+            return;
+        };
+        found.needs_copy = true;
+        let replaced = self.replaced(source);
+        match self.copy {
+            Some(Ok(text)) => found.parse(&format!("{CHART_COPY} in {}", self.name), text),
+            Some(Err(why)) => found.lacks(Gap::Inaccessible(format!("{replaced}, and {why}"))),
+            None => found.lacks(Gap::Inaccessible(replaced)),
+        }
+    }
+}
+
+/// Whether `-config` with this path within a volume loads a file.
+fn is_loaded(file: &str, within: &str) -> bool {
+    let (directory, name) = file.rsplit_once('/').unwrap_or(("", file));
+    let extension = name.rsplit_once('.').map(|(_, extension)| extension);
+    file == within || directory == within && matches!(extension, Some("hcl" | "json"))
+}
+
+/// Makes every value safe to print.
+fn sanitize(config: &mut ServerConfig) {
+    let texts = [
+        &mut config.storage,
+        &mut config.path,
+        &mut config.node_id,
+        &mut config.seal,
+        &mut config.api_address,
+        &mut config.cluster_address,
+        &mut config.service_registration,
+    ];
+    for text in texts.into_iter().flatten() {
+        *text = clean(text);
+    }
+    config.disabled_seals = config.disabled_seals.iter().map(|it| clean(it)).collect();
+    let plugins = config.plugins.iter();
+    config.plugins = plugins
+        .map(|plugin| Plugin::new(&clean(&plugin.kind), &clean(&plugin.name)))
+        .collect();
+    let listeners = config.listeners.iter().map(|listener| Listener {
+        address: clean(&listener.address),
+        tls: listener.tls,
+    });
+    config.listeners = listeners.collect();
+}

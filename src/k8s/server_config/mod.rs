@@ -1,0 +1,198 @@
+//! Reads the effective configuration of the running servers and of their template.
+
+mod environment;
+mod launch;
+mod sources;
+mod syntax;
+mod volumes;
+
+#[cfg(test)]
+mod tests;
+
+use std::time::Duration;
+
+use futures::future::join_all;
+use jiff::Timestamp;
+use k8s_openapi::api::{
+    apps::v1::StatefulSet,
+    core::v1::{PersistentVolumeClaimVolumeSource, Pod, Volume},
+};
+use kube::{ResourceExt, api::AttachParams};
+use tokio::io::AsyncReadExt as _;
+
+pub(super) use self::launch::CHART_KEY;
+use self::{
+    launch::{CHART_COPY, Generated, Launch},
+    sources::Sources,
+};
+use super::{adapter::Kube, errors::port_error, names::CONTAINER, statefulsets};
+use crate::{
+    model::{
+        cluster::Cluster,
+        names::{PodName, Pool},
+        server_config::Server,
+        workload::{ContainerState, Workload},
+    },
+    ports::{Clock, Freshness, Inspection, PortError, within},
+};
+
+/// The size limit of a ConfigMap, and therefore of a copy of one.
+const MAX_FILE_BYTES: u64 = 1 << 20;
+/// How long reading a file in a container may take.
+const EXEC_TIMEOUT: Duration = Duration::from_secs(5);
+
+impl<C: Clock + 'static> Kube<C> {
+    pub(super) async fn read_servers(
+        &self,
+        cluster: &Cluster,
+        workload: &Workload,
+        inspection: Inspection,
+    ) -> Result<Vec<Server>, PortError> {
+        let set = self.statefulset(&workload.name, Pool::Voters, Freshness::Watched);
+        let missing = || PortError::NotFound(format!("the server container of {}", workload.name));
+        let set = set.await?.ok_or_else(missing)?;
+        let template = statefulsets::server(&set).ok_or_else(missing)?;
+        let pods = self.pods(Freshness::Watched).await?;
+        let config_map = cluster.config_map();
+        let generated = match cluster.chart {
+            Some(_) => Generated::Chart(&config_map),
+            None => Generated::Operator(&config_map),
+        };
+        let names: Vec<PodName> = workload.pod_names().collect();
+        let volumes: Vec<_> = names.iter().map(|name| volumes_of(&set, name)).collect();
+        let mut launches = Vec::new();
+        for (name, volumes) in names.iter().zip(&volumes) {
+            let pod = pods.iter().find(|pod| pod.name_any() == name.as_str());
+            let next = Launch {
+                generated,
+                name: name.as_str(),
+                pod: pod.map(AsRef::as_ref),
+                container: template,
+                volumes,
+                started: None,
+                copy: None,
+            };
+            // The operator never changes the Raft path or the node ID, and it rewrites the
+            // ConfigMap without a restart after a blue/green upgrade.
+            let started = cluster.chart.as_ref().and_then(|_| started(workload, name));
+            launches.push((running(&next, started), next));
+        }
+        let mut sources = Sources::new();
+        let all = launches
+            .iter()
+            .flat_map(|(now, next)| now.iter().chain([next]));
+        for launch in all {
+            for source in launch.describe(&sources).unread {
+                let contents = self.read_source(&source).await;
+                sources.insert(source, contents);
+            }
+        }
+        let labels = set
+            .spec
+            .as_ref()
+            .and_then(|spec| spec.template.metadata.as_ref());
+        let labels = labels
+            .and_then(|metadata| metadata.labels.clone())
+            .unwrap_or_default();
+        let (sources, labels) = (&sources, &labels);
+        let servers = launches.iter().map(|(now, next)| async move {
+            let mut found = now.as_ref().map(|now| now.describe(sources));
+            if let Some(now) = now
+                && inspection == Inspection::Containers
+                && found.as_ref().is_some_and(|found| found.needs_copy)
+            {
+                let copy = Box::pin(self.read_copy(now.name)).await;
+                let copy = Some(&copy);
+                found = Some(Launch { copy, ..*now }.describe(sources));
+            }
+            let changed = found.iter().flat_map(|found| &found.changed);
+            // A restart cannot apply a source that was deleted.
+            let changed = changed.filter(|source| matches!(sources.get(source), Some(Ok(Some(_)))));
+            Server {
+                pod: PodName(next.name.to_owned()),
+                reported: None,
+                changed_since_start: changed.map(ToString::to_string).collect(),
+                running: found.map(|found| found.config),
+                next: next.describe(sources).config,
+                next_labels: labels.clone(),
+            }
+        });
+        Ok(join_all(servers).await)
+    }
+
+    /// Reads the file that a running server was started with. After `helm upgrade` has
+    /// overwritten the ConfigMap, no API reports the server's Raft path.
+    async fn read_copy(&self, pod: &str) -> Result<String, String> {
+        let read = async {
+            let params = AttachParams::default().container(CONTAINER).stderr(false);
+            let pods = self.api::<Pod>();
+            let process = pods.exec(pod, ["cat", CHART_COPY], &params).await;
+            let mut process = process.map_err(|error| port_error("exec", error))?;
+            let status = process.take_status();
+            let mut text = String::new();
+            if let Some(output) = process.stdout() {
+                let mut output = output.take(MAX_FILE_BYTES);
+                let read = output.read_to_string(&mut text).await;
+                read.map_err(|error| PortError::Other(error.to_string()))?;
+            }
+            let status = match status {
+                Some(status) => status.await.and_then(|status| status.status),
+                None => None,
+            };
+            match status.as_deref() {
+                Some("Success") => Ok(text),
+                _ => Err(PortError::Other("cat did not succeed".to_owned())),
+            }
+        };
+        let read = within(self.clock.as_ref(), EXEC_TIMEOUT, read).await;
+        read.map_err(|error| format!("reading {CHART_COPY} through pods/exec failed: {error}"))
+    }
+}
+
+/// The launch of the current pod that `next` replaces.
+fn running<'a>(next: &Launch<'a>, started: Option<Timestamp>) -> Option<Launch<'a>> {
+    let spec = next.pod?.spec.as_ref()?;
+    Some(Launch {
+        container: spec.containers.iter().find(|it| it.name == CONTAINER)?,
+        volumes: spec.volumes.as_deref().unwrap_or_default(),
+        started,
+        ..*next
+    })
+}
+
+/// When a server read its configuration. The pod's creation time is preferred, because it
+/// comes from the same clock as the times of a ConfigMap.
+fn started(workload: &Workload, name: &PodName) -> Option<Timestamp> {
+    let pod = workload.pods.iter().find(|pod| pod.pod.name == *name)?;
+    match pod.container {
+        ContainerState::Running { since } if pod.restarts > 0 => since,
+        ContainerState::Running { .. } => pod.created,
+        _ => None,
+    }
+}
+
+/// The volumes that the StatefulSet controller gives a pod. A claim template replaces a
+/// volume of the same name.
+fn volumes_of(set: &StatefulSet, pod: &PodName) -> Vec<Volume> {
+    let Some(spec) = &set.spec else {
+        return Vec::new();
+    };
+    let claims = spec
+        .volume_claim_templates
+        .iter()
+        .flatten()
+        .map(|claim| Volume {
+            name: claim.name_any(),
+            persistent_volume_claim: Some(PersistentVolumeClaimVolumeSource {
+                claim_name: format!("{}-{pod}", claim.name_any()),
+                read_only: None,
+            }),
+            ..Volume::default()
+        });
+    let others = spec
+        .template
+        .spec
+        .iter()
+        .flat_map(|spec| spec.volumes.iter().flatten());
+    claims.chain(others.cloned()).collect()
+}

@@ -1,0 +1,100 @@
+//! The ConfigMaps and Secrets that configure a server.
+
+use std::{collections::BTreeMap, fmt};
+
+use jiff::Timestamp;
+use k8s_openapi::{
+    api::core::v1::{ConfigMap, Secret},
+    apimachinery::pkg::apis::meta::v1::ObjectMeta,
+};
+
+use crate::{
+    k8s::{
+        adapter::Kube,
+        errors::clean,
+        names::{core_path, is_name},
+        wire,
+    },
+    model::server_config::Gap,
+    ports::{Clock, PortError},
+};
+
+/// An object in the cluster's namespace.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Source {
+    ConfigMap(String),
+    Secret(String),
+}
+
+impl fmt::Display for Source {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::ConfigMap(name) => write!(f, "ConfigMap {}", clean(name)),
+            Self::Secret(name) => write!(f, "Secret {}", clean(name)),
+        }
+    }
+}
+
+/// An object's data. Not `Debug`, because it can hold credentials.
+pub(super) struct Contents {
+    pub(super) data: BTreeMap<String, String>,
+    /// When the data was last written, as far as the API server records it.
+    pub(super) changed: Option<Timestamp>,
+}
+
+/// The result of reading each source: `None` if it does not exist.
+pub(super) type Sources = BTreeMap<Source, Result<Option<Contents>, Gap>>;
+
+impl<C: Clock + 'static> Kube<C> {
+    pub(super) async fn read_source(&self, source: &Source) -> Result<Option<Contents>, Gap> {
+        let what = source.to_string();
+        let (Source::ConfigMap(name) | Source::Secret(name)) = source;
+        // The name becomes part of a URL.
+        if !is_name(name) {
+            return Err(Gap::Unreadable(format!("{what} has an invalid name")));
+        }
+        let path = |plural| core_path(&self.reference.namespace, plural, name);
+        let found = match source {
+            Source::ConfigMap(_) => wire::get::<ConfigMap>(&self.own, &what, &path("configmaps"))
+                .await
+                .map(|found| found.map(|map| (map.metadata, map.data.unwrap_or_default()))),
+            Source::Secret(_) => wire::get::<Secret>(&self.own, &what, &path("secrets"))
+                .await
+                .map(|found| found.map(decoded)),
+        };
+        match found {
+            Ok(found) => Ok(found.map(|(metadata, data)| Contents {
+                data,
+                changed: data_changed(&metadata),
+            })),
+            Err(PortError::Forbidden(_)) => {
+                Err(Gap::Inaccessible(format!("you cannot get {what}")))
+            }
+            // A decoding error can quote the object.
+            Err(_) if matches!(source, Source::Secret(_)) => {
+                Err(Gap::Unreadable(format!("reading {what} failed")))
+            }
+            Err(error) => Err(Gap::Unreadable(format!("reading {what} failed: {error}"))),
+        }
+    }
+}
+
+fn decoded(secret: Secret) -> (ObjectMeta, BTreeMap<String, String>) {
+    let data = secret.data.into_iter().flatten();
+    let data = data.map(|(key, bytes)| (key, String::from_utf8_lossy(&bytes.0).into_owned()));
+    (secret.metadata, data.collect())
+}
+
+fn data_changed(metadata: &ObjectMeta) -> Option<Timestamp> {
+    let writes = metadata
+        .managed_fields
+        .iter()
+        .flatten()
+        .filter_map(|entry| {
+            let fields = &entry.fields_v1.as_ref()?.0;
+            fields.get("f:data").or(fields.get("f:stringData"))?;
+            entry.time.as_ref()
+        });
+    let times = writes.chain(&metadata.creation_timestamp);
+    times.map(|time| time.0).max()
+}

@@ -1,0 +1,42 @@
+//! The Services through which clients reach the servers.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::names::PodRef;
+
+/// The label that service registration sets to `"true"` on the leader's pod and to
+/// `"false"` on the others.
+pub(crate) const ACTIVE_LABEL: &str = "openbao-active";
+
+/// A Service with its endpoints.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Service {
+    /// Its name.
+    pub name: String,
+    /// `spec.selector`.
+    pub selector: BTreeMap<String, String>,
+    /// `spec.clusterIP` is `None`.
+    pub headless: bool,
+    /// `spec.publishNotReadyAddresses`.
+    pub publishes_not_ready: bool,
+    /// The pods that receive its connections.
+    pub endpoints: Vec<PodRef>,
+}
+
+/// A Service that reached the leader before the run.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct TrackedService {
+    /// Its name.
+    pub name: String,
+    /// The selector keys that every old pod matched.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub matched: Vec<String>,
+    /// The selector keys that every old pod had, with a value that depends on its role.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub present: Vec<String>,
+}

@@ -1,0 +1,41 @@
+//! The lists of auth methods, secrets engines and plugins. There are no child namespaces.
+
+use serde_json::{Value, json};
+
+use super::{Servers, answer::Outcome};
+
+pub(super) const AUTH: &str = "sys/auth";
+pub(super) const SECRETS: &str = "sys/mounts";
+pub(super) const CATALOG: &str = "sys/plugins/catalog";
+pub(super) const NAMESPACES: &str = "sys/namespaces";
+
+impl Servers {
+    /// Lets tokens read the mounts, as the policy from `baoctl rbac` does.
+    pub(crate) fn allow_mount_reads(&mut self) {
+        self.mounts = Some(vec![
+            (AUTH, "token/".to_owned(), "token".to_owned()),
+            (SECRETS, "secret/".to_owned(), "kv".to_owned()),
+        ]);
+    }
+
+    /// Mounts a built-in plugin. `list` is `sys/auth` or `sys/mounts`.
+    #[cfg(test)]
+    pub(crate) fn mount(&mut self, list: &'static str, path: &str, kind: &str) {
+        let mounts = self.mounts.get_or_insert_default();
+        mounts.push((list, path.to_owned(), kind.to_owned()));
+    }
+
+    pub(super) fn list_mounts(&mut self, node: usize, list: &str) -> Outcome {
+        let mut data = json!({});
+        match list {
+            NAMESPACES => return Outcome::quick(self.refuse(node, 404, "")),
+            CATALOG => data["detailed"] = json!([]),
+            _ => {
+                for (_, path, kind) in self.mounts.iter().flatten().filter(|it| it.0 == list) {
+                    data[path] = json!({ "type": kind, "running_sha256": "" });
+                }
+            }
+        }
+        Outcome::quick(self.logical(node, data, Value::Null))
+    }
+}
