@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
+import shlex
 from functools import partial
 
 from stack.images import VENDOR_SUFFIX
 from stack.scenarios_run import Context
 
-from .base import NAME, Scenario, check, image_of
+from .base import NAME, Scenario, check, entry, image_of
 from .chart import ca_file, run_on
 from .chart_case import FROM, GROUP, TO, Entry, installed, pending, refused, upgrades
-from .chart_disturbed import roll
+from .chart_disturbed import roll, stopped
 from .rest import pod_uids
 
 _PLAIN = "--allow-plain-http"
@@ -50,6 +51,20 @@ def shared_api_addr(ctx: Context) -> Entry:
     return upgrades(ctx, cluster, _PLAIN, earlier=[status])
 
 
+def smoke_test(ctx: Context) -> Entry:
+    """A failing --verify command halts the run after the first pod, and a passing one lets it finish."""
+    cluster = pending(ctx)
+    phases = ctx.workdir / "phases"
+    record = f'echo "$BAOCTL_PHASE $BAOCTL_VERSION" >> {shlex.quote(str(phases))}'
+    first = roll(ctx, cluster, "--verify", f'{record}; echo "login failed"; test "$BAOCTL_PHASE" = start')
+    stopped(first, "VerifyFailed")
+    check("login failed" in str(first.result["halt"]["evidence"]), f"the output is missing: {first.result['halt']}")
+    last = run_on(ctx, cluster, "resume", "--yes", "--verify", record).finish()
+    seen = phases.read_text().splitlines()
+    check(seen == [f"start {FROM}", *[f"after-pod {TO}"] * 4, f"end {TO}"], f"the phases were {seen}")
+    return entry(FROM, TO, [first, last])
+
+
 def few_replicas(ctx: Context, replicas: int) -> Entry:
     """With fewer than three replicas, the chart's disruption budget never allows an eviction."""
     cluster = pending(ctx, replicas=replicas)
@@ -84,6 +99,7 @@ def tls_enabled(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
+    Scenario("chart-verify", GROUP, "a --verify command fails, then passes", smoke_test),
     Scenario("chart-tag-suffix", GROUP, "image tags with a vendor suffix", tag_suffix),
     Scenario("chart-config-only", GROUP, "only the ConfigMap changes: --restart is suggested", config_only),
     Scenario("chart-shared-api-addr", GROUP, "all servers advertise one API address", shared_api_addr),

@@ -12,7 +12,7 @@ from fixture.waiting import until
 from stack.scenarios_run import Context
 
 from .base import ON, Baoctl, Scenario, check, entry, image_of
-from .chart import access
+from .chart import access, run_on
 from .chart_case import FROM, GROUP, TO, Entry, check_secret, installed, pending, refused, verdicts
 from .chart_disturbed import roll, stopped
 from .rest import pod_uids
@@ -23,6 +23,35 @@ def data_beside_claim(ctx: Context) -> Entry:
     cluster = pending(ctx, replicas=1, budget=False, raft_path="/home/openbao")
     runs = [refused(ctx, cluster, *flags, failing="workload.storage") for flags in (["--allow-downtime"], [])]
     return entry(FROM, FROM, runs, replicas=1)
+
+
+def path_moved(ctx: Context) -> Entry:
+    """The ConfigMap now names the claim, and only the running container knows where the data is."""
+    cluster = installed(ctx, replicas=1, budget=False, raft_path="/home/openbao")
+    cluster.helm_upgrade(image_of(TO), raft_path="/openbao/data")
+    run = refused(ctx, cluster, "--allow-downtime", failing="workload.storage")
+    check("/home/openbao" in str(run.result["error"]), f"the running path is not named: {run.result['error']}")
+    return entry(FROM, FROM, [run], replicas=1)
+
+
+def node_id_verified(ctx: Context) -> Entry:
+    """If the preflight check is ignored, the first new server's own ID halts the run, which can then finish."""
+    cluster = installed(ctx)
+    before = pod_uids(cluster)
+    cluster.helm_upgrade(image_of(TO), set_node_id=True)
+    runs = [roll(ctx, cluster, "--ignore-check", "raft.node-id")]
+    stopped(runs[0], "NodeIdChanged")
+    runs.append(run_on(ctx, cluster, "resume", "--yes", "--no-token"))
+    stopped(runs[1], "NodeIdChanged")
+    (replaced,) = (pod for pod, uid in pod_uids(cluster).items() if uid != before[pod])
+
+    cluster.helm_upgrade(set_node_id=False)
+    cluster.delete_pod(int(replaced.rsplit("-", 1)[1]))
+    cluster.wait()
+    runs.append(run_on(ctx, cluster, "resume", "--yes").finish())
+    check(set(cluster.versions().values()) == {TO}, f"the servers run {cluster.versions()}")
+    check_secret(cluster)
+    return entry(FROM, TO, runs)
 
 
 def node_id_switched(ctx: Context) -> Entry:
@@ -45,10 +74,15 @@ def ldap_mount(ctx: Context) -> Entry:
     first = refused(ctx, cluster, *waivers, failing=check_id, environment=environment)
 
     cluster.admin("DELETE", "sys/auth/ldap")
+    cluster.admin("POST", "sys/namespaces/team", {})
+    cluster.admin("POST", "team/sys/mounts/directory", {"type": "openldap"})
+    nested = refused(ctx, cluster, *waivers, failing=check_id, environment=environment)
+
+    cluster.admin("DELETE", "team/sys/mounts/directory")
     second = Baoctl(ctx, "preflight", *ON, *access(ctx, cluster), *waivers, output="json", environment=environment)
     second.finish(seconds=60)
     check((found := verdicts(second, check_id)) == {"pass"}, f"without the mount, {check_id} reports {found}")
-    return entry(old, old, [first, second])
+    return entry(old, old, [first, nested, second])
 
 
 def registration_dropped(ctx: Context) -> Entry:
@@ -87,6 +121,8 @@ def _wait_for_active_service(cluster: ChartCluster) -> None:
 
 SCENARIOS = [
     Scenario("chart-data-beside-claim", GROUP, "Raft data outside the claim: refused", data_beside_claim),
+    Scenario("chart-path-moved", GROUP, "the Raft path changes in the ConfigMap: refused", path_moved),
+    Scenario("chart-node-id-verified", GROUP, "a changed node ID halts the run at its first pod", node_id_verified),
     Scenario("chart-node-id-switched", GROUP, "setNodeId enabled on an existing cluster: refused", node_id_switched),
     Scenario("chart-ldap-mount", GROUP, "an LDAP mount before an upgrade to 2.7: refused", ldap_mount),
     Scenario(
