@@ -1,45 +1,27 @@
 //! Whole upgrades with the run records and the Role of released versions. The other
 //! compatibility tests are in `tests/it/compatibility.rs`.
 
-use std::{cell::RefCell, env, fs, path::Path, rc::Rc, sync::Arc, time::Duration};
+use std::{env, fs, path::Path};
 
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
 use crate::{
-    cli::output::Format,
-    commands::screen::machine,
-    engine::Stop,
     model::{
         exit_code::ExitCode,
-        finding::{Finding, Verdict},
+        finding::Verdict,
         record::RunRecord,
         rights::{Role, Rule},
     },
-    sim::{
-        executor::{Ended, Executor, Pace},
-        fixture,
-        kubernetes::{Key, Kind},
-        oracle::{Ending, Violation},
-        scenario::Scenario,
-        world::{Death, Shared},
-    },
-    ui::document::{Document, UpgradeResult},
+    sim::executor::Ended,
 };
 
 use super::{
-    AFTERMATH,
-    command_line::{Purpose, command_line},
-    event_tap::Told,
-    play::pause,
-    process::{USER, invoke},
+    command_line::Purpose,
+    process::USER,
     snapshot_file::SnapshotFile,
+    test_cluster::{Cluster, DONE, KILLED, REFUSED},
 };
-
-const ANNOTATION: &str = "baoctl.openbao.org/run";
-pub(super) const DONE: Ended<ExitCode> = Ended::With(ExitCode::Ok);
-pub(super) const REFUSED: Ended<ExitCode> = Ended::With(ExitCode::PreflightFailed);
-const KILLED: Ended<ExitCode> = Ended::By(Death::Killed);
 
 fn released<T: DeserializeOwned>(name: &str) -> T {
     let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/fixtures/released");
@@ -54,30 +36,7 @@ struct Interrupted {
     record: String,
 }
 
-/// A simulated cluster on which commands run one after another.
-pub(super) struct Cluster {
-    scenario: Scenario,
-    pub(super) world: Shared,
-    executor: Executor,
-    told: Rc<RefCell<Told>>,
-    processes: u32,
-}
-
 impl Cluster {
-    pub(super) fn new(scenario: &str) -> Self {
-        let scenario = Scenario::parse(scenario).expect(scenario);
-        let world = Shared::new(fixture::world(&scenario, 1));
-        let executor =
-            Executor::new(world.clone(), Pace::Max, Arc::default()).expect("an executor");
-        Self {
-            scenario,
-            world,
-            executor,
-            told: Rc::default(),
-            processes: 0,
-        }
-    }
-
     /// Runs the scenario until baoctl is killed, and swaps in the released record.
     fn interrupted(case: &Interrupted) -> Self {
         let mut cluster = Self::new(&case.scenario);
@@ -107,105 +66,6 @@ impl Cluster {
         }
         cluster.set_record(&record);
         cluster
-    }
-
-    pub(super) fn start(&mut self, purpose: Purpose) -> Ended<ExitCode> {
-        self.run(command_line(&self.scenario, purpose))
-    }
-
-    pub(super) fn resume(&mut self, flags: &str) -> Ended<ExitCode> {
-        let line = format!("baoctl resume prod -n vault {flags}");
-        self.run(line.split_whitespace().map(str::to_owned).collect())
-    }
-
-    pub(super) fn run(&mut self, mut words: Vec<String>) -> Ended<ExitCode> {
-        words.push("--yes".to_owned());
-        self.processes += 1;
-        let (_stopper, stop) = Stop::new();
-        let screen = machine(Format::Json);
-        let process = invoke(
-            &self.world,
-            &self.scenario,
-            self.processes,
-            words,
-            screen,
-            &self.told,
-            &stop,
-        );
-        match self.executor.play(process) {
-            Ended::With(Ok(ExitCode::Ok)) => DONE,
-            Ended::With(result) => {
-                self.world.lock().oracle.begun_again();
-                Ended::With(result.unwrap_or_else(|error| error.exit_code()))
-            }
-            Ended::By(death) => {
-                self.world.lock().revive();
-                pause(&self.executor, &self.world, Duration::from_secs(1));
-                Ended::By(death)
-            }
-        }
-    }
-
-    fn record_holder(&self) -> Key {
-        if self.scenario.cluster.is_chart() {
-            Key::new(Kind::Lease, "vault", "baoctl-prod")
-        } else {
-            Key::new(Kind::OpenBaoCluster, "vault", "prod")
-        }
-    }
-
-    fn record(&self) -> Option<Value> {
-        let world = self.world.lock();
-        let holder = world.kubernetes.object(&self.record_holder())?;
-        let text = holder["metadata"]["annotations"][ANNOTATION].as_str()?;
-        Some(serde_json::from_str(text).expect("JSON"))
-    }
-
-    fn set_record(&self, record: &Value) {
-        let patch = json!({ "metadata": { "annotations": { ANNOTATION: record.to_string() } } });
-        let mut world = self.world.lock();
-        let now = world.now();
-        assert!(
-            world
-                .kubernetes
-                .edit(&self.record_holder(), patch, "baoctl", now)
-        );
-    }
-
-    /// The result of the last command.
-    pub(super) fn result(&self) -> UpgradeResult {
-        let Some(Document::UpgradeResult(result)) = self.told.borrow().result.clone() else {
-            panic!("no result");
-        };
-        *result
-    }
-
-    /// A check that did not pass in the last command.
-    pub(super) fn finding(&self, id: &str) -> Finding {
-        let mut findings = self.result().findings.into_iter();
-        findings.find(|finding| finding.id == id).expect(id)
-    }
-
-    #[track_caller]
-    pub(super) fn assert_resumes(&mut self, flags: &str) {
-        let violations = self.finish(flags);
-        assert!(
-            violations.is_empty(),
-            "{}: {violations:#?}",
-            self.scenario.name
-        );
-    }
-
-    /// Resumes the run to the end, and returns what the invariant checker found.
-    #[track_caller]
-    fn finish(&mut self, flags: &str) -> Vec<Violation> {
-        let ended = self.resume(flags);
-        let name = &self.scenario.name;
-        assert_eq!(ended, DONE, "{name}: {:#?}", self.told.borrow().result);
-        assert_eq!(self.record(), None, "{name}");
-        let mut world = self.world.lock();
-        world.ended(Ending::Clean, true);
-        world.settle(AFTERMATH, true).violations
     }
 }
 

@@ -14,7 +14,7 @@ use crate::{
 
 use super::{
     command_line::Purpose,
-    compatibility::{Cluster, DONE, REFUSED},
+    test_cluster::{Cluster, DONE, REFUSED},
 };
 
 const HALTED: Ended<ExitCode> = Ended::With(ExitCode::Halted);

@@ -22,6 +22,8 @@ mod standstills;
 mod surprise;
 mod sweep;
 #[cfg(test)]
+mod test_cluster;
+#[cfg(test)]
 mod two_colours;
 mod unpauses;
 #[cfg(test)]
