@@ -48,9 +48,24 @@ pub(crate) fn by_tag(image: &str, observed: &Observation) -> Option<Version> {
     })
 }
 
-/// The version that a server running this exact image reports.
+/// The version that the tag states, if that rules out `version`. A vendor's suffix can hide
+/// a pre-release, so such a tag rules out only other release numbers.
+pub(crate) fn contradiction(
+    image: &str,
+    version: &Version,
+    observed: &Observation,
+) -> Option<Version> {
+    let stated = by_tag(image, observed)?;
+    let has_suffix = tagged(image)?.vendor_suffix().is_some();
+    let fits = stated == *version || has_suffix && stated == version.release();
+    (!fits).then_some(stated)
+}
+
+/// The version that a server running this exact image reports. A tag such as `latest` can
+/// resolve to another image at the next pull, so it proves nothing.
 pub(crate) fn by_server<'a>(image: &str, observed: &'a Observation) -> Option<&'a Version> {
-    reported(observed).find_map(|(other, version)| (other == image).then_some(version))
+    let is_fixed = image.contains('@') || tagged(image).is_some();
+    reported(observed).find_map(|(other, version)| (is_fixed && other == image).then_some(version))
 }
 
 /// The version that the running servers are at, if the chart's template is older. Any pod
@@ -95,6 +110,32 @@ mod tests {
             ("2.7.0-rc.1-ubi", "2.7.0-rc.1"),
         ] {
             assert_eq!(read(tag, "2.6.1").as_deref(), Some(version), "{tag}");
+        }
+    }
+
+    #[test]
+    fn the_user_can_name_a_pre_release_behind_a_vendor_suffix() {
+        let observed = Example::three("2.6.1").observed;
+        let refuses = |tag: &str, version: &str| {
+            let version = version.parse().expect("a version");
+            contradiction(&format!("bao:{tag}"), &version, &observed).is_some()
+        };
+        assert!(!refuses("2.7.0-acme-beta1", "2.7.0-beta1"));
+        assert!(refuses("2.7.0-acme", "2.7.1"));
+        assert!(refuses("2.7.0", "2.7.0-beta1"));
+        assert!(refuses("2.7.0-beta1-ubi", "2.7.0"));
+    }
+
+    #[test]
+    fn a_moving_tag_is_not_identified_by_the_servers_that_run_it() {
+        for (image, known) in [("bao:latest", false), ("bao@sha256:00", true)] {
+            let mut world = Example::three("2.6.1");
+            world.voters_mut().pods[0].image = Some(image.to_owned());
+            assert_eq!(
+                by_server(image, &world.observed).is_some(),
+                known,
+                "{image}"
+            );
         }
     }
 

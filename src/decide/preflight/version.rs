@@ -99,11 +99,12 @@ fn image_tag(preflight: &Preflight<'_>, to: &Version) -> Finding {
         )
         .remedy("name it with --image");
     }
-    match image_version::by_tag(image, &preflight.survey.observed) {
-        Some(tag) if tag != *to => {
-            Finding::fail(ID, format!("{image} is tagged {tag}, the target is {to}"))
-                .remedy("give the image of the target version with --image")
-        }
+    let observed = &preflight.survey.observed;
+    if let Some(tag) = image_version::contradiction(image, to, observed) {
+        return Finding::fail(ID, format!("{image} is tagged {tag}, the target is {to}"))
+            .remedy("give the image of the target version with --image");
+    }
+    match image_version::by_tag(image, observed) {
         Some(_) => Finding::pass(ID, image.clone()),
         None => Finding::warn(ID, format!("{image} does not say which version it carries"))
             .remedy("each node's own answer is checked when it comes up"),

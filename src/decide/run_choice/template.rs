@@ -139,22 +139,21 @@ fn version(
     beginning: &Beginning<'_>,
 ) -> Result<Version, Refusal> {
     let image = voters.image.as_deref().unwrap_or_default();
-    let tag = image_version::by_tag(image, beginning.observed);
+    let observed = beginning.observed;
+    let contradiction = |version| image_version::contradiction(image, version, observed);
     // What was said of this image once need not be said again.
-    let asked = asked.or_else(|| match &tag {
-        Some(_) => None,
-        None => stored
-            .and_then(|run| said_before(run, voters.image.as_deref()))
-            .or_else(|| image_version::by_server(image, beginning.observed)),
-    });
-    match (asked, tag) {
-        (Some(asked), Some(tag)) if *asked != tag => Err(Refusal::new(format!(
+    let said = stored.and_then(|run| said_before(run, voters.image.as_deref()));
+    let known = asked.or(said.filter(|said| contradiction(said).is_none()));
+    let known = known.map(Version::without_vendor_suffix);
+    let known = known.or_else(|| image_version::by_tag(image, observed));
+    let known = known.or_else(|| image_version::by_server(image, observed).cloned());
+    match (asked.and_then(|asked| Some((asked, contradiction(asked)?))), known) {
+        (Some((asked, tag)), _) => Err(Refusal::new(format!(
             "the template of StatefulSet {} asks for {tag}, not for {asked}",
             voters.name
         ))
         .hint(where_to(&format!("to that of {asked}"), beginning))),
-        (Some(asked), _) => Ok(asked.without_vendor_suffix()),
-        (None, Some(tag)) => Ok(tag),
+        (None, Some(version)) => Ok(version),
         (None, None) => Err(Refusal::new(format!(
             "the template's image {image} does not say which version it carries"
         ))
