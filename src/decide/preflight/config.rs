@@ -1,7 +1,7 @@
 //! What the checks of the servers' configuration share, and the list of differences.
 
 use crate::{
-    decide::gates,
+    decide::{downtime, gates},
     model::{
         fact::Fact,
         finding::Finding,
@@ -11,7 +11,7 @@ use crate::{
     },
 };
 
-use super::{Preflight, workload::is_the_only_copy};
+use super::Preflight;
 
 /// The servers whose pods the run has yet to replace.
 pub(in crate::decide) fn to_be_replaced<'a>(
@@ -48,13 +48,12 @@ pub(super) fn judge_replaced(
 
 /// The result of a check that needs an unknown part of the configuration.
 ///
-/// With several voters, a wrong setting costs one standby: the run halts at the first new
-/// pod. A lack of access is then only a warning, and so is any gap during a rollback.
+/// With three or more voters, a wrong setting costs one standby: the run halts at the first
+/// new pod. A lack of access is then only a warning, and so is any gap during a rollback.
 pub(super) fn unverified(preflight: &Preflight<'_>, id: &str, what: &str, gap: &Gap) -> Finding {
     let message = format!("cannot verify {what}: {gap}");
     let is_tolerated = matches!(gap, Gap::Inaccessible(_)) || preflight.run.abandoned.is_some();
-    let is_at_stake = preflight.run.blue_green.is_none() && is_the_only_copy(preflight);
-    if is_tolerated && !is_at_stake {
+    if is_tolerated && !downtime::is_unavoidable(preflight.run) {
         return Finding::warn(id, message)
             .remedy("check it yourself. The run halts at the first new pod if it is wrong");
     }

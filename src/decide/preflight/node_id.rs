@@ -40,6 +40,8 @@ fn of_server(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
             format!("the new node ID is unknown: {gap}"),
         ));
     }
+    // A placeholder that baoctl cannot resolve can only be compared with the same placeholder.
+    let listed = listed.filter(|_| next.is_none_or(|id| !id.contains(['$', '<'])));
     let keeps = match (next, listed) {
         (Some(next), Some(listed)) => next == listed,
         // A configured ID is never written to the volume, so the server would generate one.

@@ -1,7 +1,10 @@
 //! Whether every mounted auth method and secrets engine still works on the target version.
 
 use crate::{
-    decide::versions::{removed_backends, removed_plugins},
+    decide::{
+        one_way_door,
+        versions::{removed_backends, removed_plugins},
+    },
     model::{
         backends::{Backend, Backends},
         fact::Fact,
@@ -11,7 +14,7 @@ use crate::{
     },
 };
 
-use super::{Preflight, is_door_ahead};
+use super::Preflight;
 
 const ID: &str = "version.removed-plugins";
 
@@ -25,7 +28,9 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     let by_hand = "check `bao auth list` and `bao secrets list` in every namespace";
     let backends = match &preflight.survey.backends {
         Some(Fact::Known(backends)) => backends,
-        Some(Fact::Unknown(why)) if !preflight.resuming && !preflight.survey.login_deferred => {
+        Some(Fact::Unknown(why))
+            if is_reversible(preflight) && !preflight.survey.login_deferred =>
+        {
             return Finding::unknown(ID, unread(&format!("reading the mounts failed: {why}")));
         }
         _ => {
@@ -57,7 +62,13 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     affected.unwrap_or_else(|| Finding::pass(ID, "no mount depends on a removed plugin"))
 }
 
-/// The finding for the mounts that run a built-in plugin which the target lacks.
+/// After the point of no return, a refusal would only leave the upgrade unfinished.
+fn is_reversible(preflight: &Preflight<'_>) -> bool {
+    let run = preflight.run;
+    one_way_door::shut_by(&run.from, run, &preflight.survey.observed).is_none()
+}
+
+/// The finding for the mounts whose current plugin the new pods lack.
 fn affected(
     preflight: &Preflight<'_>,
     backends: &Backends,
@@ -72,20 +83,29 @@ fn affected(
             .map(|(_, version)| version.as_str())
             .collect::<Vec<_>>()
     };
-    // A mount without a pinned version loads the catalog entry without a version.
-    let mounts = backends.mounted.iter().filter(|mount| {
-        removed.contains(&(&mount.plugin.kind, &mount.plugin.name))
-            && !mount.external
-            && !registered(mount).contains(&"")
-    });
     let servers = preflight
         .survey
         .servers
         .known()
         .map_or(&[][..], Vec::as_slice);
+    let is_dropped = |mount: &Backend| {
+        servers.iter().any(|Server { running, next, .. }| {
+            running
+                .as_ref()
+                .is_some_and(|it| it.plugins.contains(&mount.plugin))
+                && next.gap.is_none()
+                && !next.plugins.contains(&mount.plugin)
+        })
+    };
+    let mounts = backends.mounted.iter().filter(|mount| {
+        // A mount without a pinned version loads the catalog entry without a version.
+        let is_served = mount.external || registered(mount).contains(&"");
+        removed.contains(&(&mount.plugin.kind, &mount.plugin.name))
+            && (!is_served || is_dropped(mount))
+    });
     let (provided, lost): (Vec<&Backend>, Vec<&Backend>) = mounts.partition(|mount| {
         let declares = |server: &Server| server.next.plugins.contains(&mount.plugin);
-        servers.iter().any(declares) || !registered(mount).is_empty()
+        servers.iter().any(declares) || !registered(mount).is_empty() && !is_dropped(mount)
     });
     let names = |mounts: &[&Backend]| {
         let names = mounts
@@ -95,8 +115,7 @@ fn affected(
     };
     if let Some(first) = lost.first() {
         let message = format!("{to} does not include the plugin for {}", names(&lost));
-        // After the point of no return, refusing would only leave the upgrade unfinished.
-        let finding = if is_door_ahead(preflight) {
+        let finding = if is_reversible(preflight) {
             Finding::fail(
                 ID,
                 format!("{message}, so requests there would fail after the upgrade"),

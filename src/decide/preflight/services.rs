@@ -1,7 +1,10 @@
 //! Checks of the Services that clients use.
 
 use crate::{
-    decide::services::{CHECK, to_track},
+    decide::{
+        downtime,
+        services::{CHECK, to_track},
+    },
     model::{
         fact::Fact,
         finding::Finding,
@@ -45,8 +48,8 @@ fn selectors(preflight: &Preflight<'_>) -> Finding {
     });
     if let Some(message) = doubt {
         // Something other than the template can add labels, so only a new pod proves this.
-        // With one server, that proof would be an outage.
-        let finding = if preflight.run.target.replicas == 1 {
+        // With one or two servers, that pod can already be the leader.
+        let finding = if downtime::is_unavoidable(preflight.run) {
             Finding::fail(CHECK, message)
         } else {
             Finding::warn(

@@ -54,8 +54,16 @@ fn data_loss(server: &Server) -> Option<Finding> {
         .running
         .as_ref()
         .and_then(ServerConfig::data_location);
+    // This is not Raft if the server uses Raft only as `ha_storage`.
+    let storage = server
+        .reported
+        .as_ref()
+        .and_then(|it| it.storage.as_deref())
+        .unwrap_or("raft");
     let why = match (next.storage.as_deref(), running, next.data_location()) {
-        (Some(other), ..) if other != "raft" => format!("uses {other} storage instead of Raft"),
+        (Some(other), ..) if other != storage => {
+            format!("uses {other} storage instead of {storage}")
+        }
         (_, Some(now), Some(then)) if !now.is_same_as(&then) => {
             format!("uses {then}, but its data is at {now}")
         }

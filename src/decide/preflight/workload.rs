@@ -333,7 +333,7 @@ fn why_claims_are_required(preflight: &Preflight<'_>) -> Option<&'static str> {
 
 /// Whether the one server there is has yet to be replaced: what its volume holds is nowhere
 /// else.
-pub(super) fn is_the_only_copy(preflight: &Preflight<'_>) -> bool {
+fn is_the_only_copy(preflight: &Preflight<'_>) -> bool {
     let observed = &preflight.survey.observed;
     observed.voters.known().is_some_and(|voters| {
         let is_old = |pod| !gates::on_target(pod, voters, preflight.run, observed);

@@ -25,7 +25,12 @@ pub(super) fn merge(text: &str, config: &mut ServerConfig) -> Result<(), String>
         config.path = text_of(body, "path");
         config.node_id = text_of(body, "node_id");
     }
-    for (kind, body) in labelled(&file, "seal") {
+    for (_, body) in labelled(&file, "ha_storage").filter(|(kind, _)| *kind == "raft") {
+        config.path = text_of(body, "path");
+        config.node_id = text_of(body, "node_id");
+    }
+    let seals = ["hsm", "seal", "kms"].into_iter();
+    for (kind, body) in seals.flat_map(|block| labelled(&file, block)) {
         if is_true(body, "disabled") {
             config.disabled_seals.insert(kind.to_lowercase());
         } else {
@@ -168,6 +173,7 @@ mod tests {
                 .replace("/data\"", "/data\", # é")
                 .replace("= 1", "= 1,")
                 .replace("= true", "= true,"),
+            usual.replace("seal ", "kms "),
             usual.trim_end().to_owned(),
             usual.replace(
                 "plugin \"kms\" \"awskms\" {",

@@ -186,10 +186,17 @@ fn the_data_must_be_persistent_and_stay_in_place() {
 }
 
 #[test]
-fn an_unknown_path_stops_the_upgrade_if_the_only_copy_is_at_stake() {
+fn an_unknown_path_stops_the_upgrade_of_fewer_than_three_voters() {
     each_is(
         "workload.storage",
         &[
+            (
+                |f| {
+                    f.run.target.replicas = 2;
+                    f.running(hide);
+                },
+                Unknown,
+            ),
             (|f| f.running(hide), Warn),
             (
                 |f| {
@@ -227,6 +234,10 @@ fn the_node_id_must_stay_with_or_without_a_token() {
                     f.with_generated_ids();
                     f.next(generated);
                 },
+                Pass,
+            ),
+            (
+                |f| f.both(|it| it.node_id = Some("${POD_NAME}".to_owned())),
                 Pass,
             ),
             (Fine::with_generated_ids, Fail),
@@ -353,6 +364,13 @@ fn a_mount_of_a_removed_plugin_needs_a_replacement() {
         &[
             (|f| f.with_mount("auth", "oidc", |_| ()), Pass),
             (|f| f.with_mount("auth", "ldap", |_| ()), Fail),
+            (
+                |f| {
+                    f.with_mount("auth", "ldap", |it| it.mounted[0].external = true);
+                    f.running(|it| it.plugins.extend([ldap()]));
+                },
+                Fail,
+            ),
             (|f| f.with_mount("secret", "openldap", |_| ()), Fail),
             (
                 |f| f.with_mount("auth", "ldap", |it| it.mounted[0].external = true),
