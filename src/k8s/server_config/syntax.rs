@@ -126,7 +126,12 @@ fn text_of(body: &Body, key: &str) -> Option<String> {
 }
 
 fn is_true(body: &Body, key: &str) -> bool {
-    text_of(body, key).is_some_and(|text| matches!(&*text.to_lowercase(), "true" | "t" | "1"))
+    match body.get(key).and_then(Value::as_f64) {
+        Some(number) => number != 0.0,
+        None => {
+            text_of(body, key).is_some_and(|it| matches!(&*it.to_lowercase(), "true" | "t" | "1"))
+        }
+    }
 }
 
 #[cfg(test)]
@@ -174,6 +179,7 @@ mod tests {
                 .replace("= 1", "= 1,")
                 .replace("= true", "= true,"),
             usual.replace("seal ", "kms "),
+            usual.replace("= 1", "= 1.0"),
             usual.trim_end().to_owned(),
             usual.replace(
                 "plugin \"kms\" \"awskms\" {",
