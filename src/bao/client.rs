@@ -240,6 +240,16 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
         Ok(members.membership)
     }
 
+    async fn own_members(&self, pod: &Pod, pods: &[PodName]) -> Result<Membership, PortError> {
+        // The token is revoked at the server that was asked last, which must stay the leader.
+        let leader = self.active.borrow().clone();
+        let members = self.configuration(pod, pods).await;
+        if leader.is_some() {
+            self.active.replace(leader);
+        }
+        Ok(members?.membership)
+    }
+
     async fn could_lead(&self, pod: &Pod) -> Result<bool, PortError> {
         let answer = self.caller.send(pod, Call::read(MOUNTS), None).await?;
         match answer.status() {

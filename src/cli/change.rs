@@ -72,7 +72,7 @@ pub struct RunArgs {
 }
 
 /// Safety rules given up by name.
-#[derive(Debug, Clone, Args)]
+#[derive(Debug, Clone, Default, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "flags, each by itself")]
 #[command(next_help_heading = "Waivers (each is recorded on the cluster)")]
 pub struct WaiverArgs {
@@ -123,7 +123,7 @@ impl WaiverArgs {
 }
 
 /// Ways through the operator's admission lock.
-#[derive(Debug, Clone, Args)]
+#[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Passing the operator's admission lock")]
 pub struct LockArgs {
     /// Send the locked writes, and only these, as the operator's

@@ -53,6 +53,7 @@ impl Command {
             Self::Status(typed) => typed.cluster.as_mut(),
             Self::Pause(typed) => typed.cluster.as_mut(),
             Self::Resume(typed) => typed.cluster.as_mut(),
+            Self::SupportBundle(typed) => typed.cluster.as_mut(),
             Self::Rbac(typed) => typed.cluster.as_mut(),
             Self::Rehearse(typed) => typed.arguments_mut().from_cluster.as_mut(),
             Self::Replay(_) | Self::Report(_) | Self::Completions(_) | Self::Version => None,
@@ -86,6 +87,7 @@ mod tests {
             "pause CLUSTER",
             "resume CLUSTER",
             "rbac CLUSTER",
+            "support-bundle CLUSTER",
             "rehearse rolling --to 2.7.2 --from-cluster CLUSTER",
             "rehearse bluegreen --to 2.7.2 --from-cluster CLUSTER",
         ] {

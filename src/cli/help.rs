@@ -88,6 +88,12 @@ Examples:
   What the operator left stuck:
     baoctl resume prod -n vault --take-over";
 
+/// Of `baoctl support-bundle`.
+pub(super) const SUPPORT_BUNDLE_EXAMPLES: &str = "\
+Examples:
+  baoctl support-bundle prod -n vault
+  baoctl support-bundle prod -n vault --to 2.7.2 --log-lines 0 --file prod.tar.gz";
+
 /// Of `baoctl rbac`.
 pub(super) const RBAC_EXAMPLES: &str = "\
 Examples:

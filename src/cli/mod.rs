@@ -18,6 +18,7 @@ pub mod replay;
 pub mod reports;
 pub mod resume;
 pub mod status;
+pub mod support_bundle;
 pub mod target;
 pub mod upgrade;
 pub(crate) mod verify;
@@ -31,8 +32,8 @@ use clap::{
 
 use self::{
     output::OutputArgs, preflight::PreflightArgs, rbac::RbacArgs, rehearse::RehearseCommand,
-    replay::ReplayArgs, resume::ResumeArgs, status::StatusArgs, target::TargetArgs,
-    upgrade::UpgradeCommand,
+    replay::ReplayArgs, resume::ResumeArgs, status::StatusArgs, support_bundle::SupportBundleArgs,
+    target::TargetArgs, upgrade::UpgradeCommand,
 };
 
 /// Upgrades OpenBao (Raft) clusters on Kubernetes from outside the cluster.
@@ -138,6 +139,13 @@ pub enum Command {
     Replay(ReplayArgs),
     /// Tell what a run came to, in any format of -o
     Report(ReplayArgs),
+    /// Collect status, objects and logs in one archive, with credentials redacted
+    ///
+    /// This works with partial permissions and on a cluster that is down. The
+    /// result lists what could not be read. The exit code is 0 if the archive was
+    /// written.
+    #[command(after_help = help::SUPPORT_BUNDLE_EXAMPLES)]
+    SupportBundle(Box<SupportBundleArgs>),
     /// Print the least that an account has to be allowed, for kubectl or bao
     ///
     /// The Role names its objects as the operator does, so no cluster has to be
@@ -192,6 +200,7 @@ impl Command {
             Self::Rehearse(RehearseCommand::BlueGreen(_)) => "rehearse bluegreen",
             Self::Replay(_) => "replay",
             Self::Report(_) => "report",
+            Self::SupportBundle(_) => "support-bundle",
             Self::Rbac(_) => "rbac",
             Self::Completions(_) => "completions",
             Self::Version => "version",

@@ -32,6 +32,7 @@ pub(super) fn typed(command: &Command) -> Result<(), Error> {
         Command::Rehearse(typed) => (Some(&typed.arguments().waivers), &[]),
         Command::Status(_)
         | Command::Pause(_)
+        | Command::SupportBundle(_)
         | Command::Rbac(_)
         | Command::Replay(_)
         | Command::Report(_)

@@ -10,8 +10,8 @@ use crate::{
     error::Error,
     model::exit_code::ExitCode,
     ui::document::{
-        Document, PreflightReport, RehearsalReport, UpgradePlan, UpgradeResult, UpgradeStatus,
-        VersionInfo,
+        Document, PreflightReport, RehearsalReport, SupportBundle, UpgradePlan, UpgradeResult,
+        UpgradeStatus, VersionInfo,
     },
 };
 
@@ -23,6 +23,7 @@ pub(super) enum Kind {
     Status,
     Result,
     Rehearsals,
+    SupportBundle,
     Version,
 }
 
@@ -36,6 +37,7 @@ impl Kind {
             Command::Rehearse(rehearsed) if rehearsed.arguments().seeds.is_some() => {
                 Self::Rehearsals
             }
+            Command::SupportBundle(_) => Self::SupportBundle,
             Command::Version => Self::Version,
             Command::Upgrade(_)
             | Command::Rehearse(_)
@@ -61,6 +63,7 @@ impl Kind {
         match matches.subcommand_name() {
             Some("preflight") => Self::Preflight,
             Some("status") => Self::Status,
+            Some("support-bundle") => Self::SupportBundle,
             Some("version") => Self::Version,
             Some("upgrade") if says("--dry-run") => Self::Plan,
             Some("rehearse") if says("--seeds") => Self::Rehearsals,
@@ -77,6 +80,7 @@ impl Kind {
             Self::Plan => Document::UpgradePlan(Box::new(UpgradePlan::new(code, None, Vec::new()))),
             Self::Status => Document::UpgradeStatus(Box::new(UpgradeStatus::new(code))),
             Self::Result => Document::UpgradeResult(Box::new(UpgradeResult::new(code))),
+            Self::SupportBundle => Document::SupportBundle(Box::new(SupportBundle::new(code))),
             Self::Version => Document::VersionInfo(Box::new(VersionInfo::new(code))),
             Self::Rehearsals => {
                 let mut report = RehearsalReport::new(String::new());

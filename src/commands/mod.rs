@@ -41,6 +41,7 @@ pub mod screen;
 mod show;
 mod signals;
 mod status;
+mod support_bundle;
 mod targets;
 mod verify;
 pub mod version;
@@ -108,6 +109,9 @@ fn dispatch(cli: &Cli, screen: Screen) -> Result<ExitCode, Error> {
         Command::Rbac(arguments) => wait_for(rbac::run(target, screen, arguments)),
         Command::Preflight(arguments) => wait_for(preflight::run(target, screen, arguments)),
         Command::Status(arguments) => wait_for(status::run(target, screen, arguments)),
+        Command::SupportBundle(arguments) => {
+            wait_for(support_bundle::run(target, screen, arguments))
+        }
         Command::Pause(arguments) => wait_for(pause::run(target, screen, arguments)),
         Command::Upgrade(upgrade) => {
             wait_for(run::run(request::of_upgrade(target, screen, upgrade)))

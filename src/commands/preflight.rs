@@ -80,10 +80,22 @@ async fn judged<T: Transport, C: Clock + Clone + 'static>(
     arguments: &PreflightArgs,
     reach: &Reach<T, C>,
 ) -> Result<ExitCode, Error> {
+    let report = report(reach, arguments, |it| goal(arguments, it.cluster)).await?;
+    let flags = CarriedFlags::of(target, Some(&arguments.lock), Some(&arguments.access));
+    let document = flags.document(report);
+    let mut shows = reports::beside(screen.quiet(), &arguments.reports);
+    shown(shows.close(&document), document.exit_code())
+}
+
+/// Runs the checks for the goal that `goal` picks from the cluster's state.
+pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
+    reach: &Reach<T, C>,
+    arguments: &PreflightArgs,
+    goal: impl FnOnce(&Beginning<'_>) -> Goal,
+) -> Result<Document, Error> {
     let observed = first_look(reach).await;
     let user = reach.side.user().await?;
     let cluster = observed.cluster.known().unwrap_or(&reach.cluster).clone();
-    let goal = goal(arguments, &cluster);
     let now = reach.side.clock.wall();
     let beginning = Beginning {
         cluster: &cluster,
@@ -92,7 +104,7 @@ async fn judged<T: Transport, C: Clock + Clone + 'static>(
         now,
         id: &run_id(now, &nonce()),
     };
-    let (mut run, resuming) = match choose(&goal, &beginning)? {
+    let (mut run, resuming) = match choose(&goal(&beginning), &beginning)? {
         RunChoice::Run { run, resumed } => (*run, resumed),
         RunChoice::Nothing(_) | RunChoice::EndPause(_) => {
             let outdated = Box::pin(OutdatedConfig::find(&reach.side, &observed)).await;
@@ -111,9 +123,7 @@ async fn judged<T: Transport, C: Clock + Clone + 'static>(
             let version = arguments.to.clone().or(cluster.spec.version.parse().ok());
             report.from.clone_from(&version);
             report.to = version;
-            let document = Document::PreflightReport(Box::new(report));
-            let mut shows = reports::beside(screen.quiet(), &arguments.reports);
-            return shown(shows.close(&document), code);
+            return Ok(Document::PreflightReport(Box::new(report)));
         }
     };
     let intent = Intent {
@@ -162,15 +172,12 @@ async fn judged<T: Transport, C: Clock + Clone + 'static>(
     if let Some(error) = refused {
         document = document.with_error(error.body());
     }
-    let document =
-        CarriedFlags::of(target, Some(&arguments.lock), Some(&arguments.access)).document(document);
-    let mut shows = reports::beside(screen.quiet(), &arguments.reports);
-    shown(shows.close(&document), code)
+    Ok(document)
 }
 
 /// What the upgrade that is checked for would ask. Without a word on the strategy, it
 /// is that of the unfinished upgrade, or the one that the resource has.
-fn goal(arguments: &PreflightArgs, cluster: &Cluster) -> Goal {
+pub(super) fn goal(arguments: &PreflightArgs, cluster: &Cluster) -> Goal {
     let own = match &cluster.run {
         Fact::Known(Some(run)) => run.blue_green.is_some(),
         Fact::Known(None) | Fact::Unknown(_) => cluster.spec.blue_green,

@@ -134,7 +134,7 @@ impl<C: Clock + Clone + 'static> Side<C> {
     }
 
     /// The cluster by its StatefulSet, where it is one of the plain Helm chart's.
-    async fn by_chart(&self) -> Option<Cluster> {
+    pub(super) async fn by_chart(&self) -> Option<Cluster> {
         let chart = self.kube.go_by_chart();
         within(&self.clock, of_requests(self.request_timeout), chart)
             .await

@@ -32,6 +32,7 @@ pub(super) fn of(command: &Command) -> Option<&ReportArgs> {
         Command::Status(_)
         | Command::Pause(_)
         | Command::Rehearse(_)
+        | Command::SupportBundle(_)
         | Command::Rbac(_)
         | Command::Replay(_)
         | Command::Report(_)

@@ -103,7 +103,7 @@ pub(super) async fn run(
 }
 
 /// One look at the cluster, and who is at work on it.
-async fn look<T: Transport, C: Clock + Clone + 'static>(
+pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
     reach: &Reach<T, C>,
     unread: Option<&str>,
 ) -> (UpgradeStatus, Fact<Option<String>>) {
@@ -147,7 +147,9 @@ async fn look<T: Transport, C: Clock + Clone + 'static>(
 
 /// Looks, and again where nobody has answered in time: over a long line a look is over before
 /// any node is connected to, and the next one goes on with what it dialled.
-async fn observed<T: Transport, C: Clock + Clone + 'static>(reach: &Reach<T, C>) -> Observation {
+pub(super) async fn observed<T: Transport, C: Clock + Clone + 'static>(
+    reach: &Reach<T, C>,
+) -> Observation {
     let clock = &reach.side.clock;
     let mut looks = 0;
     loop {

@@ -29,7 +29,7 @@ pub(super) fn run(screen: Screen) -> Result<ExitCode, Error> {
     shown(screen.present(&document), ExitCode::Ok)
 }
 
-fn this() -> VersionInfo {
+pub(super) fn this() -> VersionInfo {
     let owned = |versions: &[&str]| versions.iter().map(|one| (*one).to_owned()).collect();
     VersionInfo {
         // A build from a package's sources has no repository to ask.

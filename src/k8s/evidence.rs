@@ -2,7 +2,7 @@
 //! container.
 
 use k8s_openapi::api::core::v1::{Event, Pod};
-use kube::api::{ListParams, LogParams};
+use kube::api::{Api, ListParams, LogParams};
 
 use super::{adapter::Kube, errors::capped, names::CONTAINER};
 use crate::{
@@ -90,34 +90,45 @@ impl<C: Clock + 'static> Kube<C> {
     }
 
     /// The end of a container's log; empty where it cannot be read.
-    ///
-    /// The kubelet begins with the first of so many lines and stops at the limit, which
-    /// costs the newest: fewer lines are asked for until the last one is there.
     async fn read_log(
         &self,
         pod: &str,
         container: &str,
         previous: bool,
-        (mut lines, bytes): (i64, i64),
+        size: (i64, i64),
     ) -> String {
-        loop {
-            let params = LogParams {
-                container: Some(container.to_owned()),
-                limit_bytes: Some(bytes),
-                previous,
-                tail_lines: Some(lines),
-                ..LogParams::default()
-            };
-            let log = self.api::<Pod>().logs(pod, &params).await;
-            let log = log.unwrap_or_default();
-            let is_whole = i64::try_from(log.len()).is_ok_and(|length| length < bytes);
-            if is_whole || lines == 1 {
-                return log;
-            }
-            let fitted = i64::try_from(log.lines().count()).unwrap_or(lines);
-            // Those that come may be longer than those that fitted.
-            lines = (fitted.min(lines) * 3 / 4).max(1);
+        let log = log_tail(&self.api(), pod, container, previous, size).await;
+        log.unwrap_or_default()
+    }
+}
+
+/// The end of a container's log, limited in lines and bytes.
+///
+/// The kubelet applies the byte limit from the oldest line, which cuts off the newest. In that
+/// case, this requests fewer lines until the last line fits.
+pub(super) async fn log_tail(
+    api: &Api<Pod>,
+    pod: &str,
+    container: &str,
+    previous: bool,
+    (mut lines, bytes): (i64, i64),
+) -> Result<String, kube::Error> {
+    loop {
+        let params = LogParams {
+            container: Some(container.to_owned()),
+            limit_bytes: Some(bytes),
+            previous,
+            tail_lines: Some(lines),
+            ..LogParams::default()
+        };
+        let log = api.logs(pod, &params).await?;
+        let is_whole = i64::try_from(log.len()).is_ok_and(|length| length < bytes);
+        if is_whole || lines == 1 {
+            return Ok(log);
         }
+        let fitted = i64::try_from(log.lines().count()).unwrap_or(lines);
+        // Those that come may be longer than those that fitted.
+        lines = (fitted.min(lines) * 3 / 4).max(1);
     }
 }
 

@@ -39,6 +39,12 @@ pub trait BaoNodes {
     /// The members by the active node's list.
     async fn membership(&self, leader: &Pod, pods: &[PodName]) -> Result<Membership, PortError>;
 
+    /// The members as this server lists them. A standby's list can be outdated, so it is only
+    /// evidence for a diagnosis.
+    async fn own_members(&self, _pod: &Pod, _pods: &[PodName]) -> Result<Membership, PortError> {
+        Err(PortError::unsupported())
+    }
+
     /// Whether a standby has set itself up as a leader has to: one that has
     /// answers a read by itself, one that failed would have it forwarded.
     async fn could_lead(&self, pod: &Pod) -> Result<bool, PortError>;

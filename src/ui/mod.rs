@@ -4,6 +4,7 @@ mod act_wording;
 pub mod amounts;
 pub mod background;
 pub mod bar;
+mod bundle_summary;
 pub mod check_list;
 pub mod cluster_table;
 pub mod columns;

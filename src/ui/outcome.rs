@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use crate::model::names::PodName;
 
 use super::{
-    check_list, cluster_table,
+    bundle_summary, check_list, cluster_table,
     document::{Document, ErrorBody, PodResult, UpgradeResult},
     plan_table, preflight_table, rehearsal_table, status_table,
     style::{Look, Tone},
@@ -35,6 +35,7 @@ pub fn success(out: &mut dyn Write, look: Look, result: &Document) -> io::Result
         Document::CheckList(list) => check_list::write(out, look, list),
         Document::ClusterList(list) => cluster_table::write(out, look, list),
         Document::TargetList(list) => target_list::write(out, look, list),
+        Document::SupportBundle(bundle) => bundle_summary::write(out, look, bundle),
         Document::VersionInfo(info) => version_list::write(out, look, info),
     }
 }

@@ -176,6 +176,7 @@ fn command(document: &Document, told: bool) -> Case {
         ),
         Document::UpgradeStatus(_) | Document::ClusterList(_) => ("status", None, None),
         Document::RehearsalReport(_) => ("rehearse", None, None),
+        Document::SupportBundle(_) => ("support-bundle", None, None),
         Document::VersionInfo(_) => ("version", None, None),
     };
     Case {

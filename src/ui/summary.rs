@@ -82,6 +82,7 @@ fn title(document: &Document) -> String {
         | Document::VersionInfo(_)
         | Document::CheckList(_)
         | Document::ClusterList(_)
+        | Document::SupportBundle(_)
         | Document::TargetList(_) => (None, None, None),
     };
     let mut title = document.exit_code().outcome().to_owned();

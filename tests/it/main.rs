@@ -42,4 +42,5 @@ mod rehearse_verdict; // what a rehearsal says about itself
 mod reports; // the files that a command leaves for a pipeline
 mod schemas; // what machines read is what its schema says
 mod served; // an embedded cluster that the program finds by its kubeconfig
+mod support_bundle; // the archive, with planted credentials
 mod wrong_rules; // each that must be caught still stands for a right one

@@ -61,6 +61,10 @@ impl<P: BaoNodes, C: Clock> BaoNodes for WithDeadlines<'_, P, C> {
         within(self.clock, NODE, self.port.remove_peer(leader, id)).await
     }
 
+    async fn own_members(&self, pod: &Pod, pods: &[PodName]) -> Result<Membership, PortError> {
+        within(self.clock, NODE, self.port.own_members(pod, pods)).await
+    }
+
     async fn autopilot(&self, leader: &Pod) -> Result<Autopilot, PortError> {
         within(self.clock, NODE, self.port.autopilot(leader)).await
     }

@@ -21,6 +21,7 @@ use kube::{ResourceExt, api::AttachParams};
 use tokio::io::AsyncReadExt as _;
 
 pub(super) use self::launch::CHART_KEY;
+pub(super) use self::syntax::parse as parse_config;
 use self::{
     launch::{CHART_COPY, Generated, Launch},
     sources::Sources,

@@ -64,7 +64,7 @@ pub(super) fn merge(text: &str, config: &mut ServerConfig) -> Result<(), String>
     Ok(())
 }
 
-fn parse(text: &str) -> Result<Body, String> {
+pub(in crate::k8s) fn parse(text: &str) -> Result<Body, String> {
     let text = text.trim_start_matches('\u{feff}');
     let at = |line, column| format!("unsupported syntax at line {line}, column {column}");
     if text.trim_start().starts_with('{') {

@@ -8,6 +8,7 @@ mod rehearsal;
 mod requests;
 mod result;
 mod status;
+mod support_bundle;
 mod targets;
 mod version;
 pub mod write;
@@ -30,6 +31,7 @@ pub use rehearsal::{
 pub use requests::Requests;
 pub use result::{LeaderMove, NoReturn, PodResult, UpgradeResult};
 pub use status::{ColoursStatus, SilentDriver, TemplateStatus, UpgradeStatus};
+pub use support_bundle::{MissingPart, SupportBundle};
 pub use targets::{Target, TargetList};
 pub use version::{Tested, VersionInfo};
 
@@ -60,6 +62,8 @@ pub enum Document {
     ClusterList(Box<ClusterList>),
     /// Of `preflight --list-targets`.
     TargetList(Box<TargetList>),
+    /// Of `support-bundle`.
+    SupportBundle(Box<SupportBundle>),
 }
 
 /// What went wrong.
@@ -170,6 +174,7 @@ impl Document {
             Self::CheckList(document) => document.exit_code,
             Self::ClusterList(document) => document.exit_code,
             Self::TargetList(document) => document.exit_code,
+            Self::SupportBundle(document) => document.exit_code,
         }
     }
 
@@ -186,6 +191,7 @@ impl Document {
             Self::CheckList(document) => document.error.as_ref(),
             Self::ClusterList(document) => document.error.as_ref(),
             Self::TargetList(document) => document.error.as_ref(),
+            Self::SupportBundle(document) => document.error.as_ref(),
         }
     }
 
@@ -197,6 +203,7 @@ impl Document {
             Self::UpgradePlan(document) => document.plan.iter().map(|plan| &plan.cluster).collect(),
             Self::UpgradeStatus(document) => document.cluster.iter().collect(),
             Self::UpgradeResult(document) => document.cluster.iter().collect(),
+            Self::SupportBundle(document) => document.cluster.iter().collect(),
             Self::ClusterList(document) => {
                 document.clusters.iter().map(|one| &one.cluster).collect()
             }
@@ -229,6 +236,7 @@ impl Document {
             | Self::VersionInfo(_)
             | Self::CheckList(_)
             | Self::ClusterList(_)
+            | Self::SupportBundle(_)
             | Self::TargetList(_) => None,
         }
     }
@@ -246,6 +254,7 @@ impl Document {
             Self::CheckList(document) => &mut document.error,
             Self::ClusterList(document) => &mut document.error,
             Self::TargetList(document) => &mut document.error,
+            Self::SupportBundle(document) => &mut document.error,
         };
         *slot = Some(error);
         self
@@ -262,6 +271,7 @@ impl Document {
             | Self::VersionInfo(_)
             | Self::CheckList(_)
             | Self::ClusterList(_)
+            | Self::SupportBundle(_)
             | Self::TargetList(_) => self.error().is_some(),
             Self::UpgradeResult(result) => result.exit_code != ExitCode::Ok,
             // The table is what was asked for, whatever stands in it.

@@ -4,7 +4,8 @@ from . import (blue_disturbed, blue_green, broken, by_hand, candidates, chart, c
                chart_fidelity, chart_healthy, chart_image, chart_keys, chart_tokenless, chart_unsafe, claim_retention,
                claims, colours_killed, disturbed, going_back, green_broken, guarded, hook,
                interrupted, killed, leading, left_config, locked, pinned, pinned_client, pod_trouble, read_replicas,
-               readme, restarted, rights, rolling, shapes, shown, snapshots, taken_over, voters, write_gap)
+               readme, restarted, rights, rolling, shapes, shown, snapshots, support_bundle, taken_over, voters,
+               write_gap)
 
 
 def all_scenarios():
@@ -18,4 +19,4 @@ def all_scenarios():
             *locked.SCENARIOS, *taken_over.SCENARIOS, *readme.SCENARIOS, *blue_green.SCENARIOS,
             *green_broken.SCENARIOS, *hook.SCENARIOS, *left_config.SCENARIOS, *write_gap.SCENARIOS,
             *blue_disturbed.SCENARIOS, *pinned_client.SCENARIOS, *read_replicas.SCENARIOS,
-            *colours_killed.SCENARIOS, *claim_retention.SCENARIOS]
+            *colours_killed.SCENARIOS, *claim_retention.SCENARIOS, *support_bundle.SCENARIOS]

@@ -1,0 +1,239 @@
+//! `baoctl support-bundle`: one archive with the evidence for a diagnosis.
+
+mod archive;
+
+use std::{fs, io, path::PathBuf};
+
+use serde_json::json;
+
+use self::archive::{Archive, Contents};
+use super::{
+    first_reads::FirstReads,
+    preflight,
+    reach::{Reach, Side},
+    recording, shown, signals, status, version,
+};
+use crate::{
+    bao::Transport,
+    cli::{
+        change::{LockArgs, WaiverArgs},
+        preflight::{FailOn, PreflightArgs},
+        reports::ReportArgs,
+        support_bundle::SupportBundleArgs,
+        target::TargetArgs,
+    },
+    decide::run_choice::{Beginning, Goal, RunChoice, choose},
+    error::Error,
+    k8s::Collection,
+    model::{
+        cluster::Cluster,
+        exit_code::ExitCode,
+        fact::Fact,
+        intent::{DriverChange, StepDownVia},
+        names::PodName,
+        node::NodeView,
+    },
+    ports::{BaoNodes as _, Clock, of_requests},
+    ui::{Screen, document::Document},
+};
+
+pub(super) async fn run(
+    target: &TargetArgs,
+    screen: Screen,
+    arguments: &SupportBundleArgs,
+) -> Result<ExitCode, Error> {
+    let reads = FirstReads::once(target.request_timeout);
+    let side = Side::open(target, arguments.cluster.as_deref(), None, reads).await?;
+    let (reference, now) = (side.kube.reference().clone(), side.clock.wall());
+    let path = arguments.file.clone().unwrap_or_else(|| {
+        let time = now.strftime("%Y%m%dT%H%M%SZ");
+        PathBuf::from(format!("baoctl-support-{}-{time}.tar.gz", reference.name))
+    });
+    let (cluster, unread) = match side.cluster().await {
+        Ok(cluster) => (cluster, None),
+        Err(error) => match side.by_chart().await {
+            Some(cluster) => (cluster, None),
+            None => (side.kube.go_by_name()?, Some(error)),
+        },
+    };
+    let access = (&arguments.access, None);
+    let reach = side
+        .reach_if_possible(cluster, access, StepDownVia::Direct)
+        .await?;
+    let work = Box::pin(async {
+        let archive = Archive::create(&path).map_err(|error| {
+            Error::new(ExitCode::Usage, format!("cannot create {}", path.display()))
+                .because(error)
+                .hint("pass another path with --file")
+        })?;
+        let contents = collect(&reach, arguments, unread).await?;
+        let mut summary = contents.summary();
+        summary.cluster = Some(reference);
+        archive.write(contents, &summary, now).map_err(|error| {
+            let message = format!("cannot write {}", path.display());
+            Error::new(ExitCode::Unexpected, message).because(error)
+        })?;
+        summary.archive = Some(path.display().to_string());
+        let document = Document::SupportBundle(Box::new(summary));
+        shown(screen.present(&document), ExitCode::Ok)
+    });
+    reach.leaving_no_token(signals::unless_stopped(work)).await
+}
+
+/// Reads every part. `unread` says why the cluster's resource could not be read; it is
+/// returned only if no StatefulSet or pod of the cluster was found either.
+async fn collect<T: Transport, C: Clock + Clone + 'static>(
+    reach: &Reach<T, C>,
+    arguments: &SupportBundleArgs,
+    unread: Option<Error>,
+) -> Result<Contents, Error> {
+    let limit = of_requests(reach.side.request_timeout);
+    let kube = &reach.side.kube;
+    let collection = Box::pin(kube.collect(&reach.cluster, arguments.log_lines, limit)).await;
+    let unread = match unread {
+        Some(error) if !collection.has_workload() => return Err(error),
+        unread => unread.map(|error| error.body().message),
+    };
+    let Collection {
+        objects,
+        logs,
+        redactor,
+    } = collection;
+    let mut contents = Contents::new(redactor);
+    let version = Document::VersionInfo(Box::new(version::this()));
+    contents.add_json("version.json", &version)?;
+    let (status, _) = Box::pin(status::look(reach, unread.as_deref())).await;
+    contents.add_document("status", &Document::UpgradeStatus(Box::new(status)))?;
+    let report = match unread {
+        Some(why) => Err(why),
+        None => Box::pin(preflight_report(reach, arguments)).await,
+    };
+    match report {
+        Ok(report) => contents.add_document("preflight", &report)?,
+        Err(why) => contents.add_missing("preflight", &why),
+    }
+    Box::pin(add_raft_views(reach, &mut contents)).await?;
+    for (resource, list) in objects {
+        let name = format!("objects/{resource}.json");
+        match list {
+            Ok(list) => contents.add_json(&name, &list)?,
+            Err(error) => contents.add_missing(&name, &error.to_string()),
+        }
+    }
+    for (file, text) in logs {
+        let name = format!("logs/{file}");
+        match text {
+            Ok(text) => contents.add_log(&name, &text),
+            Err(error) => contents.add_missing(&name, &error.to_string()),
+        }
+    }
+    match last_recording(&reach.cluster) {
+        Ok(text) => contents.add_json_lines("recording.ndjson", &text),
+        Err(why) => contents.add_missing("recording.ndjson", why),
+    }
+    Ok(contents)
+}
+
+/// Preflight for `--to`, or else for the unfinished or pending upgrade. A cluster that has
+/// neither is checked for a restart, which evaluates its health.
+async fn preflight_report<T: Transport, C: Clock + Clone + 'static>(
+    reach: &Reach<T, C>,
+    arguments: &SupportBundleArgs,
+) -> Result<Document, String> {
+    let cluster = &reach.cluster;
+    let declared = cluster.spec.version.parse().ok();
+    let checked = PreflightArgs {
+        cluster: None,
+        to: (arguments.to.clone()).or(declared.filter(|_| cluster.chart.is_none())),
+        image: (cluster.spec.image.clone())
+            .filter(|_| arguments.to.is_none() && cluster.operator_upgrade().is_some()),
+        strategy: None,
+        only: Vec::new(),
+        list_checks: false,
+        list_targets: false,
+        snapshot: None,
+        end_pause: false,
+        fail_on: FailOn::Fail,
+        waivers: WaiverArgs::default(),
+        lock: LockArgs::default(),
+        access: arguments.access.clone(),
+        reports: ReportArgs::default(),
+    };
+    let goal = |beginning: &Beginning<'_>| {
+        let upgrade = preflight::goal(&checked, beginning.cluster);
+        if arguments.to.is_some() {
+            upgrade
+        } else if matches!(beginning.cluster.run, Fact::Known(Some(_))) {
+            Goal::Resume {
+                driver_change: DriverChange::None,
+                end_pause: false,
+            }
+        } else if matches!(choose(&upgrade, beginning), Ok(RunChoice::Nothing(_))) {
+            health_check(beginning)
+        } else {
+            upgrade
+        }
+    };
+    let report = preflight::report(reach, &checked, goal).await;
+    report.map_err(|error| error.body().message)
+}
+
+/// A restart is refused while a pod is behind its template. An upgrade to the template's own
+/// image runs the same checks.
+fn health_check(beginning: &Beginning<'_>) -> Goal {
+    if choose(&Goal::Restart, beginning).is_ok() {
+        return Goal::Restart;
+    }
+    let voters = beginning.observed.voters.known();
+    Goal::To {
+        version: beginning.cluster.spec.version.parse().ok(),
+        image: voters.and_then(|voters| voters.image.clone()),
+    }
+}
+
+/// Adds each server's health, Raft indexes and member list. They can differ between servers.
+async fn add_raft_views<T: Transport, C: Clock + Clone + 'static>(
+    reach: &Reach<T, C>,
+    contents: &mut Contents,
+) -> io::Result<()> {
+    let observed = status::observed(reach).await;
+    if let Some(why) = observed.voters.unknown() {
+        contents.add_missing("raft", why);
+    }
+    let names: Vec<PodName> = observed.nodes.keys().cloned().collect();
+    for (name, node) in &observed.nodes {
+        let file = format!("raft/{name}.json");
+        let NodeView { health, leader } = node;
+        if let Some(why) = health.unknown() {
+            contents.add_missing(&file, why);
+            continue;
+        }
+        let members = match observed.pod(name).filter(|_| node.is_unsealed()) {
+            Some(pod) => reach.ports().nodes.own_members(pod, &names).await.into(),
+            None => Fact::Unknown("the server is sealed or not initialized".to_owned()),
+        };
+        if let Some(why) = members.unknown() {
+            contents.add_missing(&format!("the member list of {name}"), why);
+        }
+        let view = json!({ "health": health, "leader": leader, "members": members });
+        contents.add_json(&file, &view)?;
+    }
+    Ok(())
+}
+
+/// The newest recording on this machine that names the cluster's UID or its unfinished run.
+/// The cluster's name alone could match one in another Kubernetes cluster.
+fn last_recording(cluster: &Cluster) -> Result<String, &'static str> {
+    let mut marks = vec![format!("\"clusterUid\":{}", json!(cluster.uid))];
+    if let Fact::Known(Some(run)) = &cluster.run {
+        marks.push(format!("\"run\":{}", json!(run.id)));
+    }
+    let files = recording::folder().and_then(|folder| recording::kept(&folder).ok());
+    let files = files.into_iter().flatten().rev();
+    let mut texts = files.filter_map(|file| fs::read(file).ok());
+    let found = texts.find_map(|bytes| {
+        let text = String::from_utf8_lossy(&bytes).into_owned();
+        marks.iter().any(|mark| text.contains(mark)).then_some(text)
+    });
+    found.ok_or("this machine has no recording of a run on this cluster")
+}

@@ -1,0 +1,115 @@
+//! The recent logs of the servers and the operator.
+
+use std::time::Duration;
+
+use futures::future::join_all;
+use k8s_openapi::api::core::v1::Pod;
+use kube::{Api, ResourceExt};
+use serde::Deserialize as _;
+use serde_json::Value;
+
+use super::{
+    Parts,
+    objects::{PODS, selected},
+};
+use crate::{
+    k8s::{
+        adapter::Kube,
+        errors::port_error,
+        evidence::log_tail,
+        names::{CONTAINER, is_name},
+        operator::find_operator,
+    },
+    ports::{Clock, PortError, within},
+};
+
+const MAX_LOG_BYTES: i64 = 4 << 20;
+const OPERATOR_LABEL: &str = "app.kubernetes.io/name=openbao-operator";
+
+/// One run of a container.
+struct Log {
+    file: String,
+    namespace: String,
+    pod: String,
+    container: String,
+    previous: bool,
+}
+
+impl<C: Clock + 'static> Kube<C> {
+    pub(super) async fn related_logs(
+        &self,
+        objects: &Parts<Vec<Value>>,
+        lines: u32,
+        limit: Duration,
+    ) -> Parts<String> {
+        let (mut wanted, mut parts) = (Vec::new(), Parts::new());
+        for (_, pods) in objects.iter().filter(|(resource, _)| resource == PODS) {
+            match pods {
+                // Sidecars, init containers and hooks run the user's code, which can print anything.
+                Ok(pods) => wanted.extend(logs_of("servers", pods, |name| name == CONTAINER)),
+                Err(error) => parts.push(("servers".to_owned(), Err(error.clone()))),
+            }
+        }
+        if self.chart.get().is_none() {
+            match self.operator_pods(limit).await {
+                Ok(pods) => wanted.extend(logs_of("operator", &pods, |_| true)),
+                Err(error) => parts.push(("operator".to_owned(), Err(error))),
+            }
+        }
+        let reads = wanted.into_iter().map(|log| async move {
+            let read = async {
+                let api = Api::namespaced(self.own.clone(), &log.namespace);
+                let size = (i64::from(lines), MAX_LOG_BYTES);
+                let text = log_tail(&api, &log.pod, &log.container, log.previous, size).await;
+                text.map_err(|error| port_error("log", error))
+            };
+            let text = within(self.clock.as_ref(), limit, read).await;
+            (log.file, text)
+        });
+        parts.extend(join_all(reads).await);
+        parts
+    }
+
+    async fn operator_pods(&self, limit: Duration) -> Result<Vec<Value>, PortError> {
+        // Access to the operator's namespace is more common than access to all namespaces.
+        let path = match within(self.clock.as_ref(), limit, find_operator(&self.own)).await {
+            Ok(account) => format!("/api/v1/namespaces/{}/pods", account.namespace),
+            Err(_) => "/api/v1/pods".to_owned(),
+        };
+        let path = selected(&path, OPERATOR_LABEL);
+        let pods = self.objects_at(PODS, &path, limit).await?;
+        if pods.is_empty() {
+            return Err(PortError::Other(format!(
+                "no pod has the label {OPERATOR_LABEL}"
+            )));
+        }
+        Ok(pods)
+    }
+}
+
+fn logs_of(directory: &str, pods: &[Value], is_wanted: impl Fn(&str) -> bool) -> Vec<Log> {
+    let mut logs = Vec::new();
+    for pod in pods.iter().filter_map(|pod| Pod::deserialize(pod).ok()) {
+        let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
+        let statuses = pod.status.and_then(|status| status.container_statuses);
+        for status in statuses.iter().flatten().filter(|it| is_wanted(&it.name)) {
+            // The names become part of a URL and of a path in the archive.
+            if ![&namespace, &name, &status.name]
+                .iter()
+                .all(|it| is_name(it))
+            {
+                continue;
+            }
+            let log = |previous: bool, suffix: &str| Log {
+                file: format!("{directory}/{name}/{}{suffix}.log", status.name),
+                namespace: namespace.clone(),
+                pod: name.clone(),
+                container: status.name.clone(),
+                previous,
+            };
+            logs.push(log(false, ""));
+            logs.extend((status.restart_count > 0).then(|| log(true, ".previous")));
+        }
+    }
+    logs
+}
