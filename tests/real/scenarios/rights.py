@@ -16,8 +16,9 @@ _RBAC = {"apiVersion": "rbac.authorization.k8s.io/v1"}
 # What is refused in a preflight must be refused by the upgrade itself as well.
 ALSO_UPGRADED = (("patch", "statefulsets"), ("create", "pods/eviction"), ("update", "leases"),
                  ("patch", "openbaoclusters/status"), ("create", "serviceaccounts/token"))
-# A rolling upgrade of several voters only warns without this permission.
-OPTIONAL = ("list", "persistentvolumeclaims")
+# Without one of these permissions, a rolling upgrade of several voters only warns, in that check.
+OPTIONAL = {("list", "persistentvolumeclaims"): "workload.volumes", ("list", "services"): "service.selectors",
+            ("list", "endpointslices"): "service.selectors"}
 _AT_A_TIME = 3
 
 
@@ -68,8 +69,8 @@ def refused(ctx, name, verb, resource, *command):
     run = Baoctl(ctx, *command, *ON, "--to", TO, *consent(TO), kubeconfig=config, output="json")
     run.finish(expect=tuple(range(256)), seconds=60)
     lacking = f"{' '.join(command)} without {verb} {resource}"
-    if (verb, resource) == OPTIONAL:
-        return [] if run.exit_code == 0 and warns_of_claims(run) else [f"{lacking}: {run.result}"]
+    if (verb, resource) in OPTIONAL:
+        return [] if run.exit_code == 0 and warns_of(run, (verb, resource)) else [f"{lacking}: {run.result}"]
     if run.exit_code not in (3, 10):
         return [f"{lacking}: exit code {run.exit_code}"]
     wrong, error = [], run.result["error"]
@@ -111,9 +112,9 @@ def permissions(ctx):
                  unused=unused(audit, cases))
 
 
-def warns_of_claims(run):
-    """Whether preflight warned that it skipped the volume check, and named the permission."""
-    return any((one["id"], one["verdict"]) == ("workload.volumes", "warn") and " ".join(OPTIONAL) in one["message"]
+def warns_of(run, permission):
+    """Whether preflight warned that it skipped a check, and named the optional permission."""
+    return any((one["id"], one["verdict"]) == (OPTIONAL[permission], "warn") and " ".join(permission) in one["message"]
                for one in run.result["findings"])
 
 
@@ -124,7 +125,8 @@ def released_role(ctx):
     with watched(ctx, cluster, TO) as beside:
         beside.audit = Audit(ctx.stack, user(WHOLE))
         run = upgrade(ctx, TO, kubeconfig=ctx.stack.service_account_kubeconfig(NAMESPACE, WHOLE)).finish()
-    check(warns_of_claims(run), f"no warning names the missing permission: {run.result['findings']}")
+    check(warns_of(run, ("list", "persistentvolumeclaims")),
+          f"no warning names the missing permission: {run.result['findings']}")
     return entry(FROM, TO, [run], beside)
 
 
