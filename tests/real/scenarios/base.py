@@ -9,6 +9,7 @@ from fixture import bare_step_down_gap, build, names
 from fixture.shape import IMAGES
 from stack import helm
 from stack.errors import NotAvailable
+from stack.operator import directory as require_operator
 
 from . import process
 from .audit import Audit
@@ -30,7 +31,8 @@ class Scenario:
     """One scenario. `body(ctx)` returns its entry for the report, or raises.
 
     `ci`: runs when nothing is named, too. `alone`: it measures times for --bench, nothing runs
-    beside it. `needs_chart`: it cannot run on the imitation of the Helm chart.
+    beside it. `needs_chart`: it cannot run on the imitation of the Helm chart. `needs_operator`: it
+    runs beside the real operator instead of the stand-in.
     """
 
     name: str
@@ -40,11 +42,14 @@ class Scenario:
     ci: bool = False
     alone: bool = False
     needs_chart: bool = False
+    needs_operator: bool = False
 
     def run(self, ctx):
         """Run it, and remove what it made, whatever comes of it."""
         if self.needs_chart and not helm.chart():
             raise NotAvailable("the real Helm chart is required; pass --chart DIR")
+        if self.needs_operator:
+            require_operator()
         try:
             found = self.body(ctx)
             check(not found.get("lost"), f"{found.get('lost')} acknowledged writes are lost")
@@ -103,17 +108,17 @@ def image_of(version):
     return version if "/" in version else f"{IMAGES}:{version}"
 
 
-def built(ctx, version="2.6.2", to=(), bare=False, leader=None, make=build, **shape):
+def built(ctx, version="2.6.2", to=(), bare=False, leader=None, make=build, namespace=NAMESPACE, **shape):
     """A cluster at rest for this scenario, removed after it; returns (cluster, bare gap in ms).
 
     `to` is the version or image it will be asked to run, or several. With `bare` one step-down
     is measured first; with `leader` leadership is placed on that ordinal. What else there is
-    to say goes to `make`, which is `fixture.build` or `fixture.build_chart`.
+    to say goes to `make`, which is `fixture.build`, `build_chart` or `build_operated`.
     """
     cluster = _clusters.taken(ctx.name, version)
     if cluster is None:
         ctx.say(f"  building a cluster of {version}")
-        cluster = make(ctx.stack, name=NAME, namespace=NAMESPACE, version=version, **shape)
+        cluster = make(ctx.stack, name=NAME, namespace=namespace, version=version, **shape)
     _clusters.made.append(cluster)
     ctx.stack.ensure_images(*map(image_of, [to] if isinstance(to, str) else to))
     gap = None

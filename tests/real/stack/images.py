@@ -3,7 +3,7 @@
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from . import cache, oci, wheels
+from . import cache, oci, operator, wheels
 from .errors import StackError
 
 PAUSE = "localhost/pause:1"
@@ -33,7 +33,7 @@ def prepare():
 def known():
     """Every reference that `write` can make."""
     servers = [_OPENBAO + version + suffix for suffix in ("", VENDOR_SUFFIX) for version in wheels.pins()]
-    return [PAUSE, EXECUTOR, CRASHING, *servers]
+    return [PAUSE, EXECUTOR, CRASHING, *servers, *operator.IMAGES]
 
 
 def write(stream, reference, scratch, pause_program):
@@ -44,6 +44,10 @@ def write(stream, reference, scratch, pause_program):
         layers = [oci.write_layer(scratch / "pause.tar", [{"name": "pause", "file": pause_program}])]
         return oci.write_archive(stream, reference, layers, ["/pause"], "65535:65535")
     base = oci.write_layer(scratch / "base.tar", _base())
+    if image := operator.IMAGES.get(reference):
+        binaries = [{"name": name, "file": operator.directory() / name} for name in image.binaries]
+        layers = [base, oci.write_layer(scratch / "operator.tar", binaries)]
+        return oci.write_archive(stream, reference, layers, [f"/{image.binaries[0]}"], image.user)
     if reference == CRASHING:
         layers = [base, oci.write_layer(scratch / "crash.tar", [{"name": "bin/bao", "data": _CRASH}])]
         return oci.write_archive(stream, reference, layers, ["/bin/bao"], "100:1000")

@@ -6,7 +6,7 @@ import shutil
 import sys
 from pathlib import Path
 
-from . import gateway, helm, images, packages, program, sandbox, scenarios_run, tools
+from . import gateway, helm, images, operator, packages, program, sandbox, scenarios_run, tools
 from .board import Board
 from .errors import StackError
 from .external import ExternalStack
@@ -22,9 +22,11 @@ def main(arguments):
         if options.embedded_only:
             return _embedded_only(options)
         scenarios = scenarios_run.chosen(
-            options.scenarios, options.all, options.conformance, options.bench, chart=options.chart is not None)
+            options.scenarios, options.all, options.conformance, options.bench,
+            chart=options.chart is not None, operator=options.operator is not None)
         if not scenarios and not (options.keep or options.exec):
             raise StackError("there is no scenario to run")
+        operator.prepare(options.operator)
         helm.prepare(options.chart)
         program.prepare()
         if options.kubeconfig:
@@ -79,6 +81,11 @@ def _parse(arguments):
         help="install the chart scenarios with helm from this checkout of openbao/openbao-helm instead of using "
         "the imitation; without names: run the chart scenarios",
     )
+    parser.add_argument(
+        "--operator", metavar="DIR",
+        help=f"install the real openbao-operator from this directory, which contains {', '.join(operator.FILES)}; "
+        "without names: run the scenarios that require it",
+    )
     parser.add_argument("--prepare", action="store_true", help="only install, build and fetch what it needs")
     parser.add_argument("--keep", action="store_true", help="leave a cluster running, and say how to use it")
     parser.add_argument("--kubeconfig", metavar="PATH", help="use this disposable cluster instead")
@@ -92,6 +99,8 @@ def _parse(arguments):
         parser.error("--bench cannot be combined with --conformance, --keep or --exec")
     if options.kubernetes and options.kubeconfig:
         parser.error("--kubernetes cannot be combined with --kubeconfig")
+    if options.operator is not None and (options.kubeconfig or options.conformance or options.keep):
+        parser.error("--operator cannot be combined with --kubeconfig, --conformance or --keep")
     return options
 
 
@@ -106,6 +115,7 @@ def _list(conformance):
     for scenario in scenarios_run.registered(conformance):
         marks = f"{'ci' if scenario.ci else '':2} {'bench' if scenario.alone else '':5}"
         note = " (requires --chart)" if scenario.needs_chart else ""
+        note += " (requires --operator)" if scenario.needs_operator else ""
         print(f"{scenario.name:40} {marks}  {scenario.summary}{note}")
     return 0
 
@@ -156,12 +166,16 @@ def _all(scenarios, options, environment):
     holder = sandbox.Run()
     try:
         board = Board(holder.folder / "board")
-        alone = [scenario.name for scenario in scenarios if scenario.alone or options.bench]
-        others = [scenario.name for scenario in scenarios if scenario.name not in alone]
+        # The real operator would also reconcile the stand-in's clusters, so it gets separate stacks.
+        operated = [scenario.name for scenario in scenarios if scenario.needs_operator and options.operator is not None]
+        rest = [scenario for scenario in scenarios if scenario.name not in operated]
+        alone = [scenario.name for scenario in rest if scenario.alone or options.bench]
+        others = [scenario.name for scenario in rest if scenario.name not in alone]
         plan = {"board": str(board.folder), "conformance": options.conformance, "script": None, "gateway": None}
         code = _lanes(alone, 1, plan, environment)
-        if code != 130:
-            code = _lanes(others, min(options.lanes, len(others)), plan, environment) or code
+        for names in (others, operated):
+            if code != 130:
+                code = _lanes(names, 1 if options.bench else min(options.lanes, len(names)), plan, environment) or code
         concluded = scenarios_run.conclude(scenarios, board, options.conformance, options.bench)
         return code or concluded
     finally:

@@ -43,8 +43,8 @@ def registered(conformance=False):
     return list(all_scenarios())
 
 
-def chosen(names, everything, conformance=False, bench=False, chart=False):
-    """The scenarios to run: the named ones, all, those of the benchmark, of the chart, or of CI."""
+def chosen(names, everything, conformance=False, bench=False, chart=False, operator=False):
+    """The scenarios to run: the named ones, all, those of the benchmark, of the chart or the operator, or of CI."""
     known = registered(conformance)
     unknown = set(names) - {scenario.name for scenario in known}
     if unknown:
@@ -54,9 +54,12 @@ def chosen(names, everything, conformance=False, bench=False, chart=False):
         named = [scenario for scenario in known if scenario.name in names]
         if not chart and (unavailable := [scenario.name for scenario in named if scenario.needs_chart]):
             raise StackError(f"the real Helm chart is required for {', '.join(unavailable)}; pass --chart DIR")
+        if not operator and (unavailable := [scenario.name for scenario in named if scenario.needs_operator]):
+            raise StackError(f"the real operator is required for {', '.join(unavailable)}; pass --operator DIR")
         return named
-    if chart and not (everything or bench):
-        return [scenario for scenario in known if scenario.name.startswith("chart-")]
+    if (chart or operator) and not (everything or bench):
+        return [scenario for scenario in known
+                if (chart and scenario.name.startswith("chart-")) or (operator and scenario.needs_operator)]
     return [scenario for scenario in known if everything or (scenario.alone if bench else scenario.ci)]
 
 
