@@ -3,7 +3,7 @@
 use std::{
     fs,
     path::{Path, PathBuf},
-    process::Command,
+    process::{Command, Output},
 };
 
 use serde_json::Value;
@@ -18,10 +18,10 @@ fn binary() -> PathBuf {
 }
 
 /// The program as kubectl runs it: by the name of the link that Krew makes.
-#[cfg(unix)]
+#[cfg(target_os = "linux")]
 fn plugin(name: &str, line: &str) -> String {
     use std::os::unix::process::CommandExt as _;
-    let called = format!("/home/jane/.krew/bin/kubectl-{}", name.replace('-', "_"));
+    let called = format!("/opt/krew/bin/kubectl-{}", name.replace('-', "_"));
     let output = Command::new(binary())
         .arg0(called)
         .args(line.split_whitespace())
@@ -31,28 +31,76 @@ fn plugin(name: &str, line: &str) -> String {
     String::from_utf8(text).expect("UTF-8")
 }
 
+const RELEASE_URL: &str = "https://downloads.example.com/baoctl/latest";
+const ARCHIVES: [&str; 2] = ["baoctl-x86_64-linux.tar.gz", "baoctl-aarch64-linux.tar.gz"];
+
+/// Runs the manifest generator in a directory of its own. Each archive contains its name.
+#[cfg(target_os = "linux")]
+fn generate_manifest(test: &str, url: &str, archives: &[&str]) -> Output {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(test);
+    fs::create_dir_all(&folder).expect("a directory");
+    for name in ARCHIVES {
+        fs::write(folder.join(name), name).expect("an archive");
+    }
+    Command::new(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/packaging/krew-manifest"))
+        .arg(url)
+        .args(archives)
+        .current_dir(folder)
+        .output()
+        .expect("the script runs")
+}
+
+#[cfg(target_os = "linux")]
+fn krew_manifest(test: &str) -> Value {
+    let output = generate_manifest(test, &format!("{RELEASE_URL}/"), &ARCHIVES);
+    assert!(output.status.success(), "{output:?}");
+    serde_yaml::from_str(&String::from_utf8_lossy(&output.stdout)).expect("YAML")
+}
+
+#[cfg(target_os = "linux")]
 #[test]
-fn krew_installs_this_version_of_this_program() {
-    let manifest: Value = serde_yaml::from_str(&read("docs/packaging/krew.yaml")).expect("YAML");
+fn krew_installs_this_version_from_the_given_url() {
+    use sha2::{Digest as _, Sha256};
+    let manifest = krew_manifest("krew-url");
     let version = format!("v{}", env!("CARGO_PKG_VERSION"));
     assert_eq!(manifest["spec"]["version"], version);
-    assert_eq!(manifest["spec"]["homepage"], env!("CARGO_PKG_REPOSITORY"));
     let platforms = manifest["spec"]["platforms"].as_array().expect("platforms");
-    assert!(!platforms.is_empty());
-    for platform in platforms {
+    assert_eq!(platforms.len(), ARCHIVES.len());
+    for ((platform, name), arch) in platforms.iter().zip(ARCHIVES).zip(["amd64", "arm64"]) {
         assert_eq!(
             binary().file_stem(),
             platform["bin"].as_str().map(AsRef::as_ref)
         );
-        let uri = platform["uri"].as_str().expect("an address");
-        assert!(uri.contains(&format!("/{version}/")), "{uri}");
+        assert_eq!(platform["selector"]["matchLabels"]["arch"], arch);
+        assert_eq!(platform["uri"], format!("{RELEASE_URL}/{name}"));
+        let digest = Sha256::digest(name);
+        let hex: Vec<String> = digest.iter().map(|byte| format!("{byte:02x}")).collect();
+        assert_eq!(platform["sha256"], hex.concat());
     }
 }
 
-#[cfg(unix)]
+#[cfg(target_os = "linux")]
+#[test]
+fn invalid_arguments_produce_no_krew_manifest() {
+    let cases: [(&str, &[&str]); 6] = [
+        (RELEASE_URL, &[]),
+        ("http://downloads.example.com", &ARCHIVES),
+        ("https://downloads.example.com/a #b", &ARCHIVES),
+        (RELEASE_URL, &["baoctl.zip"]),
+        (RELEASE_URL, &["missing/baoctl-x86_64-linux.tar.gz"]),
+        (RELEASE_URL, &[ARCHIVES[0], ARCHIVES[0]]),
+    ];
+    for (url, archives) in cases {
+        let output = generate_manifest("krew-invalid", url, archives);
+        assert_eq!(output.status.code(), Some(2), "{url} {archives:?}");
+        assert!(output.stdout.is_empty(), "{url} {archives:?}");
+    }
+}
+
+#[cfg(target_os = "linux")]
 #[test]
 fn help_and_usage_of_the_plugin_say_what_is_typed() {
-    let manifest: Value = serde_yaml::from_str(&read("docs/packaging/krew.yaml")).expect("YAML");
+    let manifest = krew_manifest("krew-help");
     let name = manifest["metadata"]["name"].as_str().expect("a name");
     let typed = format!("kubectl {name}");
     assert!(read("README.md").contains(&format!("`{typed}`")));
