@@ -8,7 +8,6 @@ use baoctl::{
     cli::Cli,
     commands::{completions, version},
     model::{
-        exit_code::ExitCode,
         names::ClusterRef,
         rights::{ClusterKind, Grants, Purpose, Role, Subject},
     },
@@ -92,22 +91,6 @@ fn the_versions_that_were_tested_are_those_that_are_pinned() {
     }
 }
 
-#[test]
-fn the_readme_lists_every_exit_code_with_its_meaning() {
-    let readme = read("README.md");
-    let table: Vec<&str> = readme
-        .lines()
-        .skip_while(|line| *line != "## Exit codes")
-        .skip_while(|line| !line.starts_with("| --- "))
-        .skip(1)
-        .take_while(|line| line.starts_with('|'))
-        .collect();
-    let expected: Vec<String> = ExitCode::ALL
-        .map(|code| format!("| {} | {} |", code.number(), code.meaning()))
-        .into();
-    assert_eq!(table, expected);
-}
-
 /// What `baoctl rbac` prints for `vault/prod`, for each way to upgrade it.
 fn rbac_example() -> Vec<u8> {
     const HEAD: &str = "\
@@ -164,7 +147,7 @@ fn the_example_grants_what_the_command_prints() {
 }
 
 #[test]
-fn the_permissions_of_the_example_are_those_of_the_readme() {
+fn the_permissions_of_the_example_are_documented() {
     let manifests =
         serde_yaml::from_multiple::<Value>(&read("examples/rbac.yaml")).expect("YAML documents");
     let kinds: Vec<&str> = manifests
@@ -175,7 +158,7 @@ fn the_permissions_of_the_example_are_those_of_the_readme() {
         kinds.contains(&"Role") && kinds.contains(&"RoleBinding"),
         "{kinds:?}"
     );
-    let readme = read("README.md");
+    let page = read("docs/permissions.md");
     for role in manifests
         .iter()
         .filter(|manifest| manifest["kind"] == "Role")
@@ -183,10 +166,10 @@ fn the_permissions_of_the_example_are_those_of_the_readme() {
         for rule in role["rules"].as_array().expect("rules") {
             for resource in rule["resources"].as_array().expect("resources") {
                 let resource = resource.as_str().expect("text");
-                let row = readme
+                let row = page
                     .lines()
                     .find(|line| line.starts_with('|') && line.contains(&format!("`{resource}`")))
-                    .unwrap_or_else(|| panic!("the README does not list {resource}"));
+                    .unwrap_or_else(|| panic!("docs/permissions.md lacks {resource}"));
                 for verb in rule["verbs"].as_array().expect("verbs") {
                     let verb = verb.as_str().expect("text");
                     assert_ne!(verb, "*", "{resource}");

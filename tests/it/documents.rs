@@ -8,11 +8,13 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use baoctl::{cli::Cli, model::exit_code::ExitCode};
+use baoctl::{cli::Cli, model::exit_code::ExitCode, sim::scenario::Scenario};
 use clap::error::ErrorKind;
 use k8s_openapi::api::{batch::v1::Job, core::v1::ServiceAccount, rbac::v1::RoleBinding};
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
+
+use crate::program::baoctl;
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -191,21 +193,116 @@ fn the_runbook_says_what_to_do_after_every_exit_code() {
     }
 }
 
+/// The anchors that GitHub derives from a page's headings.
+fn anchors(page: &str) -> Vec<String> {
+    let prose = page.split("```").step_by(2).flat_map(str::lines);
+    prose
+        .filter(|line| line.starts_with('#'))
+        .map(|heading| heading.trim_start_matches('#').trim().to_lowercase())
+        .map(|heading| heading.replace(' ', "-"))
+        .map(|heading| heading.replace(|c: char| !c.is_alphanumeric() && !"-_".contains(c), ""))
+        .collect()
+}
+
 #[test]
-fn every_relative_link_leads_to_a_file() {
-    for file in manuals() {
-        let folder = file.parent().expect("a folder");
-        let text = read(&file);
-        let targets = text.split("](").skip(1);
-        for target in targets.filter_map(|rest| rest.split(')').next()) {
-            let path = target.split('#').next().unwrap_or_default();
-            assert!(
-                path.contains("://") || folder.join(path).exists(),
-                "{}: {target}",
-                file.display()
-            );
+fn every_relative_link_leads_to_a_file_and_heading() {
+    let mut pages = manuals();
+    pages.extend(files("docs/facts", "md"));
+    pages.push(root().join("CHANGELOG.md"));
+    for page in pages {
+        let folder = page.parent().expect("a folder");
+        let text = read(&page);
+        let links = text.split("](").skip(1);
+        let links = links.filter_map(|rest| rest.split(')').next());
+        for link in links.filter(|link| !link.contains("://")) {
+            let (path, anchor) = link.split_once('#').unwrap_or((link, ""));
+            let target = if path.is_empty() {
+                page.clone()
+            } else {
+                folder.join(path)
+            };
+            let found = target.exists()
+                && (anchor.is_empty() || anchors(&read(&target)).iter().any(|it| it == anchor));
+            assert!(found, "{}: {link}", page.display());
         }
     }
+}
+
+#[test]
+fn every_page_is_linked_from_the_readme_or_a_page_that_it_lists() {
+    let readme = read(&root().join("README.md"));
+    let pages = files("docs", "md");
+    let name = |page: &Path| page.file_name().expect("a name").display().to_string();
+    let (listed, others): (Vec<_>, Vec<_>) = pages
+        .iter()
+        .partition(|page| readme.contains(&format!("](docs/{})", name(page))));
+    let listed: String = listed.into_iter().map(|page| read(page)).collect();
+    for page in others {
+        let name = name(page);
+        assert!(listed.contains(&format!("]({name}")), "no link to {name}");
+    }
+}
+
+/// The contents of a page's code blocks in one language.
+fn code_blocks<'a>(page: &'a str, language: &str) -> Vec<&'a str> {
+    let blocks = page.split("```").skip(1).step_by(2);
+    blocks
+        .filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n'))
+        .collect()
+}
+
+#[test]
+fn the_documented_rehearsals_succeed() {
+    let pages = ["README.md", "docs/rehearsals.md"].map(|name| read(&root().join(name)));
+    let lines: BTreeSet<&str> = pages
+        .iter()
+        .flat_map(|page| code_blocks(page, "console"))
+        .flat_map(str::lines)
+        .filter_map(|line| {
+            line.strip_prefix("cargo run --release -- ")
+                .or(line.strip_prefix("baoctl "))
+        })
+        .filter(|line| line.starts_with("rehearse "))
+        .collect();
+    assert!(lines.len() >= 4, "found only {lines:?}");
+    for line in lines {
+        let output = baoctl(line);
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(0), "{line}: {stderr}");
+    }
+}
+
+#[test]
+fn the_documented_scenario_is_valid() {
+    let page = read(&root().join("docs/rehearsals.md"));
+    let scenarios = code_blocks(&page, "yaml");
+    assert!(!scenarios.is_empty());
+    for scenario in scenarios {
+        Scenario::parse(scenario).unwrap_or_else(|error| panic!("{error}"));
+    }
+}
+
+/// The schema lists the variants of `HaltReason`, and its own test keeps it current.
+#[test]
+fn every_halt_reason_has_a_cause_and_a_remedy() {
+    let schema = read(&root().join("docs/schema/document.json"));
+    let schema: Value = serde_json::from_str(&schema).expect("JSON");
+    let variants = schema["$defs"]["HaltReason"]["oneOf"].as_array();
+    let mut reasons: Vec<&str> = variants
+        .expect("the halt reasons")
+        .iter()
+        .map(|variant| variant["const"].as_str().expect("a name"))
+        .collect();
+    let page = read(&root().join("docs/halt-reasons.md"));
+    let mut documented = Vec::new();
+    for row in page.lines().filter(|line| line.starts_with("| `")) {
+        let cells: Vec<&str> = row.trim_matches('|').split('|').map(str::trim).collect();
+        assert!(cells.len() == 3 && !cells.contains(&""), "{row}");
+        documented.push(cells[0].trim_matches('`'));
+    }
+    reasons.sort_unstable();
+    documented.sort_unstable();
+    assert_eq!(documented, reasons);
 }
 
 #[test]
@@ -306,16 +403,17 @@ fn texts_of<'a>(source: &'a str, field: &str) -> Vec<&'a str> {
 }
 
 #[test]
-fn the_invariants_are_explained_as_the_oracle_words_them() {
-    let page = read(&root().join("docs/invariants.md"));
+fn the_documented_invariants_are_those_of_the_checker() {
     let rules = read(&root().join("src/sim/oracle/rules.rs"));
-    let (ids, texts) = (texts_of(&rules, "id"), texts_of(&rules, "says"));
-    assert!(ids.len() > 30 && ids.len() == texts.len(), "{ids:?}");
-    for (id, text) in ids.into_iter().zip(texts) {
-        let begin = format!("| {id} |");
-        let row = page.lines().find(|row| row.starts_with(begin.as_str()));
-        assert!(row.is_some_and(|row| row.contains(text)), "{id}: {text}");
-    }
+    let checked: BTreeSet<&str> = texts_of(&rules, "id").into_iter().collect();
+    let rows = explained("docs/invariants.md");
+    let documented: BTreeSet<&str> = rows
+        .iter()
+        .map(String::as_str)
+        .filter(|id| id.starts_with(['S', 'R', 'G', 'L']))
+        .collect();
+    assert!(checked.len() > 30, "{checked:?}");
+    assert_eq!(documented, checked);
 }
 
 #[test]

@@ -25,6 +25,7 @@ mod fuzz_bao; // every answer of OpenBao's, spoilt, and snapshots that are none
 mod fuzz_colours; // every object of a blue/green cluster, spoilt
 mod fuzz_kube; // every object of Kubernetes', spoilt
 mod fuzz_values; // versions, durations, names, flags, configurations
+mod generated_docs; // the generated tables and picture are current
 mod golden; // texts that are kept as they were read
 mod green; // the recorded green from the recorded blue
 mod halts; // all that a person reads when a run halts

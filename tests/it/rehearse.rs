@@ -51,23 +51,6 @@ pub(crate) fn examples() -> Vec<PathBuf> {
     files
 }
 
-#[test]
-fn the_readmes_rehearsals_run_as_they_stand() {
-    let readme = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/README.md"))
-        .expect("there is one");
-    let lines: Vec<&str> = readme
-        .lines()
-        .filter_map(|line| line.strip_prefix("cargo run --release -- rehearse "))
-        .collect();
-    assert!(lines.len() >= 4, "the README has only {lines:?}");
-    for line in lines {
-        let (strategy, flags) = line.split_once(' ').expect("a strategy");
-        let output = play(strategy, flags);
-        let told = String::from_utf8_lossy(&output.stderr);
-        assert_eq!(output.status.code(), Some(0), "{line}: {told}");
-    }
-}
-
 /// Seeds that once showed something wrong: a request lost before the run began
 /// hung for ever (440, 451); a lease was not given back (70); a run killed at
 /// its very end left one behind (90).

@@ -1,4 +1,4 @@
-"""Owns the scenario that types every baoctl command of the README, word for word, at a terminal."""
+"""The scenario that runs the documented baoctl commands, word for word, in a terminal."""
 
 import re
 from pathlib import Path
@@ -7,21 +7,27 @@ from .base import Scenario, built, check, entry, watched
 from .terminal import Terminal, shell
 
 README = Path(__file__).resolve().parents[3] / "README.md"
-# Set-up and checks of the repository itself: other stages run them.
+# The pages whose console blocks run on one operator cluster, in this order.
+_PAGES = ("docs/installation.md", "docs/rolling.md", "README.md", "docs/pause-and-resume.md", "docs/permissions.md")
+# Other CI steps build and test the repository.
 _ELSEWHERE = ("tests/real/run", "cargo ")
 # OpenBao's own client, which this machine does not have.
 _BAO = "| bao "
 _APPLIED = "| kubectl apply -f -"
 # Where the template says the version: of clusters of the plain Helm chart.
 OF_THE_CHART = re.compile(r"^baoctl upgrade rolling (?!.* --to )").match
-# Of clusters under the strategy BlueGreen.
-_COLOURS = re.compile(r"^baoctl upgrade (bluegreen|promote|abort|rollback) ").match
 
 
-def commands():
-    """The lines of the README's console blocks, in their order."""
-    blocks = re.findall(r"^```console\n(.*?)^```$", README.read_text(), re.M | re.S)
+def commands(page: Path = README) -> list[str]:
+    """Return the lines of a page's console blocks, in order."""
+    blocks = re.findall(r"^```console\n(.*?)^```$", page.read_text(), re.M | re.S)
     return [line for block in blocks for line in block.splitlines() if line.strip()]
+
+
+def _operator_commands() -> list[str]:
+    """Return each documented command for an operator cluster once, in order."""
+    lines = dict.fromkeys(line for page in _PAGES for line in commands(README.parent / page))
+    return [line for line in lines if not line.startswith(_ELSEWHERE) and _BAO not in line and not OF_THE_CHART(line)]
 
 
 def _typed(line, folder, environment):
@@ -35,10 +41,8 @@ def _typed(line, folder, environment):
 def _body(ctx):
     cluster, _ = built(ctx, to="2.7.2")
     folder, environment = shell(ctx)
-    typed = [line for line in commands()
-             if not line.startswith(_ELSEWHERE) and _BAO not in line and not _COLOURS(line)
-             and not OF_THE_CHART(line)]
-    check(len(typed) >= 8, f"the README has only {len(typed)} commands")
+    typed = _operator_commands()
+    check(len(typed) >= 14, f"the pages have only {len(typed)} commands")
     with watched(ctx, cluster, "2.7.2") as beside:
         for line in typed:
             code, screen = _typed(line, folder, environment)
@@ -53,4 +57,4 @@ def _body(ctx):
     return entry("2.6.2", "2.7.2", (), beside)
 
 
-SCENARIOS = [Scenario("readme", 9, "every command of the README, typed at a terminal", _body)]
+SCENARIOS = [Scenario("readme", 9, "the commands of the README and the main pages, in a terminal", _body)]
