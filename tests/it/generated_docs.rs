@@ -71,7 +71,7 @@ fn the_output_page_lists_every_exit_code() {
     check_section("docs/output.md", &table);
 }
 
-/// The live view of a recorded upgrade on real servers, just after its second pod was recreated.
+/// The live view of a recorded upgrade on real servers, while its second pod starts.
 #[test]
 fn the_picture_shows_the_current_live_view() {
     let recording = read("tests/it/fixtures/live/real-upgrade.ndjson");
@@ -85,7 +85,7 @@ fn the_picture_shows_the_current_live_view() {
     for event in events {
         view.take(&event);
         replaced += usize::from(matches!(event.event, EventKind::PodReplaced { .. }));
-        if replaced == 2 {
+        if replaced == 2 && matches!(event.event, EventKind::Waiting { .. }) {
             break;
         }
     }
