@@ -1,13 +1,14 @@
-# Somebody downloads a snapshot from the leader, very slowly: its step-down is
-# accepted, and held for 25 minutes in which nobody leads.
+# A client downloads a snapshot from the leader very slowly. The leader accepts
+# the step-down, but the download would block it, and all writes, for 25 minutes.
 #
-# baoctl waits for the step-down it asked for, 30 min at the most, and sends no
-# second one on top of it.
+# After --step-down-timeout (30s), baoctl evicts the old leader: its pod is the
+# next to be replaced, and the other voters have a quorum and have caught up.
+# The eviction interrupts the download.
 #
-# Ends with exit code 0. Nothing to type; ending the download ends the wait.
-name: the step-down is held for 25 minutes
+# Ends with exit code 0. No action is required.
+name: a download blocks the step-down until the leader is evicted
 to: 2.7.2
 faults:
   - when: { event: podDone, pod: prod-0 }
     what: { holdDownload: { on: leader, for: 1500s } }
-expect: { exit: 0 }
+expect: { exit: 0, leaderMoves: 1 }

@@ -26,8 +26,9 @@ use super::{
     limits::STEP_DOWN_FORGOTTEN, operator_idle::fingerprint,
 };
 pub use super::{
-    caught_up::Reading, leader_since::LeaderSince, member_request::MemberRequest,
-    recent_commits::Commits, refused_eviction::Refusal, step_down::StepDown, unpaused::Unpaused,
+    caught_up::Reading, hung_step_down::StepDownWatch, leader_since::LeaderSince,
+    member_request::MemberRequest, recent_commits::Commits, refused_eviction::Refusal,
+    step_down::StepDown, unpaused::Unpaused,
 };
 
 /// The memory of one process.
@@ -56,6 +57,8 @@ pub struct History {
     pub waits: Vec<(Blocker, Duration)>,
     /// Step-downs this process asked for, oldest first.
     pub step_downs: Vec<StepDown>,
+    /// The evidence needed to evict a leader whose step-down hangs.
+    pub step_down_watch: StepDownWatch,
     /// UIDs this process released, and when.
     pub released: BTreeMap<String, Duration>,
     /// The pods this process evicted, by name, each time once.
@@ -126,6 +129,7 @@ impl History {
             let node = observed.node(&step_down.node.name);
             let answer = node.and_then(|node| node.leader.known());
             step_down.left |= answer.is_some_and(|answer| !answer.is_self);
+            self.step_down_watch.observe(&step_down.node, observed, now);
         }
         let Ok(leader) = leadership::leader(observed) else {
             return;
@@ -253,6 +257,9 @@ impl History {
         match action {
             Action::StepDown { node } => {
                 self.step_downs.push(StepDown::accepted(node.clone(), now));
+                let caught_up = self.readings.iter().filter(|(_, it)| it.count >= 2);
+                self.step_down_watch
+                    .start(caught_up.map(|(uid, _)| uid.clone()).collect());
             }
             Action::Release { pod, by, .. } => {
                 self.released.insert(pod.uid.clone(), now);

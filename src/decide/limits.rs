@@ -54,6 +54,10 @@ pub const STEP_DOWN_IS_SLOW: Duration = Duration::from_secs(5);
 /// forgotten it: a node that is stepping down does not answer `sys/leader`.
 pub const STEP_DOWN_FORGOTTEN: Duration = Duration::from_secs(15);
 
+/// The default of `--step-down-timeout`. With the eviction, a grace period of 30 s and the
+/// slowest measured election (18.9 s, O30), service is back within 90 s.
+pub(crate) const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(30);
+
 /// How long a pod may take to start, unless more was asked for: moving a volume
 /// between nodes takes 6-10 min (kubernetes#53059).
 pub const START_TIMEOUT: Duration = Duration::from_secs(12 * 60);

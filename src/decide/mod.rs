@@ -19,6 +19,7 @@ pub mod hand_over;
 pub mod heirs;
 pub mod history;
 pub mod hook_seen;
+pub(crate) mod hung_step_down;
 mod idle;
 pub(crate) mod image_version;
 pub mod in_the_way;

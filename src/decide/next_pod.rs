@@ -206,7 +206,12 @@ fn is_past(workload: &Workload, pod: &Pod) -> bool {
 /// the pod, which would come back as it is. An old pod above it stays, and a
 /// partition cannot pass over that: `OnDelete` can, from right before the
 /// eviction until the pod is back.
-fn passed_over(workload: &Workload, kind: Pool, pod: &Pod, eviction: Decision) -> Decision {
+pub(super) fn passed_over(
+    workload: &Workload,
+    kind: Pool,
+    pod: &Pod,
+    eviction: Decision,
+) -> Decision {
     let is_held = workload.strategy != UpdateStrategy::OnDelete && !is_past(workload, pod);
     match eviction {
         Decision::Act(_) if is_held => Decision::Act(Action::Hold {
@@ -217,7 +222,7 @@ fn passed_over(workload: &Workload, kind: Pool, pod: &Pod, eviction: Decision) -
     }
 }
 
-fn evict(world: &World<'_>, kind: Pool, pod: &Pod, healthy: bool) -> Decision {
+pub(super) fn evict(world: &World<'_>, kind: Pool, pod: &Pod, healthy: bool) -> Decision {
     if world.history.times_replaced(&pod.pod.name) >= REPLACEMENTS_OF_ONE_POD {
         let state = if pod.ready {
             format!("it is Ready, with revision {}", pod.revision)

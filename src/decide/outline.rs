@@ -15,7 +15,7 @@ use crate::model::{
 
 use super::{
     at_rest::asks_for_target,
-    downtime, gates, leadership,
+    downtime, gates, hung_step_down, leadership,
     order_choice::expected_moves,
     outline_colours,
     preflight::{config::to_be_replaced, services::sent_to_sealed_pods},
@@ -29,14 +29,17 @@ use super::{
 #[must_use]
 pub fn outline(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
     let servers = survey.servers.known().map_or(&[][..], Vec::as_slice);
+    let plan = steps(run, survey, order_reason);
     Plan {
+        step_down_fallback: hung_step_down::in_plan(run, &survey.observed)
+            .filter(|_| plan.leader_moves > 0),
         config_changes: changes(to_be_replaced(servers, run, &survey.observed)),
         client_impact: if downtime::is_unavoidable(run) {
             Some("the cluster has no quorum and serves no requests while a pod restarts".to_owned())
         } else {
             sent_to_sealed_pods(survey)
         },
-        ..steps(run, survey, order_reason)
+        ..plan
     }
 }
 
@@ -129,6 +132,7 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
         waivers: run.waivers.clone(),
         config_changes: Vec::new(),
         client_impact: None,
+        step_down_fallback: None,
     }
 }
 

@@ -69,6 +69,7 @@ pub(super) fn outline(
         waivers: run.waivers.clone(),
         config_changes: Vec::new(),
         client_impact: None,
+        step_down_fallback: None,
         cluster,
     }
 }

@@ -13,7 +13,7 @@ use crate::model::{
 use super::{
     Decision,
     at_rest::{complete, is_at_rest, unheld},
-    blue_green, changed_record, cr_only, hand_over, one_way_door,
+    blue_green, changed_record, cr_only, hand_over, hung_step_down, one_way_door,
     operation_lock::{is_only_locked, own, quiet},
     pinned_target::target_changed,
     preparing::prepare,
@@ -58,6 +58,9 @@ fn next(world: &World<'_>) -> Decision {
     }
     if let Some(wait) = one_way_door::unknown(world) {
         return wait;
+    }
+    if let Some(decision) = hung_step_down::next(world) {
+        return decision;
     }
     if let Some(run) = &world.run.blue_green {
         return blue_green::next(world, cluster, run);

@@ -173,8 +173,8 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         }
         Blocker::LeaderUnsettled { .. } => (5 * MINUTE, HaltReason::NoLeader),
         // The leader first finishes the requests that run there; a snapshot
-        // download has no cap (O10). Nothing can be done from here but to wait
-        // and to say so.
+        // download has no cap (O10). This applies if `hung_step_down` cannot
+        // evict the leader.
         Blocker::SteppingDown { .. } => (30 * MINUTE, HaltReason::StepDownFailed),
         Blocker::PodMissing { why: None, .. } => (5 * MINUTE, HaltReason::NotReplaced),
         // A webhook that does not answer is back within minutes; a quota or a

@@ -41,6 +41,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             let age = clock.monotonic().saturating_sub(*at);
             freshness == Freshness::Watched && age < parts_age(&run_state.told)
         });
+        let skips_hung_leader = std::mem::take(&mut run_state.skips_hung_leader);
         let pending = run_state.history.pending_step_down();
         let known = Known {
             parts: parts.as_ref().map(|(_, parts)| parts.clone()),
@@ -49,10 +50,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             steps_down: pending
                 .filter(|step_down| {
                     // How the cluster stands in the end, everybody is asked.
-                    run_state.halted_on.is_none()
+                    let cuts_over = run_state.halted_on.is_none()
                         && self.run.blue_green.is_some()
                         && self.run.target.replicas > 1
-                        && clock.monotonic().saturating_sub(step_down.at) < STEP_DOWN_IS_SLOW
+                        && clock.monotonic().saturating_sub(step_down.at) < STEP_DOWN_IS_SLOW;
+                    cuts_over || skips_hung_leader
                 })
                 .map(|step_down| &step_down.node.name),
         };

@@ -6,8 +6,8 @@ use futures::future::select;
 
 use crate::{
     decide::{
-        Decision, heirs, one_way_door, operation_lock::is_only_locked, requeue, rolling,
-        safe_point, timeouts, versions::is_one_way, voters_from_logs::learn, world::World,
+        Decision, heirs, hung_step_down, one_way_door, operation_lock::is_only_locked, requeue,
+        rolling, safe_point, timeouts, versions::is_one_way, voters_from_logs::learn, world::World,
     },
     event::EventKind,
     model::{
@@ -71,7 +71,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         {
             return Box::pin(self.stop_at_the_door(run_state, ownership)).await;
         }
-        let is_old = clock.monotonic().saturating_sub(seen) > STILL_TRUE;
+        // The other servers responded before the request to a hung leader timed out.
+        run_state.skips_hung_leader = matches!(&decision, Decision::Act(action)
+            if hung_step_down::is_eviction(action, &run_state.history));
+        let is_old =
+            run_state.skips_hung_leader || clock.monotonic().saturating_sub(seen) > STILL_TRUE;
         if let Decision::Act(action) = &decision
             && (is_old || action.is_disruptive() && freshness == Freshness::Watched)
         {
@@ -209,6 +213,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
         if run_state.verifier.is_some() {
             decision = Box::pin(self.verified(run_state, observed, decision)).await;
+        }
+        if let Some(message) = hung_step_down::warning(&self.world(run_state, observed), &decision)
+        {
+            Box::pin(self.warn_once(run_state, message)).await;
         }
         let now = self.ports.clock.monotonic();
         if let Some((blockers, since)) = run_state.last_wait.take() {

@@ -154,6 +154,14 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
+    /// Emits a warning, unless this run has emitted the same one before.
+    pub(super) async fn warn_once(&self, run_state: &mut RunState, message: String) {
+        if !run_state.warnings.contains(&message) {
+            run_state.warnings.push(message.clone());
+            self.emit(EventKind::Warning { message }).await;
+        }
+    }
+
     /// On an idle cluster nothing shows whether a node is sent entries; one is
     /// made, at most one a second.
     pub(super) async fn touch(

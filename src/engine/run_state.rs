@@ -43,6 +43,8 @@ pub(super) struct RunState {
     /// Since when every write has been forbidden.
     pub(super) forbidden_since: Option<Duration>,
     pub(super) slow_step_down_told: bool,
+    /// The next observation confirms the eviction of a hung leader, and does not wait for it.
+    pub(super) skips_hung_leader: bool,
     /// The revision that was told to have made pods old again.
     pub(super) old_again: Option<String>,
     pub(super) stopping_told: bool,

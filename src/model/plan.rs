@@ -48,6 +48,9 @@ pub struct Plan {
     /// How clients are affected, apart from the pause at each leader move.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub client_impact: Option<String>,
+    /// What baoctl does if its step-down hangs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub step_down_fallback: Option<String>,
 }
 
 impl Plan {

@@ -130,6 +130,7 @@ impl World {
                 version,
                 active: is(|process| process.active),
                 cannot_lead: is(|process| process.cannot_lead),
+                hangs: is(|process| process.hangs),
                 applied: process.as_ref().map_or(0, |process| process.applied),
             };
         }

@@ -51,6 +51,9 @@ pub fn write(out: &mut dyn Write, look: Look, plan: &Plan) -> io::Result<()> {
     if let Some(impact) = &plan.client_impact {
         writeln!(out, "{}", look.line("  clients  ", Tone::Notice, impact))?;
     }
+    if let Some(fallback) = &plan.step_down_fallback {
+        writeln!(out, "{}", look.line("  fallback ", Tone::Normal, fallback))?;
+    }
     for change in &plan.config_changes {
         let text = change.to_string();
         writeln!(out, "{}", look.line("  config   ", Tone::Notice, &text))?;
@@ -127,6 +130,7 @@ mod tests {
             colours: None,
             config_changes: Vec::new(),
             client_impact: None,
+            step_down_fallback: None,
             waivers: vec![Waiver::AcceptOneWay],
         };
         let mut out = Vec::new();

@@ -10,6 +10,7 @@ mod hand_over;
 mod heirs;
 mod history;
 mod holding;
+mod hung_step_down;
 mod images;
 mod leaderless;
 mod new_pods;

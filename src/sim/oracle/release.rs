@@ -21,6 +21,8 @@ impl Oracle {
         // It votes for nobody and keeps nobody from leading: where nobody leads,
         // taking it can only help.
         let carries = before.nodes.iter().any(NodeSeen::leads) || !before.never_ran(pod);
+        let blocks_election = self.blocks_election(pod, before, now);
+        let carries = carries && !blocks_election;
         // S2: all others carry the quorum while this one is away.
         let unfit: Vec<String> = before
             .nodes
@@ -79,6 +81,7 @@ impl Oracle {
             && before.active().is_some_and(|node| node.pod == *pod)
             && now.since(*since) > FRESH
             && !is_last
+            && !blocks_election
         {
             let text = format!("{pod} let go while it is active");
             self.violated("S4", now, text);
@@ -107,6 +110,19 @@ impl Oracle {
             let text = format!("{pod} let go {times} times");
             self.violated("L1", now, text);
         }
+    }
+
+    /// Whether the pod's server hangs in baoctl's step-down, and the others have a quorum.
+    fn blocks_election(&self, pod: &str, before: &View, now: SimTime) -> bool {
+        let asked = self.stepped_down.as_ref().is_some_and(|(of, _)| of == pod);
+        let hangs = before.nodes.iter().any(|it| it.pod == pod && it.hangs);
+        let voters = || before.nodes.iter().filter(|node| node.voter);
+        let others = || voters().filter(|node| node.pod != pod);
+        let is_up = |node: &&NodeSeen| {
+            let since = self.silent.get(&node.pod);
+            since.is_none_or(|since| now.since(*since) <= FRESH)
+        };
+        asked && hangs && others().filter(is_up).count() > voters().count() / 2
     }
 
     pub(super) fn partition(&mut self, from: u32, to: u32, before: &View, now: SimTime) {

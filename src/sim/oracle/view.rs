@@ -59,6 +59,8 @@ pub struct NodeSeen {
     pub active: bool,
     /// Its setup has failed, so that it could not become active.
     pub cannot_lead: bool,
+    /// It is frozen, or its step-down is blocked.
+    pub hangs: bool,
     /// The index it has applied.
     pub applied: u64,
 }

@@ -1,6 +1,10 @@
 //! As much of the truth as there is to judge at every look, by reference.
 
-use super::{Member, Release, Servers, log::Log, node::Phase};
+use super::{
+    Member, Release, Servers,
+    log::Log,
+    node::{Phase, Writer},
+};
 
 /// The members and how far their log is.
 pub(in crate::sim) struct TruthView<'a> {
@@ -25,6 +29,8 @@ pub(in crate::sim) struct Process {
     pub(in crate::sim) active: bool,
     /// It runs, and could not become active.
     pub(in crate::sim) cannot_lead: bool,
+    /// It runs, but is frozen or its step-down is blocked.
+    pub(in crate::sim) hangs: bool,
     /// The last entry it has applied.
     pub(in crate::sim) applied: u64,
     /// Its release.
@@ -50,6 +56,7 @@ impl TruthView<'_> {
             in_touch: node.contact || node.leads(),
             active: node.active.is_some() && runs,
             cannot_lead: runs && (node.unfit || node.forwarding_only),
+            hangs: runs && (node.paused || node.writer == Writer::Waiting),
             applied: self.servers.volume(place).committed,
             release: node.release,
         })

@@ -90,6 +90,7 @@ mod tests {
             colours: None,
             config_changes: Vec::new(),
             client_impact: None,
+            step_down_fallback: None,
             waivers: vec![
                 Waiver::IgnoreCheck("raft.in-sync".into()),
                 Waiver::AcceptOneWay,

@@ -17,6 +17,7 @@ fn member(pod: &str, voter: bool, active: bool) -> NodeSeen {
         version: "2.6.2".to_owned(),
         active,
         cannot_lead: false,
+        hangs: false,
         applied: 100,
     }
 }

@@ -84,6 +84,7 @@ pub(super) fn active(pod: &str, version: &str, in_touch: bool) -> NodeSeen {
         version: version.to_owned(),
         active: true,
         cannot_lead: false,
+        hangs: false,
         applied: 1,
     }
 }
