@@ -4,9 +4,12 @@ use std::{path::PathBuf, str::FromStr, time::Duration};
 
 use clap::{Args, ValueEnum};
 
-use crate::model::{
-    intent::{OrderChoice, StepDownVia},
-    waiver::Waiver,
+use crate::{
+    decide::limits::STEP_DOWN_FORGOTTEN,
+    model::{
+        intent::{OrderChoice, StepDownVia},
+        waiver::Waiver,
+    },
 };
 
 use super::{access::AccessArgs, duration, reports::ReportArgs, verify::VerifyArgs};
@@ -69,6 +72,23 @@ pub struct RunArgs {
     /// operator's executor Job
     #[arg(long, value_enum, value_name = "HOW", default_value_t)]
     pub step_down_via: StepDownArg,
+    /// Evict the old leader if its step-down hangs for this long, the other voters have a
+    /// quorum and the pod is due for replacement. At least 15s; a value above 30m disables
+    /// the eviction
+    #[arg(long, value_name = "DURATION", value_parser = step_down_timeout, default_value = "30s")]
+    pub(crate) step_down_timeout: Duration,
+}
+
+/// A shorter timeout could evict a leader whose step-down is proceeding normally.
+fn step_down_timeout(text: &str) -> Result<Duration, String> {
+    let timeout = duration::parse(text)?;
+    if timeout < STEP_DOWN_FORGOTTEN {
+        return Err(format!(
+            "must be at least {}s",
+            STEP_DOWN_FORGOTTEN.as_secs()
+        ));
+    }
+    Ok(timeout)
 }
 
 /// Safety rules given up by name.

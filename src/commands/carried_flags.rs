@@ -13,7 +13,7 @@ use crate::{
         target::TargetArgs,
         verify,
     },
-    decide::limits::START_TIMEOUT,
+    decide::limits::{START_TIMEOUT, STEP_DOWN_TIMEOUT},
     event::{Event, EventKind},
     k8s::OperatorAccount as OperatorUser,
     model::{blocker::Blocker, finding::Finding, halt::Halt, shell::quoted},
@@ -49,6 +49,8 @@ pub(super) struct CarriedFlags {
     access: String,
     /// How leaders are stepped down.
     step_down: String,
+    /// How long a step-down may hang.
+    step_down_timeout: String,
     /// How long a new pod may take.
     start_timeout: String,
     /// How long the `--verify` command may take.
@@ -138,6 +140,7 @@ impl CarriedFlags {
             operator: String::new(),
             access: access.map(of_access).unwrap_or_default(),
             step_down: String::new(),
+            step_down_timeout: String::new(),
             start_timeout: String::new(),
             verify_timeout: String::new(),
             plugin: target.plugin.clone(),
@@ -153,6 +156,10 @@ impl CarriedFlags {
         let run = change.map(|change| &change.run);
         if run.is_some_and(|run| run.step_down_via == StepDownArg::Job) {
             "--step-down-via job".clone_into(&mut self.step_down);
+        }
+        let step_down_timeout = run.map(|run| run.step_down_timeout);
+        if let Some(other) = step_down_timeout.filter(|span| *span != STEP_DOWN_TIMEOUT) {
+            self.step_down_timeout = format!("--step-down-timeout {}s", other.as_secs());
         }
         let start_timeout = run.map(|run| run.start_timeout);
         if let Some(other) = start_timeout.filter(|span| *span != START_TIMEOUT) {
@@ -184,6 +191,7 @@ impl CarriedFlags {
             &self.lock,
             &self.access,
             &self.step_down,
+            &self.step_down_timeout,
             &self.start_timeout,
             &self.verify_timeout,
         ];
@@ -241,6 +249,7 @@ impl CarriedFlags {
             flags.extend(locked.then_some(&self.lock));
             flags.extend(asks_nodes.then_some(&self.access));
             flags.extend(runs.then_some(&self.step_down));
+            flags.extend(runs.then_some(&self.step_down_timeout));
             flags.extend(runs.then_some(&self.verify_timeout));
             flags.extend((runs && !says_how_long).then_some(&self.start_timeout));
         }

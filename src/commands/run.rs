@@ -146,7 +146,8 @@ async fn decided<T: Transport, C: Clock + Clone + 'static>(
         step_down: request.change.run.step_down_via.into(),
         nonce,
     };
-    let outcome = show.during(Box::pin(engine.run_with(verifier))).await;
+    let run = engine.run_with(verifier, request.change.run.step_down_timeout);
+    let outcome = show.during(Box::pin(run)).await;
     ended(show, reach, outcome)
 }
 

@@ -6,6 +6,7 @@ use futures::future::{Either, select};
 use tracing::{Instrument as _, debug_span};
 
 use crate::{
+    decide::limits::STEP_DOWN_TIMEOUT,
     event::EventKind,
     model::{
         fact::Fact,
@@ -58,11 +59,15 @@ pub struct Engine<'a, K, B, C> {
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Runs to an end. Emits every event of the run, the terminal one last.
     pub async fn run(self) -> Outcome {
-        self.run_with(None).await
+        self.run_with(None, STEP_DOWN_TIMEOUT).await
     }
 
-    /// The same, with the user's `--verify` command.
-    pub(crate) async fn run_with(mut self, verifier: Option<Verifier>) -> Outcome {
+    /// The same, with the user's `--verify` command and `--step-down-timeout`.
+    pub(crate) async fn run_with(
+        mut self,
+        verifier: Option<Verifier>,
+        step_down_timeout: Duration,
+    ) -> Outcome {
         let Ports { kube, clock, .. } = self.ports;
         let began = clock.monotonic();
         self.emit(EventKind::RunStarted {
@@ -80,6 +85,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             ..RunState::default()
         };
         run_state.history.record_before = Some(self.record_before.clone());
+        run_state.history.step_down_watch.timeout = Some(step_down_timeout);
         let holder = format!("{}/{}", self.run.holder(), self.nonce);
         let stop = self.stop.clone();
         let acquired = {
