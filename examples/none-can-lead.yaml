@@ -3,11 +3,10 @@
 # when its node is drained, and the partition brings it back with 2.6.2: three
 # healthy voters, none of which can lead.
 #
-# baoctl, awake again, does not take anything away from a cluster without a leader.
-# It says what the nodes' logs say and what ends it: one node of the new version.
+# When baoctl wakes up, it finds the cause in the servers' logs. Because the
+# irreversible upgrade was accepted, it upgrades one pod, which becomes leader.
 #
-# Ends with exit code 6, NoLeader. Type the command it prints, then
-#   baoctl resume prod -n vault
+# Ends with exit code 0. No action is required.
 name: the new version has led, and no node of it is left
 cluster: { leader: 2 }
 to: 2.7.2
@@ -20,4 +19,4 @@ faults:
     what: { freezeNode: { on: prod-2, for: 30s } }
   - when: { event: podReady, pod: prod-1, after: 50s }
     what: { drain: { on: prod-1 } }
-expect: { exit: 6, halt: NoLeader }
+expect: { exit: 0 }

@@ -28,7 +28,7 @@ use super::{
 pub use super::{
     caught_up::Reading, hung_step_down::StepDownWatch, leader_since::LeaderSince,
     member_request::MemberRequest, recent_commits::Commits, refused_eviction::Refusal,
-    step_down::StepDown, unpaused::Unpaused,
+    step_down::StepDown, stranded::Stranded, unpaused::Unpaused,
 };
 
 /// The memory of one process.
@@ -59,6 +59,8 @@ pub struct History {
     pub step_downs: Vec<StepDown>,
     /// The evidence needed to evict a leader whose step-down hangs.
     pub step_down_watch: StepDownWatch,
+    /// The evidence that no voter of the old version can lead.
+    pub stranded: Stranded,
     /// UIDs this process released, and when.
     pub released: BTreeMap<String, Duration>,
     /// The pods this process evicted, by name, each time once.
@@ -101,6 +103,7 @@ impl History {
     /// Takes one observation in.
     pub fn observe(&mut self, observed: &Observation, now: Duration) {
         self.observe_leader(observed, now);
+        self.stranded.observe(observed, now);
         if let Some(members) = observed.membership.known()
             && self.members.as_ref() != Some(members)
         {

@@ -63,6 +63,7 @@ pub mod start_steps_done;
 pub mod statefulset_step;
 mod step_down;
 pub(crate) mod storage_type;
+pub(crate) mod stranded;
 mod template;
 pub mod timeouts;
 mod unpaused;

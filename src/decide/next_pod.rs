@@ -157,7 +157,7 @@ pub(super) fn where_nobody_leads(
     Some(passed_over(workload, kind, pod, eviction))
 }
 
-fn release(
+pub(super) fn release(
     world: &World<'_>,
     workload: &Workload,
     kind: Pool,
@@ -195,7 +195,7 @@ fn release(
 }
 
 /// Whether the partition has let a pod go.
-fn is_past(workload: &Workload, pod: &Pod) -> bool {
+pub(super) fn is_past(workload: &Workload, pod: &Pod) -> bool {
     match workload.strategy {
         UpdateStrategy::RollingUpdate { partition, .. } => pod.ordinal >= partition,
         UpdateStrategy::OnDelete => false,

@@ -18,7 +18,7 @@ use super::{
     pinned_target::target_changed,
     preparing::prepare,
     published_progress::{publish, publish_meanwhile},
-    statefulset_step, template, timeouts,
+    statefulset_step, stranded, template, timeouts,
     world::World,
 };
 
@@ -70,6 +70,9 @@ fn next(world: &World<'_>) -> Decision {
     }
     if world.driver_change == DriverChange::ToOperator {
         return hand_over::next(world, cluster);
+    }
+    if let Some(decision) = stranded::next(world) {
+        return decision;
     }
     for kind in [Pool::ReadReplicas, Pool::Voters] {
         match statefulset_step::next(world, kind) {

@@ -19,6 +19,13 @@ const PREVIOUS: &str = "previous: ";
 /// A server prints this once its seal, storage and listeners are set up.
 const STARTED: &str = "==> OpenBao server started!";
 const STEP_DOWN_QUEUED: &str = "an earlier step-down is queued and never carried out";
+/// Part of the error with which an old server fails to become active.
+pub(crate) const NEWER_HAS_LED: &str = "failed to load response wrapping policy";
+
+/// Whether a server logged that it cannot lead because a newer version has.
+pub(super) fn shows_newer_leader(line: &str) -> bool {
+    can_be_a_failure(line) && line.contains(NEWER_HAS_LED) && line.contains("check-and-set")
+}
 
 /// The newest cause that a log names.
 #[must_use]
@@ -139,19 +146,17 @@ fn startup_error(line: &str) -> Option<&'static str> {
 
 fn runtime_error(line: &str) -> Option<&'static str> {
     let says = |text: &str| line.contains(text);
-    Some(
-        if says("failed to load response wrapping policy") && says("check-and-set") {
-            "a newer version has led since, and this one cannot lead any more"
-        } else if says("manual step-down operation already queued") {
-            STEP_DOWN_QUEUED
-        } else if says("failed to setup audit table") {
-            "an audit device cannot be set up"
-        } else if line.trim_start().starts_with("panic: ") {
-            "the server panicked"
-        } else {
-            return None;
-        },
-    )
+    Some(if shows_newer_leader(line) {
+        "a newer version has led since, and this one cannot lead any more"
+    } else if says("manual step-down operation already queued") {
+        STEP_DOWN_QUEUED
+    } else if says("failed to setup audit table") {
+        "an audit device cannot be set up"
+    } else if line.trim_start().starts_with("panic: ") {
+        "the server panicked"
+    } else {
+        return None;
+    })
 }
 
 #[cfg(test)]

@@ -28,6 +28,7 @@ mod reconcile;
 mod run_state;
 mod stop;
 mod stopwatch;
+mod stranded;
 mod survey;
 mod unpaused;
 mod verification;

@@ -7,7 +7,8 @@ use futures::future::select;
 use crate::{
     decide::{
         Decision, heirs, hung_step_down, one_way_door, operation_lock::is_only_locked, requeue,
-        rolling, safe_point, timeouts, versions::is_one_way, voters_from_logs::learn, world::World,
+        rolling, safe_point, stranded, timeouts, versions::is_one_way, voters_from_logs::learn,
+        world::World,
     },
     event::EventKind,
     model::{
@@ -24,7 +25,7 @@ use crate::{
 
 use super::{
     Kube, lease::Ownership, observe::candidates, outcome::End, reconcile::Engine,
-    run_state::RunState, stop::StopReason, voters_from_logs::listed,
+    run_state::RunState, stop::StopReason, stranded::log_lines, voters_from_logs::listed,
 };
 
 /// How often a direct read replaces the watches' copy while the run waits: a
@@ -196,6 +197,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     }
 
     async fn decide(&self, run_state: &mut RunState, observed: &mut Observation) -> Decision {
+        if stranded::needs_logs(&self.world(run_state, observed)) {
+            let lines = Box::pin(log_lines(&self.ports.kube, observed)).await;
+            let now = self.ports.clock.monotonic();
+            run_state.history.stranded.read_logs(&lines, now);
+        }
         let mut decision = rolling::decide(&self.world(run_state, observed));
         let pods = heirs::to_be_asked(&decision);
         if !pods.is_empty() {
@@ -214,8 +220,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if run_state.verifier.is_some() {
             decision = Box::pin(self.verified(run_state, observed, decision)).await;
         }
-        if let Some(message) = hung_step_down::warning(&self.world(run_state, observed), &decision)
-        {
+        let world = self.world(run_state, observed);
+        let warning = hung_step_down::warning(&world, &decision)
+            .or_else(|| stranded::warning(&world, &decision));
+        if let Some(message) = warning {
             Box::pin(self.warn_once(run_state, message)).await;
         }
         let now = self.ports.clock.monotonic();

@@ -178,8 +178,8 @@ pub trait Workloads {
     /// container, or of another one where that is to blame.
     async fn evidence(&self, pod: &Pod, container: Option<&OtherContainer>) -> PodEvidence;
 
-    /// The last lines of OpenBao's log that contain a text. None where it cannot be
-    /// read: they only explain.
+    /// The last lines of OpenBao's log that contain a text. Empty if the log cannot be
+    /// read.
     async fn log_lines(&self, pod: &Pod, text: &str) -> Vec<String>;
 
     /// The warnings about an object, newest first. Without any where they cannot

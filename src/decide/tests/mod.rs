@@ -25,6 +25,7 @@ mod restart;
 mod reverse_ordinal;
 mod sequence;
 mod set_image;
+mod stranded;
 mod template;
 mod timeouts;
 mod trouble;

@@ -22,7 +22,7 @@ impl Oracle {
         // taking it can only help.
         let carries = before.nodes.iter().any(NodeSeen::leads) || !before.never_ran(pod);
         let blocks_election = self.blocks_election(pod, before, now);
-        let carries = carries && !blocks_election;
+        let carries = carries && !blocks_election && !self.is_stranded(before);
         // S2: all others carry the quorum while this one is away.
         let unfit: Vec<String> = before
             .nodes
@@ -123,6 +123,14 @@ impl Oracle {
             since.is_none_or(|since| now.since(*since) <= FRESH)
         };
         asked && hangs && others().filter(is_up).count() > voters().count() / 2
+    }
+
+    /// Whether all voters are up, but run a version that can no longer lead.
+    fn is_stranded(&self, before: &View) -> bool {
+        let mut voters = before.nodes.iter().filter(|node| node.voter);
+        before.door_is_shut
+            && !self.back
+            && voters.all(|node| node.serving && !node.active && node.version != self.tag)
     }
 
     pub(super) fn partition(&mut self, from: u32, to: u32, before: &View, now: SimTime) {

@@ -64,7 +64,7 @@ const RULES: &[Rule] = &[
     Rule {
         id: "S5",
         of: Of::Both,
-        says: "no pod is let go while there is no leader, except one that never ran or whose step-down hangs",
+        says: "no pod is let go while there is no leader, unless it never ran, its step-down hangs, or no voter's version can lead",
         unjudged: None,
     },
     Rule {

@@ -1,0 +1,76 @@
+//! All voters run the old version, and none of them can lead.
+
+use super::*;
+use crate::{
+    decide::stranded::needs_logs,
+    model::{halt::HaltReason, waiver::Waiver},
+};
+
+const CAUSE: &str = "2026-11-24T10:00:00.000Z [ERROR] core: post-unseal setup failed: error=\"failed to load response wrapping policy: check-and-set parameter did not match the current version\"";
+
+fn leaderless(seconds: u64, log: &str) -> Example {
+    let mut world = Example::under_way("2.6.2", Order::LeaderLast);
+    world.run.waivers.push(Waiver::AcceptOneWay);
+    world.claims(0, false);
+    world.observed.membership = Fact::Unknown("no leader is agreed on".to_owned());
+    world.pass(Duration::ZERO);
+    world.pass(Duration::from_secs(seconds));
+    world
+        .history
+        .stranded
+        .read_logs(&[log.to_owned()], world.now);
+    world
+}
+
+#[track_caller]
+fn assert_halts(mut world: Example) {
+    assert!(matches!(world.behind_holds(), Decision::Wait { .. }));
+    world.pass(Duration::from_secs(120));
+    let decision = world.decide();
+    assert!(
+        matches!(&decision, Decision::Halt(halt) if halt.reason == HaltReason::NoLeader),
+        "{decision:?}"
+    );
+}
+
+#[test]
+fn the_highest_pod_is_released_after_the_point_of_no_return_is_recorded() {
+    assert_eq!(codes(&leaderless(19, CAUSE).decide()), ["NoLeader"]);
+    let mut world = leaderless(20, CAUSE);
+    let release = world.behind_holds();
+    assert_eq!(released(&release), ("prod-2", ReleaseBy::Partition(2)));
+    assert_eq!(
+        world.run.newest_active,
+        Some(world.run.target.version.clone())
+    );
+}
+
+#[test]
+fn the_halt_remains_without_consent_or_evidence() {
+    let changes: [fn(&mut Example); 5] = [
+        |world| world.run.waivers.clear(),
+        |world| world.run.until_no_return = true,
+        |world| world.silent(1),
+        |world| world.observed.disruptions_allowed = Fact::Known(Some(0)),
+        |world| world.observed.disruptions_allowed = Fact::Unknown("timeout".to_owned()),
+    ];
+    for change in changes {
+        let mut world = leaderless(20, CAUSE);
+        change(&mut world);
+        assert_halts(world);
+    }
+    let canceled = CAUSE.replace("check-and-set", "context canceled");
+    let audit =
+        r#"{"type":"response","error":"failed to load response wrapping policy: check-and-set"}"#;
+    for log in ["", &canceled, audit] {
+        assert_halts(leaderless(20, log));
+    }
+}
+
+#[test]
+fn the_logs_are_searched_every_ten_seconds() {
+    let mut world = leaderless(20, "");
+    assert!(!needs_logs(&world.world()));
+    world.pass(Duration::from_secs(10));
+    assert!(needs_logs(&world.world()));
+}
