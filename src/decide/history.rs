@@ -288,6 +288,7 @@ impl History {
             | Action::WritePhase { .. }
             | Action::EmptySelfInit
             | Action::CreateConfig { .. }
+            | Action::WriteVoterConfig { .. }
             | Action::CreateStatefulSet { .. }
             | Action::RunHook { .. }
             | Action::DeleteHook { .. }

@@ -188,6 +188,13 @@ impl Draft<'_> {
                 colours.blue.config_map(self.cluster)
             ),
         );
+        self.write(
+            "configure green's servers to join as voters; no pod restarts",
+            format!(
+                "configmap/{} config.hcl",
+                colours.green.config_map(self.cluster)
+            ),
+        );
         self.rest();
     }
 

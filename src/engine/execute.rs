@@ -119,6 +119,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
             Action::WritePhase { .. }
             | Action::EmptySelfInit
             | Action::CreateConfig { .. }
+            | Action::WriteVoterConfig { .. }
             | Action::CreateStatefulSet { .. }
             | Action::RunHook { .. }
             | Action::DeleteHook { .. }

@@ -6,6 +6,7 @@ use crate::{
         blue_green_run::BlueGreenRun,
         cluster::Cluster,
         colour_parts::ColourParts,
+        config_file::ConfigFile,
         green::{self, Green, GreenError},
         observation::Observation,
         record::RunRecord,
@@ -47,6 +48,12 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
             Action::CreateConfig { revision } => {
                 let text = green_config(cluster, colours, parts)?;
                 kube.make_config(cluster, revision, &text, mode).await?;
+            }
+            Action::WriteVoterConfig { revision } => {
+                let file = known(config_of(parts, colours, revision), "the configuration")?;
+                let text = green::voter_config(&file.text, &cluster.reference.name);
+                let text = known(text.as_ref(), "the configuration")?;
+                kube.update_config(file, text, mode).await?;
             }
             Action::CreateStatefulSet { revision, image } => {
                 let set = self
@@ -98,12 +105,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                             .await?;
                     }
                     ColourPart::ConfigMap => {
-                        let file = if is_green {
-                            &parts.green_config
-                        } else {
-                            &parts.blue_config
-                        };
-                        let file = known(file.as_ref(), "the configuration")?;
+                        let file = known(config_of(parts, colours, revision), "the configuration")?;
                         kube.delete_config(file, mode).await?;
                     }
                     ColourPart::Volumes => {
@@ -164,6 +166,18 @@ fn green_config(
     match known(text.as_ref(), "blue's configuration")? {
         Ok(text) => Ok(text.clone()),
         Err(error) => Err(unlike(error)),
+    }
+}
+
+fn config_of<'a>(
+    parts: &'a ColourParts,
+    colours: &BlueGreenRun,
+    revision: &Revision,
+) -> Option<&'a ConfigFile> {
+    if *revision == colours.green {
+        parts.green_config.as_ref()
+    } else {
+        parts.blue_config.as_ref()
     }
 }
 

@@ -63,6 +63,7 @@ impl Stopwatch {
             | Action::WritePhase { .. }
             | Action::EmptySelfInit
             | Action::CreateConfig { .. }
+            | Action::WriteVoterConfig { .. }
             | Action::CreateStatefulSet { .. }
             | Action::ChangeMember { .. }
             | Action::RunHook { .. }

@@ -251,9 +251,18 @@ impl<C: Clock + 'static> Colours for Kube<C> {
     }
 
     async fn empty_self_init(&self, file: &ConfigFile, mode: WriteMode) -> Result<(), PortError> {
+        self.update_config(file, "", mode).await
+    }
+
+    async fn update_config(
+        &self,
+        file: &ConfigFile,
+        text: &str,
+        mode: WriteMode,
+    ) -> Result<(), PortError> {
         let version = Some(file.resource_version.0.as_str());
         let object = self.config_map(&file.name, file.maintenance, version);
-        let body = json!({ "data": { CONFIG: "" } });
+        let body = json!({ "data": { CONFIG: text } });
         self.write_locked::<Value>(&object, Patch::Merge, body, mode)
             .await
             .map(drop)

@@ -123,6 +123,11 @@ pub enum Action {
         /// Green's revision.
         revision: Revision,
     },
+    /// Replace the configuration with which green joined by that of a regular voter.
+    WriteVoterConfig {
+        /// The revision that serves.
+        revision: Revision,
+    },
     /// Make green's StatefulSet.
     CreateStatefulSet {
         /// Green's revision.

@@ -51,6 +51,9 @@ impl fmt::Display for Action {
             },
             Self::EmptySelfInit => f.write_str("empty the self-init content"),
             Self::CreateConfig { revision } => write!(f, "create the ConfigMap of {revision}"),
+            Self::WriteVoterConfig { revision } => {
+                write!(f, "write the voter configuration of {revision}")
+            }
             Self::CreateStatefulSet { revision, image } => {
                 write!(f, "create the StatefulSet of {revision} with {image}")
             }

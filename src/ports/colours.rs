@@ -121,6 +121,19 @@ pub trait Colours {
     /// Conditional on the resourceVersion of `file`.
     async fn empty_self_init(&self, file: &ConfigFile, mode: WriteMode) -> Result<(), PortError>;
 
+    /// Replaces the text of a configuration. Conditional on the resourceVersion of `file`.
+    async fn update_config(
+        &self,
+        file: &ConfigFile,
+        _text: &str,
+        _mode: WriteMode,
+    ) -> Result<(), PortError> {
+        Err(PortError::Other(format!(
+            "this adapter cannot update configmap {}",
+            file.name
+        )))
+    }
+
     /// Sets the number of pods. Conditional on the resourceVersion of
     /// `workload`.
     async fn scale(

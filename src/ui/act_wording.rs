@@ -72,6 +72,9 @@ pub(super) fn done(action: &Action) -> Option<String> {
         }
         Action::EmptySelfInit => "self-init content emptied".to_owned(),
         Action::CreateConfig { revision } => format!("ConfigMap of {revision} made"),
+        Action::WriteVoterConfig { revision } => {
+            format!("ConfigMap of {revision} updated: servers now join as voters")
+        }
         Action::CreateStatefulSet { revision, .. } => format!("StatefulSet of {revision} made"),
         Action::RunHook { image } => format!("pre-promotion hook {image} started"),
         Action::DeleteHook { job, .. } => format!("Job {job} deleted"),

@@ -8,6 +8,7 @@ use crate::model::{
     blocker::Blocker,
     blue_green::{BlueGreenPhase, BlueGreenStatus},
     cluster::Cluster,
+    green,
     workload::Workload,
 };
 
@@ -126,6 +127,10 @@ fn stopping(set: &Workload) -> Decision {
 /// The colour that rose is the cluster's; what is left is the version that is
 /// current, what is left of the other, and the resource itself.
 pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) -> Decision {
+    // Before any wait for pods: with the old configuration, an empty server cannot rejoin.
+    if let Some(action) = voter_config(cluster, colours) {
+        return Decision::Act(action);
+    }
     let version = world.run.target.version.to_string();
     if !at_rest_with(cluster, &version) {
         // Every pod of the colour that rose is fine in this one observation, and
@@ -167,4 +172,14 @@ pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) 
         return delete(ColourPart::Volumes);
     }
     hook::cleared(world).unwrap_or(Decision::Act(Action::Relinquish))
+}
+
+/// Green was created to join blue's pods as a non-voter. The operator corrects that once it
+/// runs, but it may stay paused or absent. Servers read the file only when their pod starts, and
+/// the pod template does not change, so no pod restarts.
+fn voter_config(cluster: &Cluster, colours: &Colours<'_>) -> Option<Action> {
+    let file = colours.config(&colours.rising)?;
+    green::voter_config(&file.text, &cluster.reference.name).map(|_| Action::WriteVoterConfig {
+        revision: colours.rising.revision.clone(),
+    })
 }

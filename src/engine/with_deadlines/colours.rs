@@ -162,6 +162,16 @@ impl<P: Colours, C: Clock> Colours for WithDeadlines<'_, P, C> {
         .await
     }
 
+    async fn update_config(
+        &self,
+        file: &ConfigFile,
+        text: &str,
+        mode: WriteMode,
+    ) -> Result<(), PortError> {
+        let update = self.port.update_config(file, text, mode);
+        within(self.clock, self.api, update).await
+    }
+
     async fn retain_volumes(&self, workload: &Workload, mode: WriteMode) -> Result<(), PortError> {
         within(
             self.clock,

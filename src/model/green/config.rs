@@ -20,22 +20,13 @@ const SETTINGS: [(&str, &str); 2] = [
 ///
 /// Blue's configuration does not have the operator's form.
 pub fn config(text: &str, cluster: &str, blue: &Revision) -> Result<String, GreenError> {
-    let lines: Vec<&str> = text.split('\n').collect();
-    let mut stanzas = (0..lines.len()).filter(|at| lines[*at] == "storage \"raft\" {");
-    let (Some(start), None) = (stanzas.next(), stanzas.next()) else {
-        return Err(GreenError::Storage);
-    };
-    let end = (start..lines.len())
-        .find(|at| lines[*at] == "}")
-        .ok_or(GreenError::Storage)?;
-    // Settings come before blocks.
-    let blocks = (start + 1..end)
-        .find(|at| lines[*at].ends_with('{'))
-        .ok_or(GreenError::Join)?;
-    let mut settings = Vec::new();
-    for (at, line) in lines.iter().enumerate().take(blocks).skip(start + 1) {
-        settings.push(setting(line).ok_or(GreenError::Line { line: at + 1 })?);
-    }
+    let Stanza {
+        lines,
+        start,
+        blocks,
+        end,
+        mut settings,
+    } = Stanza::find(text)?;
     for (name, _) in SETTINGS {
         if settings.iter().any(|(present, _)| *present == name) {
             return Err(GreenError::Present(name));
@@ -43,12 +34,7 @@ pub fn config(text: &str, cluster: &str, blue: &Revision) -> Result<String, Gree
     }
     settings.extend(SETTINGS);
 
-    let mut green: Vec<String> = lines[..=start].iter().map(|line| (*line).into()).collect();
-    let width = settings.iter().map(|(name, _)| name.len()).max();
-    let width = width.unwrap_or_default();
-    for (name, value) in settings {
-        green.push(format!("  {name:width$} = {value}"));
-    }
+    let mut green = with_settings(&lines[..=start], &settings);
     let mut joins = 0;
     for (at, line) in lines.iter().enumerate().take(end).skip(blocks) {
         if line.trim_start().starts_with("auto_join ") {
@@ -63,6 +49,77 @@ pub fn config(text: &str, cluster: &str, blue: &Revision) -> Result<String, Gree
     }
     green.extend(lines[end..].iter().map(|line| (*line).to_owned()));
     Ok(green.join("\n"))
+}
+
+/// The inverse of [`config`]: what the operator renders once green is the only set of voters.
+/// `None` if the text is not a configuration for joining blue as a non-voter.
+pub(crate) fn voter_config(text: &str, cluster: &str) -> Option<String> {
+    let mut stanza = Stanza::find(text).ok()?;
+    let is_green = stanza.settings.contains(&SETTINGS[0]);
+    stanza.settings.retain(|it| !SETTINGS.contains(it));
+    let mut voter = with_settings(&stanza.lines[..=stanza.start], &stanza.settings);
+    let (blocks, rest) = stanza.lines[stanza.blocks..].split_at(stanza.end - stanza.blocks);
+    let joining_all = |line: &&str| without_revision(line, cluster).unwrap_or((*line).to_owned());
+    voter.extend(blocks.iter().map(joining_all));
+    voter.extend(rest.iter().map(|line| (*line).to_owned()));
+    is_green.then(|| voter.join("\n"))
+}
+
+/// The inverse of [`joining`].
+fn without_revision(line: &str, cluster: &str) -> Option<String> {
+    let all = format!("label_selector=\\\"openbao.org/cluster={cluster}");
+    let (before, after) = line.split_once(&format!("{all},{}=", Revision::LABEL))?;
+    let after = after.trim_start_matches(|c: char| c.is_ascii_alphanumeric());
+    Some(format!("{before}{all}{after}"))
+}
+
+/// The Raft storage stanza within the lines of a configuration.
+struct Stanza<'a> {
+    lines: Vec<&'a str>,
+    /// The index of its opening line.
+    start: usize,
+    /// The index of its first nested block.
+    blocks: usize,
+    /// The index of its closing line.
+    end: usize,
+    settings: Vec<(&'a str, &'a str)>,
+}
+
+impl<'a> Stanza<'a> {
+    fn find(text: &'a str) -> Result<Self, GreenError> {
+        let lines: Vec<&str> = text.split('\n').collect();
+        let mut stanzas = (0..lines.len()).filter(|at| lines[*at] == "storage \"raft\" {");
+        let (Some(start), None) = (stanzas.next(), stanzas.next()) else {
+            return Err(GreenError::Storage);
+        };
+        let end = (start..lines.len())
+            .find(|at| lines[*at] == "}")
+            .ok_or(GreenError::Storage)?;
+        // Settings come before blocks.
+        let blocks = (start + 1..end)
+            .find(|at| lines[*at].ends_with('{'))
+            .ok_or(GreenError::Join)?;
+        let mut settings = Vec::new();
+        for (at, line) in lines.iter().enumerate().take(blocks).skip(start + 1) {
+            settings.push(setting(line).ok_or(GreenError::Line { line: at + 1 })?);
+        }
+        Ok(Self {
+            lines,
+            start,
+            blocks,
+            end,
+            settings,
+        })
+    }
+}
+
+/// Appends the settings to `head`, aligned as the operator aligns them.
+fn with_settings(head: &[&str], settings: &[(&str, &str)]) -> Vec<String> {
+    let width = settings.iter().map(|(name, _)| name.len()).max();
+    let width = width.unwrap_or_default();
+    let aligned = |(name, value): &(&str, &str)| format!("  {name:width$} = {value}");
+    let head = head.iter().map(|line| (*line).to_owned());
+    head.chain(settings.iter().map(aligned)).collect()
 }
 
 /// One setting on one line.
@@ -122,6 +179,33 @@ service_registration "kubernetes" {
 }
 "#;
         assert_eq!(made(BLUE).as_deref(), Ok(expected));
+    }
+
+    #[test]
+    fn the_voter_configuration_is_the_one_that_green_was_made_from() {
+        let recorded =
+            include_str!("../../../tests/it/fixtures/operator/bg-at-rest-2.6.2/configmaps.yaml");
+        let recorded: serde_yaml::Value = serde_yaml::from_str(recorded).expect("YAML");
+        let maps = recorded
+            .get("items")
+            .unwrap_or(&recorded)
+            .as_sequence()
+            .expect("a list");
+        let mut texts = maps
+            .iter()
+            .filter_map(|map| map["data"]["config.hcl"].as_str());
+        let recorded = texts
+            .find(|text| text.contains("retry_join"))
+            .expect("a configuration");
+        let tuned = BLUE.replace(
+            "  path    = \"/bao/data\"\n  node_id =",
+            "  performance_multiplier = 2\n  node_id                =",
+        );
+        for blue in [BLUE, recorded, &tuned] {
+            let green = made(blue).expect("green");
+            assert_eq!(voter_config(&green, "prod").as_deref(), Some(blue));
+            assert_eq!(voter_config(blue, "prod"), None);
+        }
     }
 
     #[test]

@@ -4,6 +4,7 @@
 mod consecutive_runs;
 mod hook;
 mod retention;
+mod voter_config;
 
 use std::time::Duration;
 

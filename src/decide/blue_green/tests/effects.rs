@@ -39,6 +39,11 @@ impl Stage {
                 let text = text.expect("blue's").expect("the operator's form");
                 self.parts().green_config = Some(file("green", &text));
             }
+            Action::WriteVoterConfig { .. } => {
+                let file = self.parts().green_config.as_mut().expect("green's");
+                file.text =
+                    crate::model::green::voter_config(&file.text, "prod").expect("a change");
+            }
             Action::CreateStatefulSet { .. } => self.green_comes_up(),
             Action::ChangeMember { member, change, .. } => match change {
                 MemberChange::Promote | MemberChange::Demote => {

@@ -43,6 +43,7 @@ fn the_whole_way_in_this_order() {
         format!("remove prod-{blue}-2"),
         format!("scale the StatefulSet of {blue} to none"),
         "write phase Idle".to_owned(),
+        format!("write the voter configuration of {green}"),
         "write the status at rest".to_owned(),
         format!("delete the StatefulSet of {blue}"),
         format!("delete the ConfigMap of {blue}"),
