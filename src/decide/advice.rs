@@ -15,7 +15,7 @@ use crate::model::{
 };
 
 use super::{
-    another_target, blocked_eviction, blue_green, config_advice, heirs, idle,
+    another_target, blocked_eviction, blue_green, config_advice, heirs, hung_step_down, idle,
     in_the_way::{give_vote, in_the_way},
     leadership, one_way_door,
     out_of_service::out_of_service,
@@ -235,6 +235,12 @@ pub fn advice(
             lines.extend(config_advice::steps(halt, cluster, run, &resume));
         }
         HaltReason::NoLeader => {
+            if let Some(pod) = hung_step_down::suspect(run, observed) {
+                let (pod, namespace) = (&pod.pod.name, &cluster.namespace);
+                lines.push(format!(
+                    "{pod} does not respond, but the other voters still follow it. If clients cannot write, restart it: kubectl -n {namespace} delete pod {pod}"
+                ));
+            }
             lines.extend(out_of_service(halt, observed));
             lines.push(format!("to go on once that is mended: {resume}"));
         }

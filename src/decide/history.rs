@@ -26,9 +26,9 @@ use super::{
     limits::STEP_DOWN_FORGOTTEN, operator_idle::fingerprint,
 };
 pub use super::{
-    caught_up::Reading, hung_step_down::StepDownWatch, leader_since::LeaderSince,
-    member_request::MemberRequest, recent_commits::Commits, refused_eviction::Refusal,
-    step_down::StepDown, stranded::Stranded, unpaused::Unpaused,
+    caught_up::Reading, leader_since::LeaderSince, member_request::MemberRequest,
+    outage_watch::OutageWatch, recent_commits::Commits, refused_eviction::Refusal,
+    step_down::StepDown, step_down_watch::StepDownWatch, unpaused::Unpaused,
 };
 
 /// The memory of one process.
@@ -60,7 +60,7 @@ pub struct History {
     /// The evidence needed to evict a leader whose step-down hangs.
     pub step_down_watch: StepDownWatch,
     /// The evidence that no voter of the old version can lead.
-    pub stranded: Stranded,
+    pub stranded: OutageWatch,
     /// UIDs this process released, and when.
     pub released: BTreeMap<String, Duration>,
     /// The pods this process evicted, by name, each time once.

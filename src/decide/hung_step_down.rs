@@ -14,7 +14,7 @@ use crate::model::{
     blocker::Blocker,
     fact::Fact,
     intent::DriverChange,
-    names::{PodRef, Pool},
+    names::Pool,
     observation::Observation,
     raft,
     record::RunRecord,
@@ -29,37 +29,6 @@ use super::{
 /// How long the leader must have been unresponsive. One failed request is not enough, for
 /// example right after baoctl was suspended.
 const SILENT_FOR: Duration = Duration::from_secs(5);
-
-/// What this process knows about its latest step-down.
-#[derive(Debug, Clone, Default)]
-pub struct StepDownWatch {
-    /// The value of `--step-down-timeout`; the default if `None`.
-    pub(crate) timeout: Option<Duration>,
-    /// UIDs of the pods that had caught up when the step-down was sent.
-    caught_up: BTreeSet<String>,
-    /// Since when the leader has not responded to `sys/leader`.
-    silent_since: Option<Duration>,
-}
-
-impl StepDownWatch {
-    pub(super) fn start(&mut self, caught_up: BTreeSet<String>) {
-        self.caught_up = caught_up;
-        self.silent_since = None;
-    }
-
-    pub(super) fn observe(&mut self, leader: &PodRef, observed: &Observation, now: Duration) {
-        let node = observed.node(&leader.name);
-        if node.is_some_and(|node| node.leader.known().is_none()) {
-            self.silent_since.get_or_insert(now);
-        } else {
-            self.silent_since = None;
-        }
-    }
-
-    fn timeout(&self) -> Duration {
-        self.timeout.unwrap_or(STEP_DOWN_TIMEOUT)
-    }
-}
 
 /// The next step towards evicting the hung leader. `None` if the ordinary wait applies.
 pub(super) fn next(world: &World<'_>) -> Option<Decision> {
@@ -85,7 +54,7 @@ pub(super) fn in_plan(run: &RunRecord, observed: &Observation) -> Option<String>
     };
     applies.then(|| {
         format!(
-            "if the step-down hangs for --step-down-timeout (default {}s), evict the old leader, \
+            "if the step-down exceeds --step-down-timeout (default {}s), evict the old leader, \
              provided that the other voters have a quorum",
             STEP_DOWN_TIMEOUT.as_secs()
         )
@@ -118,6 +87,30 @@ pub(crate) fn warning(world: &World<'_>, decision: &Decision) -> Option<String> 
         pod.pod.name,
         world.history.step_down_watch.timeout().as_secs()
     ))
+}
+
+/// After a `NoLeader` halt: the last old pod, if it runs but does not respond while the upgraded
+/// voters name it as their leader. An earlier process's step-down may hang there.
+pub(super) fn suspect<'a>(run: &RunRecord, observed: &'a Observation) -> Option<&'a Pod> {
+    let set = observed
+        .voters
+        .known()
+        .filter(|_| run.blue_green.is_none())?;
+    let answer = |pod: &Pod| observed.node(&pod.pod.name)?.leader.known();
+    let (old, new): (Vec<&Pod>, Vec<&Pod>) =
+        (set.pods.iter()).partition(|pod| !gates::is_new(pod, set, run));
+    let [pod] = old[..] else {
+        return None;
+    };
+    let follows = |other: &&&Pod| {
+        let named = answer(other).and_then(|it| leadership::pod_named_by(it, observed));
+        named.is_some_and(|named| named.pod == pod.pod)
+    };
+    let hangs = matches!(pod.container, ContainerState::Running { .. })
+        && !pod.terminating
+        && answer(pod).is_none();
+    let has_quorum = new.iter().filter(follows).count() >= raft::quorum(set.replicas as usize);
+    (hangs && has_quorum).then_some(pod)
 }
 
 /// The leader whose step-down has timed out, while no server is active.

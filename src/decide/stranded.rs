@@ -10,48 +10,18 @@ use crate::model::{
     action::Action,
     intent::DriverChange,
     names::Pool,
-    observation::Observation,
     record::RunRecord,
     waiver::Waiver,
     workload::{Pod, Workload},
 };
 
-use super::{Decision, leadership, next_pod, one_way_door, server_log, world::World};
+use super::{Decision, next_pod, one_way_door, world::World};
 
 /// How long the cluster must have had no leader. The slowest measured election took 18.9 s (O30).
 const LEADERLESS_FOR: Duration = Duration::from_secs(20);
 
 /// The minimum time between two searches of the logs.
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
-
-/// What this process has observed of such an outage.
-#[derive(Debug, Clone, Default)]
-pub struct Stranded {
-    /// Since when no server has claimed to be active.
-    leaderless_since: Option<Duration>,
-    /// When the logs were last searched during this outage.
-    logs_read_at: Option<Duration>,
-    /// A server logged that a newer version has led.
-    confirmed: bool,
-}
-
-impl Stranded {
-    pub(super) fn observe(&mut self, observed: &Observation, now: Duration) {
-        if leadership::claimants(observed).next().is_some() {
-            *self = Self::default();
-        } else {
-            self.leaderless_since.get_or_insert(now);
-        }
-    }
-
-    /// Takes in the log lines that contain [`server_log::NEWER_HAS_LED`].
-    pub(crate) fn read_logs(&mut self, lines: &[String], now: Duration) {
-        self.logs_read_at = Some(now);
-        self.confirmed = lines
-            .iter()
-            .any(|line| server_log::shows_newer_leader(line));
-    }
-}
 
 /// Whether the decision depends on the servers' logs, and they were not searched recently.
 pub(crate) fn needs_logs(world: &World<'_>) -> bool {
