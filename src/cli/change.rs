@@ -4,12 +4,9 @@ use std::{path::PathBuf, str::FromStr, time::Duration};
 
 use clap::{Args, ValueEnum};
 
-use crate::{
-    decide::limits::STEP_DOWN_FORGOTTEN,
-    model::{
-        intent::{OrderChoice, StepDownVia},
-        waiver::Waiver,
-    },
+use crate::model::{
+    intent::{OrderChoice, StepDownVia},
+    waiver::Waiver,
 };
 
 use super::{access::AccessArgs, duration, reports::ReportArgs, verify::VerifyArgs};
@@ -82,11 +79,8 @@ pub struct RunArgs {
 /// A shorter timeout could evict a leader whose step-down is proceeding normally.
 fn step_down_timeout(text: &str) -> Result<Duration, String> {
     let timeout = duration::parse(text)?;
-    if timeout < STEP_DOWN_FORGOTTEN {
-        return Err(format!(
-            "must be at least {}s",
-            STEP_DOWN_FORGOTTEN.as_secs()
-        ));
+    if timeout < Duration::from_secs(15) {
+        return Err("must be at least 15s".to_owned());
     }
     Ok(timeout)
 }

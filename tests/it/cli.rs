@@ -170,6 +170,14 @@ fn the_default_of_a_flag_is_what_the_rules_say() {
 }
 
 #[test]
+fn a_step_down_timeout_that_a_normal_step_down_could_exceed_is_rejected() {
+    let parse =
+        |value| Cli::of(&["baoctl", "resume", "--step-down-timeout", value].map(Into::into));
+    assert!(parse("14s").is_err());
+    assert!(parse("15s").is_ok());
+}
+
+#[test]
 fn a_reader_that_goes_away_is_no_panic() {
     let mut child = Command::new(env!("CARGO_BIN_EXE_baoctl"))
         .args(["completions", "zsh"])

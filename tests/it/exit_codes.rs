@@ -76,7 +76,9 @@ fn each_code_of_the_table_is_one_that_the_process_ends_with() {
                    what: { answer: { status: 403, times: 100000 } }\nexpect: { exit: 9 }\n";
     let warned = "preflight prod -n vault --to 2.6.2 --only version --fail-on warn";
     let halted = "rehearse rolling --scenario examples/image-missing.yaml";
-    let at_risk = "rehearse rolling --scenario examples/none-can-lead.yaml";
+    let no_quorum = "faults:\n\
+                     - when: { event: podDone }\n  what: { freezeNode: { on: prod-0, for: 1h } }\n\
+                     - when: { event: podDone }\n  what: { freezeNode: { on: prod-1, for: 1h } }\n";
     let too_long = "rehearse rolling --to 2.7.2 --seeds 0..1000000 --timeout 1s";
     let ends: Vec<(ExitCode, Ended<'_>)> = vec![
         (ExitCode::Ok, Box::new(|| alone("version"))),
@@ -88,7 +90,10 @@ fn each_code_of_the_table_is_one_that_the_process_ends_with() {
         ),
         (ExitCode::PreflightWarned, Box::new(|| asked(warned))),
         (ExitCode::Halted, Box::new(|| alone(halted))),
-        (ExitCode::HaltedAtRisk, Box::new(|| alone(at_risk))),
+        (
+            ExitCode::HaltedAtRisk,
+            Box::new(|| rehearsed("at-risk", no_quorum)),
+        ),
         (ExitCode::Paused, Box::new(paused)),
         (ExitCode::Declined, Box::new(undecided)),
         (ExitCode::Locked, Box::new(|| rehearsed("locked", refused))),

@@ -123,6 +123,19 @@ fn how_a_run_is_to_go_is_said_again_to_whoever_goes_on() {
     }
 }
 
+#[test]
+fn only_a_step_down_timeout_other_than_the_default_is_carried() {
+    let (upgrade, resume) = (
+        "baoctl upgrade rolling prod -n vault",
+        "baoctl resume prod -n vault",
+    );
+    assert_eq!(typed(upgrade).text(resume), resume);
+    assert_eq!(
+        typed(&format!("{upgrade} --step-down-timeout 2m")).text(resume),
+        format!("{resume} --step-down-timeout 120s")
+    );
+}
+
 /// A key that is typed into another cluster's pod is lost to both.
 #[test]
 fn keys_are_asked_for_where_the_run_is() {

@@ -11,6 +11,8 @@ mod event_tap;
 mod file;
 #[cfg(test)]
 mod least_role;
+#[cfg(test)]
+mod outages;
 mod parallel;
 mod play;
 mod process;

@@ -56,10 +56,10 @@ fn each_failed_gate_keeps_the_pod_and_is_reported() {
     let cases: [(&str, Change); 9] = [
         ("quorum", |world| world.silent(1)),
         ("quorum", |world| {
-            world.voters_mut().pods[1].pod.uid.push_str("-again")
+            world.voters_mut().pods[1].pod.uid.push_str("-again");
         }),
         ("quorum", |world| {
-            world.voters_mut().pods[1].terminating = true
+            world.voters_mut().pods[1].terminating = true;
         }),
         ("quorum", |world| {
             if let Fact::Known(answer) = &mut world.node(2).leader {
@@ -68,7 +68,7 @@ fn each_failed_gate_keeps_the_pod_and_is_reported() {
         }),
         ("is unknown", |world| world.history.members = None),
         ("did not confirm", |world| {
-            world.history.step_downs[0].accepted = false
+            world.history.step_downs[0].accepted = false;
         }),
         ("allows no eviction", |world| {
             world.observed.disruptions_allowed = Fact::Known(Some(0));

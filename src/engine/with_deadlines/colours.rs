@@ -168,8 +168,12 @@ impl<P: Colours, C: Clock> Colours for WithDeadlines<'_, P, C> {
         text: &str,
         mode: WriteMode,
     ) -> Result<(), PortError> {
-        let update = self.port.update_config(file, text, mode);
-        within(self.clock, self.api, update).await
+        within(
+            self.clock,
+            self.api,
+            self.port.update_config(file, text, mode),
+        )
+        .await
     }
 
     async fn retain_volumes(&self, workload: &Workload, mode: WriteMode) -> Result<(), PortError> {

@@ -185,12 +185,8 @@ service_registration "kubernetes" {
     fn the_voter_configuration_is_the_one_that_green_was_made_from() {
         let recorded =
             include_str!("../../../tests/it/fixtures/operator/bg-at-rest-2.6.2/configmaps.yaml");
-        let recorded: serde_yaml::Value = serde_yaml::from_str(recorded).expect("YAML");
-        let maps = recorded
-            .get("items")
-            .unwrap_or(&recorded)
-            .as_sequence()
-            .expect("a list");
+        let recorded: serde_json::Value = serde_yaml::from_str(recorded).expect("YAML");
+        let maps = recorded["items"].as_array().expect("a list");
         let mut texts = maps
             .iter()
             .filter_map(|map| map["data"]["config.hcl"].as_str());

@@ -58,13 +58,13 @@ const RULES: &[Rule] = &[
     Rule {
         id: "S4",
         of: Of::Both,
-        says: "no pod is let go while it is active, except the last one if no token is used, or a leader whose step-down hangs",
+        says: "no pod is let go while it is active, but the last one where no token is used",
         unjudged: None,
     },
     Rule {
         id: "S5",
         of: Of::Both,
-        says: "no pod is let go while there is no leader, unless it never ran, its step-down hangs, or no voter's version can lead",
+        says: "no pod is let go while nobody leads, but one that never ran",
         unjudged: None,
     },
     Rule {
