@@ -13,10 +13,11 @@ use super::{change::ChangeArgs, duration, image};
 pub struct BlueGreenArgs {
     /// Name of the OpenBaoCluster
     pub cluster: Option<String>,
-    /// The version to reach
-    #[arg(long, value_name = "VERSION")]
+    /// The target version. Defaults to spec.version
+    // The field's type is released API, so `DECLARED` stands for an omitted flag.
+    #[arg(long, value_name = "VERSION", default_value = DECLARED_WORD, hide_default_value = true, value_parser = target)]
     pub to: Version,
-    /// The image to run; by default the present repository with the new tag
+    /// The target image. Defaults to the declared image, or the current repository with the new tag
     #[arg(long, value_name = "IMAGE", value_parser = image::parse)]
     pub image: Option<String>,
     /// How far to go: green in step and without votes, green serving and blue
@@ -38,9 +39,33 @@ pub struct BlueGreenArgs {
     /// Print the plan; change nothing
     #[arg(long)]
     pub dry_run: bool,
+    /// Pause the operator and take over the upgrade that it started
+    #[arg(long)]
+    pub take_over: bool,
     /// What every change takes.
     #[command(flatten)]
     pub change: ChangeArgs,
+}
+
+impl BlueGreenArgs {
+    /// `--to`, or `None` if it was omitted.
+    #[must_use]
+    pub fn version(&self) -> Option<&Version> {
+        Some(&self.to).filter(|version| **version != DECLARED)
+    }
+}
+
+const DECLARED_WORD: &str = "spec.version";
+const DECLARED: Version = Version::new(0, 0, 0);
+
+fn target(text: &str) -> Result<Version, String> {
+    if text == DECLARED_WORD {
+        return Ok(DECLARED);
+    }
+    match text.parse::<Version>() {
+        Ok(version) if version == DECLARED => Err("0.0.0 is not an OpenBao release".to_owned()),
+        parsed => parsed.map_err(|error| error.to_string()),
+    }
 }
 
 /// Flags of `baoctl upgrade promote`.
@@ -51,6 +76,9 @@ pub struct PromoteArgs {
     /// How far to go
     #[arg(long, value_enum, value_name = "POINT", default_value = "done")]
     pub until: UntilArg,
+    /// Pause the operator and take over the upgrade that it started
+    #[arg(long)]
+    pub take_over: bool,
     /// What every change takes.
     #[command(flatten)]
     pub change: ChangeArgs,
@@ -61,6 +89,9 @@ pub struct PromoteArgs {
 pub struct WayBackArgs {
     /// Name of the OpenBaoCluster
     pub cluster: Option<String>,
+    /// Pause the operator and take over the upgrade that it started
+    #[arg(long)]
+    pub take_over: bool,
     /// What every change takes.
     #[command(flatten)]
     pub change: ChangeArgs,

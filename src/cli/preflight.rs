@@ -18,7 +18,7 @@ use super::{
 pub struct PreflightArgs {
     /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
     pub cluster: Option<String>,
-    /// The version to reach; the chart's template says it by itself
+    /// The target version. Defaults to spec.version, or to the version in the chart's template
     #[arg(long, value_name = "VERSION")]
     pub to: Option<Version>,
     /// The image to run; by default the present repository with the new tag

@@ -11,8 +11,7 @@ use super::change::{ChangeArgs, OrderArgs};
 pub struct ResumeArgs {
     /// Name of the OpenBaoCluster
     pub cluster: Option<String>,
-    /// Finish an upgrade that the in-cluster operator left unfinished; an
-    /// upgrade of baoctl's own keeps the order it began with
+    /// Pause the operator and finish the rolling or blue/green upgrade that it started
     #[arg(long)]
     pub take_over: bool,
     /// With --take-over: write nothing but the OpenBaoCluster, where the admission lock

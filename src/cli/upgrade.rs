@@ -56,10 +56,10 @@ pub enum UpgradeCommand {
 pub struct RollingArgs {
     /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
     pub cluster: Option<String>,
-    /// The version to reach; the chart's template says it by itself
+    /// The target version. Defaults to spec.version, or to the version in the chart's template
     #[arg(long, value_name = "VERSION")]
     pub to: Option<Version>,
-    /// The image to run; by default the present repository with the new tag
+    /// The target image. Defaults to the declared image, or the current repository with the new tag
     #[arg(long, value_name = "IMAGE", value_parser = image::parse)]
     pub image: Option<String>,
     /// On a cluster of the Helm chart: put the image of --to into its template first, where
@@ -69,6 +69,9 @@ pub struct RollingArgs {
     /// Replace every pod on the version it runs, with the same care
     #[arg(long, conflicts_with_all = ["to", "image", "order", "until_point_of_no_return"])]
     pub restart: bool,
+    /// Pause the operator and take over the upgrade that it started
+    #[arg(long, conflicts_with_all = ["restart", "set_image"])]
+    pub take_over: bool,
     /// Print the plan; change nothing
     #[arg(long)]
     pub dry_run: bool,
@@ -94,6 +97,16 @@ impl UpgradeCommand {
             Self::BlueGreen(typed) => &typed.change,
             Self::Promote(typed) => &typed.change,
             Self::Abort(typed) | Self::Rollback(typed) => &typed.change,
+        }
+    }
+
+    /// Whether `--take-over` was given.
+    pub(crate) const fn takes_over(&self) -> bool {
+        match self {
+            Self::Rolling(typed) => typed.take_over,
+            Self::BlueGreen(typed) => typed.take_over,
+            Self::Promote(typed) => typed.take_over,
+            Self::Abort(typed) | Self::Rollback(typed) => typed.take_over,
         }
     }
 

@@ -107,7 +107,13 @@ fn question(
     resumed: bool,
     irreversible: bool,
 ) -> String {
-    let verb = if resumed { "Go on with" } else { "Begin" };
+    let verb = if resumed {
+        "Go on with"
+    } else if run.took_over {
+        "Take over"
+    } else {
+        "Begin"
+    };
     let to = &run.target.version;
     let way = if irreversible {
         ", which cannot be undone once a new node has led"
@@ -143,7 +149,9 @@ pub(super) fn again(plan: &Plan, request: &Request<'_>) -> String {
     let image = match &request.goal {
         Goal::To { image, .. }
         | Goal::SetImage { image, .. }
-        | Goal::Colours(ColourGoal::To { image, .. }) => image.as_deref(),
+        | Goal::Colours(ColourGoal::To { image, .. } | ColourGoal::Declared { image, .. }) => {
+            image.as_deref()
+        }
         _ => None,
     };
     let snapshot = request.change.run.snapshot.as_deref();
@@ -177,10 +185,15 @@ pub(super) fn again(plan: &Plan, request: &Request<'_>) -> String {
 /// The flags that one kind of upgrade takes.
 fn options(request: &Request<'_>) -> String {
     let mut flags: Vec<String> = Vec::new();
+    if request.driver_change.takes_over() {
+        flags.push("--take-over".to_owned());
+    }
     if request.until_no_return == Some(true) {
         flags.push("--until-point-of-no-return".to_owned());
     }
-    if let Goal::Colours(ColourGoal::To { options, .. }) = &request.goal {
+    if let Goal::Colours(ColourGoal::To { options, .. } | ColourGoal::Declared { options, .. }) =
+        &request.goal
+    {
         flags.extend(options.until.map(|until| until.flag().to_owned()));
         if !options.soak.is_zero() {
             flags.push(format!("--soak {}s", options.soak.as_secs_f64().ceil()));

@@ -125,9 +125,9 @@ mod tests {
             ("baoctl -n vault -o json preflight --nope", Kind::Preflight),
             ("baoctl -n status preflight --nope", Kind::Preflight),
             ("baoctl status prod --nope", Kind::Status),
-            ("baoctl upgrade bluegreen prod --dry-run", Kind::Plan),
+            ("baoctl upgrade bluegreen prod --to x --dry-run", Kind::Plan),
             ("baoctl upgrade rolling --nope --dry-run", Kind::Plan),
-            ("baoctl upgrade bluegreen preflight", Kind::Result),
+            ("baoctl upgrade bluegreen preflight --nope", Kind::Result),
             ("baoctl rehearse rolling --seeds 0..9", Kind::Rehearsals),
             ("baoctl rehearse rolling --nope", Kind::Result),
             ("baoctl version --nope", Kind::Version),
@@ -142,7 +142,7 @@ mod tests {
     fn the_message_says_what_is_missing_or_wrong() {
         for (line, message, hint) in [
             (
-                "baoctl upgrade bluegreen prod",
+                "baoctl upgrade rolling prod --set-image",
                 "the following required arguments were not provided: --to <VERSION>",
                 "see `baoctl --help`",
             ),

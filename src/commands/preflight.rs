@@ -186,17 +186,10 @@ pub(super) fn goal(arguments: &PreflightArgs, cluster: &Cluster) -> Goal {
         .strategy
         .map_or(own, |strategy| strategy == StrategyArg::BlueGreen);
     let image = arguments.image.clone();
-    match arguments.to.clone() {
-        Some(version) if coloured => Goal::Colours(ColourGoal::To {
-            version,
-            image,
-            options: ColourOptions {
-                until: None,
-                soak: Duration::ZERO,
-                delete_blue_volumes: false,
-                delete_leftover_volumes: false,
-            },
-        }),
-        version => Goal::To { version, image },
+    let version = arguments.to.clone();
+    if coloured {
+        Goal::Colours(ColourGoal::upgrade(version, image, ColourOptions::DEFAULT))
+    } else {
+        Goal::To { version, image }
     }
 }

@@ -6,7 +6,7 @@ use crate::{
         hand_over, order_choice,
         outline::outline,
         preflight::{self, Invoker, Preflight},
-        run_choice::{Beginning, RunChoice, choose},
+        run_choice::{Beginning, RunChoice, choose_with},
         services, verification,
     },
     engine::{Events, StopReason},
@@ -86,7 +86,8 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
         now,
         id: &run_id(now, nonce),
     };
-    let (mut record, resumed) = match choose(&request.goal, &beginning)? {
+    let (mut record, resumed) = match choose_with(&request.goal, request.driver_change, &beginning)?
+    {
         RunChoice::Run { run, resumed } => (*run, resumed),
         RunChoice::Nothing(why) => {
             let outdated = Box::pin(OutdatedConfig::find(&reach.side, &observed)).await;
@@ -100,6 +101,11 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
                 }
                 None => why,
             });
+            return Ok(Prepared::Over(ExitCode::Ok));
+        }
+        RunChoice::EndPause(_) if request.dry_run => {
+            let message = "nothing to upgrade; without --dry-run, this command ends the pause";
+            show.result.message = Some(message.to_owned());
             return Ok(Prepared::Over(ExitCode::Ok));
         }
         RunChoice::EndPause(pause) => return Ok(Prepared::EndPause(pause)),
@@ -135,7 +141,7 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
     );
     let (mut survey, findings) = Box::pin(evaluation).await;
     let plan = outline(&record, &survey, &order_reason);
-    let mut plan = hand_over::plan(plan, request.goal.driver_change());
+    let mut plan = hand_over::plan(plan, request.driver_change);
     if request.change.verify.verify.is_some() {
         verification::add_to_plan(&mut plan, &record);
     }
@@ -182,7 +188,7 @@ fn intent(request: &Request<'_>, cluster: &Cluster, record: &RunRecord) -> Inten
         waivers: request.change.waivers.waivers(),
         snapshot: request.change.run.snapshot.clone(),
         step_down: request.change.run.step_down_via.into(),
-        take_over: request.goal.driver_change().takes_over(),
+        take_over: request.driver_change.takes_over(),
         end_pause: request.change.run.end_pause,
     }
 }
@@ -197,7 +203,8 @@ fn judge<T, C>(
     preflight::check(&Preflight {
         intent,
         run,
-        resuming,
+        // An upgrade that is taken over is judged like one that baoctl left unfinished.
+        resuming: resuming || run.took_over,
         survey,
         as_operator: reach.as_operator(),
         maintenance: reach.maintenance(),

@@ -3,7 +3,7 @@
 use crate::{
     cli::{change::ChangeArgs, resume::ResumeArgs, target::TargetArgs, upgrade::UpgradeCommand},
     decide::run_choice::{ColourGoal, ColourOptions, Goal},
-    model::intent::OrderChoice,
+    model::intent::{DriverChange, OrderChoice},
     ui::Screen,
 };
 
@@ -13,6 +13,7 @@ pub(super) struct Request<'a> {
     pub(super) screen: Screen,
     pub(super) cluster: Option<&'a str>,
     pub(super) goal: Goal,
+    pub(super) driver_change: DriverChange,
     pub(super) dry_run: bool,
     pub(super) order: OrderChoice,
     /// Stop before the first act that cannot be undone; `None` goes by what was said when
@@ -40,16 +41,13 @@ pub(super) fn of_upgrade<'a>(
             (&typed.cluster, goal, &typed.change)
         }
         UpgradeCommand::BlueGreen(typed) => {
-            let goal = ColourGoal::To {
-                version: typed.to.clone(),
-                image: typed.image.clone(),
-                options: ColourOptions {
-                    until: typed.until.map(Into::into),
-                    soak: typed.soak.unwrap_or_default(),
-                    delete_blue_volumes: typed.delete_blue_volumes,
-                    delete_leftover_volumes: typed.delete_leftover_volumes,
-                },
+            let options = ColourOptions {
+                until: typed.until.map(Into::into),
+                soak: typed.soak.unwrap_or_default(),
+                delete_blue_volumes: typed.delete_blue_volumes,
+                delete_leftover_volumes: typed.delete_leftover_volumes,
             };
+            let goal = ColourGoal::upgrade(typed.version().cloned(), typed.image.clone(), options);
             (&typed.cluster, Goal::Colours(goal), &typed.change)
         }
         UpgradeCommand::Promote(typed) => {
@@ -74,6 +72,11 @@ pub(super) fn of_upgrade<'a>(
         screen,
         cluster: cluster.as_deref(),
         goal,
+        driver_change: if upgrade.takes_over() {
+            DriverChange::FromOperator
+        } else {
+            DriverChange::None
+        },
         dry_run: upgrade.is_dry_run(),
         order,
         until_no_return: match upgrade {
@@ -98,6 +101,7 @@ pub(super) fn of_resume<'a>(
             driver_change: typed.driver_change(),
             end_pause: typed.change.run.end_pause,
         },
+        driver_change: typed.driver_change(),
         dry_run: false,
         order: typed.order.order.into(),
         until_no_return: None,

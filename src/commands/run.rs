@@ -122,7 +122,13 @@ async fn decided<T: Transport, C: Clock + Clone + 'static>(
         Prepared::Run(ready) => ready,
         Prepared::EndPause(pause) => {
             end_pause(&reach.side, &pause).await?;
-            show.result.message = Some(pause_ended(&reach.cluster).to_owned());
+            let ended = pause_ended(&reach.cluster);
+            show.result.message = Some(if request.goal.may_begin() {
+                let (name, version) = (&reach.cluster.reference, &reach.cluster.spec.version);
+                format!("{name} runs {version} already; {ended}")
+            } else {
+                ended.to_owned()
+            });
             return show.close(Some(reach), ExitCode::Ok);
         }
         Prepared::Over(code) => return show.close(Some(reach), code),
@@ -140,7 +146,7 @@ async fn decided<T: Transport, C: Clock + Clone + 'static>(
         run: ready.run,
         record_before: ready.record_before,
         resumed: ready.resumed,
-        driver_change: request.goal.driver_change(),
+        driver_change: request.driver_change,
         start_timeout: request.change.run.start_timeout,
         answers: ready.answers,
         step_down: request.change.run.step_down_via.into(),

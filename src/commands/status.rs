@@ -6,16 +6,22 @@ use crate::{
     bao::Transport,
     cli::{kind::KindArg, status::StatusArgs, target::TargetArgs},
     decide::{
-        absence::nobody_answers, cluster_health::cluster_health, image_version,
-        safe_to_unpause::replaced_by_unpausing, storage_type, versions::is_one_way,
+        absence::nobody_answers,
+        cluster_health::cluster_health,
+        image_version,
+        recovery::{self, Recovery},
+        safe_to_unpause::replaced_by_unpausing,
+        storage_type,
     },
     engine,
     error::Error,
     model::{
-        blue_green_run::Until, cluster::Cluster, exit_code::ExitCode, fact::Fact,
-        intent::StepDownVia, observation::Observation,
+        action::Hold, exit_code::ExitCode, fact::Fact, intent::StepDownVia,
+        observation::Observation,
     },
-    ports::{Checkpoints as _, Clock, Freshness, Leases as _},
+    ports::{
+        Checkpoints as _, Clock, Freshness, Leases as _, PortError, Workloads as _, WriteMode,
+    },
     ui::{
         Screen,
         document::{Document, UpgradeStatus},
@@ -130,8 +136,15 @@ pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
         status.replaced_by_unpausing = replaced_by_unpausing(cluster, voters);
     }
     let live = holder.known().is_some_and(Option::is_some);
-    if let Some(cluster) = observed.cluster.known() {
-        status.next = next(cluster, live);
+    if let Some(cluster) = observed.cluster.known().filter(|_| !live) {
+        let Recovery { problems, next } = recovery::of(cluster, &observed);
+        (status.problems, status.next) = (problems, next);
+        let has_commands = cluster.chart.is_none() && !status.next.is_empty();
+        if has_commands && Box::pin(needs_operator_identity(reach, &observed)).await {
+            for command in &mut status.next {
+                command.push_str(" --as-operator");
+            }
+        }
     }
     if let Some(storage) = storage_type::other_than_raft(&observed) {
         status.without_raft(storage);
@@ -163,35 +176,15 @@ pub(super) async fn observed<T: Transport, C: Clock + Clone + 'static>(
     }
 }
 
-/// What to type next, where something is unfinished and nobody is at work.
-fn next(cluster: &Cluster, live: bool) -> Vec<String> {
-    let on = format!(
-        "{} -n {}",
-        cluster.reference.name, cluster.reference.namespace
-    );
-    let upgrade = |verb: &str| format!("baoctl upgrade {verb} {on}");
-    match (&cluster.run, &cluster.status.upgrade) {
-        (Fact::Known(Some(run)), _) if !live => {
-            let phase = cluster.status.blue_green.as_ref();
-            let phase = phase.and_then(|status| status.phase.as_ref());
-            let colours = run.blue_green.as_ref();
-            let gate = colours.filter(|it| run.abandoned.is_none() && it.may_have_arrived(phase));
-            match gate.map(|colours| colours.until) {
-                // Whether green is in step by now does not show here: `resume` waits for it.
-                Some(Until::Ready) => vec![
-                    upgrade("promote"),
-                    upgrade("abort"),
-                    format!("baoctl resume {on}"),
-                ],
-                Some(Until::Cutover) if is_one_way(&run.from, &run.target.version) => {
-                    vec![upgrade("promote")]
-                }
-                Some(Until::Cutover) => vec![upgrade("promote"), upgrade("rollback")],
-                _ => vec![format!("baoctl resume {on}")],
-            }
-        }
-        (Fact::Known(None), Some(_)) => vec![format!("baoctl resume {on} --take-over")],
-        // A pause is ended by who asked for it, once their work is done.
-        _ => Vec::new(),
-    }
+/// Whether admission denies this user's writes to the StatefulSet, as the operator's lock does.
+async fn needs_operator_identity<T: Transport, C: Clock + Clone + 'static>(
+    reach: &Reach<T, C>,
+    observed: &Observation,
+) -> bool {
+    let Some(voters) = observed.voters.known() else {
+        return false;
+    };
+    let kube = reach.side.with_deadlines();
+    let tried = kube.hold(voters, Hold::OnDelete, WriteMode::DryRun).await;
+    matches!(tried, Err(PortError::Denied { .. }))
 }

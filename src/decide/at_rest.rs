@@ -55,7 +55,8 @@ pub(super) fn asks_for_target(run: &RunRecord, cluster: &Cluster) -> bool {
         let own = repository(&target.image);
         // An upgrade that is taken over has the template's image, in which the operator may
         // have put a digest.
-        let is_own = target.image == format!("{own}:{}", cluster.spec.version) || run.took_over;
+        let is_own = target.image == format!("{own}:{}", cluster.spec.version)
+            || run.took_over && run.superseded.is_none();
         before.is_none_or(|before| repository(before) == own) && is_own
     };
     let image = cluster.spec.image.as_ref();

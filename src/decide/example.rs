@@ -132,6 +132,7 @@ impl Example {
             waivers: Vec::new(),
             newest_active: Some(version.parse().expect("a version")),
             abandoned: None,
+            superseded: None,
             took_over: false,
             cr_only: false,
             until_no_return: false,

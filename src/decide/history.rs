@@ -295,6 +295,7 @@ impl History {
             | Action::MoveService { .. }
             | Action::RetainVolumes { .. }
             | Action::ScaleToNone { .. }
+            | Action::ScaleUp { .. }
             | Action::DeletePart { .. }
             | Action::PublishHalt { .. }
             | Action::CommitEntry { .. }

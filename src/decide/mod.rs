@@ -50,6 +50,7 @@ pub mod preparing;
 pub mod published_progress;
 pub mod quorum;
 pub mod recent_commits;
+pub(crate) mod recovery;
 mod refused_eviction;
 pub mod requeue;
 pub mod restore_path;

@@ -138,7 +138,10 @@ fn lock(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
             // The lease is ours, so a baoctl holder is a run that is dead.
             let takes_over = world.driver_change.takes_over() && lock.may_be_taken_over();
             let may = takes_over || lock.is_baoctl();
-            if may && !world.history.begun {
+            // A pass that the operator began before the pause can write its lock back.
+            let is_written_back =
+                takes_over && lock.is_operators() && !world.history.operator_quiet;
+            if may && !world.history.begun || is_written_back {
                 return Some(Decision::Act(Action::TakeLock {
                     displaced: Some(lock.holder.clone()),
                 }));

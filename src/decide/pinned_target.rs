@@ -10,7 +10,7 @@ use crate::model::{
     shell::quoted,
 };
 
-use super::{start_steps_done::is_declared, versions::is, world::World};
+use super::{at_rest::asks_for_target, start_steps_done::is_declared, versions::is, world::World};
 
 /// Why the run may not go on, if somebody has changed what it aims at.
 pub(super) fn target_changed(world: &World<'_>, cluster: &Cluster) -> Option<Halt> {
@@ -48,11 +48,12 @@ pub(super) fn target_changed(world: &World<'_>, cluster: &Cluster) -> Option<Hal
 pub fn version_changed(run: &RunRecord, cluster: &Cluster) -> Option<String> {
     let version = cluster.spec.version.as_str();
     let declared = is(version, &run.target.version);
-    let expected = is(version, &run.from)
-        || run
-            .abandoned
-            .as_ref()
-            .is_some_and(|abandoned| is(version, abandoned));
+    let mut earlier = run
+        .abandoned
+        .iter()
+        .chain(&run.superseded)
+        .chain([&run.from]);
+    let expected = earlier.any(|earlier| is(version, earlier));
     if declared || (expected && !has_begun(run, cluster)) {
         return None;
     }
@@ -81,7 +82,9 @@ pub fn taken_back(run: &RunRecord, cluster: &Cluster) -> Option<String> {
         .filter(|_| run.abandoned.is_none())?;
     let status = cluster.status.blue_green.as_ref()?;
     let under_way = !status.is_idle() && status.green_revision.as_ref() == Some(&colours.green);
-    (under_way && !is_declared(run, cluster)).then(|| {
+    // The operator's own upgrade does not need spec.image.
+    let is_taken_over = run.took_over && asks_for_target(run, cluster);
+    (under_way && !is_declared(run, cluster) && !is_taken_over).then(|| {
         format!(
             "the resource asks for {} ({}) and the run goes to {} ({})",
             cluster.spec.version,

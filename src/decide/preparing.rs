@@ -31,11 +31,14 @@ pub(super) fn prepare(world: &World<'_>, cluster: &Cluster) -> Option<Decision> 
         // The resource asks for what runs already.
         return snapshot(world);
     }
-    if is_completed(run, cluster) {
-        return None;
+    // A change of image that the spec declared first looks complete in the status.
+    let voters = world.observed.voters.known();
+    let is_pending = voters.is_some_and(|voters| !run.target.is_image(voters.image.as_deref()));
+    if is_completed(run, cluster) && !is_pending {
+        return snapshot(world).filter(|_| run.took_over);
     }
     let declared = asks_for_target(run, cluster);
-    if !declared
+    if (!declared || is_pending && world.history.published.is_none())
         && run.order == Order::ReverseOrdinal
         && let Some(decision) = lead_first(world)
     {

@@ -2,8 +2,8 @@
 
 use crate::{
     model::{
-        blue_green_run::BlueGreenRun, cluster::Cluster, colour_parts::ColourParts, fact::Fact,
-        hook::HookJob, workload::Workload,
+        blue_green::BlueGreenPhase, cluster::Cluster, colour_parts::ColourParts, fact::Fact,
+        hook::HookJob, names::Pool, revision::Revision, workload::Workload,
     },
     ports::{BaoNodes, Clock, Colours, Freshness, PortError},
 };
@@ -17,29 +17,42 @@ pub(super) async fn of_run<K: Kube, B: BaoNodes, C: Clock>(
     freshness: Freshness,
     known: Option<Fact<Option<ColourParts>>>,
 ) -> (Fact<Option<Workload>>, Fact<Option<ColourParts>>) {
-    let run = cluster.run.known().and_then(Option::as_ref);
-    let Some(run) = run.and_then(|run| run.blue_green.as_ref()) else {
+    let Some((blue, green)) = cluster.colours() else {
         return (Fact::Known(None), Fact::Known(None));
     };
-    let other = if cluster.status.blue_revision() == Some(&run.green) {
-        &run.blue
+    let (blue, green) = (&blue, &green);
+    let other = if cluster.status.blue_revision() == Some(green) {
+        blue
     } else {
-        &run.green
+        green
     };
     let (other, read) = futures::join!(ports.kube.coloured(cluster, other, freshness), async {
         match known {
             Some(known) => known,
             // Most looks have no colours, and no room for six requests.
-            None => Box::pin(parts(ports, cluster, run)).await.map(Some).into(),
+            None => Box::pin(parts(ports, cluster, (blue, green)))
+                .await
+                .map(Some)
+                .into(),
         }
     },);
     (other.into(), read)
 }
 
-/// Whether a blue/green run is recorded on the resource.
-pub(super) fn has_run(cluster: &Cluster) -> bool {
-    let run = cluster.run.known().and_then(Option::as_ref);
-    run.is_some_and(|run| run.blue_green.is_some())
+/// The voters' StatefulSet. The operator deletes blue's before its status names green, so
+/// green's takes its place in phase `Cleanup`.
+pub(super) async fn voters<K: Kube>(
+    kube: &K,
+    cluster: &Cluster,
+    freshness: Freshness,
+) -> Result<Option<Workload>, PortError> {
+    let named = kube.workload(cluster, Pool::Voters, freshness).await?;
+    let status = cluster.status.blue_green.as_ref();
+    let cleanup = status.filter(|status| status.phase == Some(BlueGreenPhase::Cleanup));
+    match cleanup.and_then(|status| status.green_revision.as_ref()) {
+        Some(green) if named.is_none() => Box::pin(kube.coloured(cluster, green, freshness)).await,
+        _ => Ok(named),
+    }
 }
 
 /// The Job of the pre-promotion hook, asked for where a blue/green run has to
@@ -59,16 +72,16 @@ pub(super) async fn hook<K: Kube, B: BaoNodes, C: Clock>(
 pub(super) async fn parts<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     cluster: &Cluster,
-    run: &BlueGreenRun,
+    (blue, green): (&Revision, &Revision),
 ) -> Result<ColourParts, PortError> {
     let kube = ports.kube;
     let (public_service, self_init, green_config, blue_config, green_volumes, blue_volumes) = futures::try_join!(
         kube.public_service(cluster),
         kube.self_init(cluster),
-        kube.config_of(cluster, &run.green),
-        kube.config_of(cluster, &run.blue),
-        kube.volumes(cluster, &run.green),
-        kube.volumes(cluster, &run.blue),
+        kube.config_of(cluster, green),
+        kube.config_of(cluster, blue),
+        kube.volumes(cluster, green),
+        kube.volumes(cluster, blue),
     )?;
     Ok(ColourParts {
         public_service,

@@ -127,6 +127,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
             | Action::MoveService { .. }
             | Action::RetainVolumes { .. }
             | Action::ScaleToNone { .. }
+            | Action::ScaleUp { .. }
             | Action::DeletePart { .. } => {
                 return Box::pin(self.execute_blue_green(action, observed, run, mode)).await;
             }

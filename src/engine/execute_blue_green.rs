@@ -93,6 +93,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                 let set = set_of(observed, cluster, revision)?;
                 kube.retain_volumes(set, mode).await?;
             }
+            Action::ScaleUp { revision, replicas } => {
+                let set = set_of(observed, cluster, revision)?;
+                kube.scale(set, *replicas, mode).await?;
+            }
             Action::ScaleToNone { revision } => {
                 let set = set_of(observed, cluster, revision)?;
                 kube.scale(set, 0, mode).await?;

@@ -55,16 +55,18 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
         Err(error) => return blind(clock, error.to_string()),
     };
     let (voters, read_replicas, budget, active_jobs, colours, hook) = futures::join!(
-        kube.workload(&cluster, Pool::Voters, freshness),
+        colours::voters(&kube, &cluster, freshness),
         kube.workload(&cluster, Pool::ReadReplicas, freshness),
         kube.budget(&cluster),
         kube.active_jobs(&cluster),
         colours::of_run(ports, &cluster, freshness, known.parts),
-        colours::hook(ports, &cluster, colours::has_run(&cluster)),
+        colours::hook(ports, &cluster, cluster.colours().is_some()),
     );
     let (other_colour, colour_parts) = colours;
     let read = clock.monotonic();
     let voters = there(voters);
+    let is_voters = |set: &Workload| voters.known().is_some_and(|voters| voters.name == set.name);
+    let other_colour = other_colour.map(|other| other.filter(|set| !is_voters(set)));
     let read_replicas: Fact<Option<Workload>> = read_replicas.into();
     let pods: Vec<&Pod> = voters
         .known()
@@ -75,7 +77,7 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
         .collect();
     let answers = answers(&nodes, &pods, known.steps_down).await;
     let names: Vec<PodName> = pods.iter().map(|pod| pod.pod.name.clone()).collect();
-    let coloured = colours::has_run(&cluster);
+    let coloured = cluster.colours().is_some();
     let mut observed = Observation {
         at: clock.wall(),
         cluster: Fact::Known(cluster),
@@ -134,7 +136,7 @@ async fn read_voters_again<K: Kube>(kube: &K, freshness: Freshness, observed: &m
     let Fact::Known(cluster) = &observed.cluster else {
         return;
     };
-    let again = there(kube.workload(cluster, Pool::Voters, freshness).await);
+    let again = there(colours::voters(kube, cluster, freshness).await);
     let is_there = |pod: &Pod| {
         let mut pods = again.known().into_iter().flat_map(|set| &set.pods);
         pods.any(|other| other.pod == pod.pod)

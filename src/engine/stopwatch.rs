@@ -71,6 +71,7 @@ impl Stopwatch {
             | Action::MoveService { .. }
             | Action::RetainVolumes { .. }
             | Action::ScaleToNone { .. }
+            | Action::ScaleUp { .. }
             | Action::DeletePart { .. }
             | Action::Complete
             | Action::ClearFailure { .. }

@@ -46,7 +46,7 @@ pub async fn survey<K: Kube, B: BaoNodes, C: Clock>(
     let Ports { kube, nodes, .. } = ports;
     let mut observed = observed;
     if let (Some(cluster), Some(colours)) = (observed.cluster.known(), &run.blue_green) {
-        let read = colours::parts(ports, cluster, colours).await;
+        let read = colours::parts(ports, cluster, (&colours.blue, &colours.green)).await;
         observed.colour_parts = read.map(Some).into();
         observed.hook = colours::hook(ports, cluster, true).await.into();
     }

@@ -171,6 +171,13 @@ pub enum Action {
         /// Its revision.
         revision: Revision,
     },
+    /// Scale green's StatefulSet back up after it was scaled down outside the run.
+    ScaleUp {
+        /// Its revision.
+        revision: Revision,
+        /// The number of replicas that the run requires.
+        replicas: u32,
+    },
     /// Delete what is left of a colour.
     DeletePart {
         /// Its revision.
@@ -305,6 +312,7 @@ impl Action {
                 | Self::RemoveRecord
                 | Self::ChangeMember { .. }
                 | Self::ScaleToNone { .. }
+                | Self::ScaleUp { .. }
                 | Self::DeletePart { .. }
         )
     }

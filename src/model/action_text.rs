@@ -64,6 +64,10 @@ impl fmt::Display for Action {
             Self::RetainVolumes { revision } => {
                 write!(f, "set the claim retention policy of {revision} to Retain")
             }
+            Self::ScaleUp { revision, replicas } => write!(
+                f,
+                "scale the StatefulSet of {revision} back to {replicas} replicas"
+            ),
             Self::ScaleToNone { revision } => {
                 write!(f, "scale the StatefulSet of {revision} to none")
             }

@@ -160,6 +160,12 @@ impl BlueGreenStatus {
         self.phase == Some(BlueGreenPhase::Cleanup) || self.blue_revision.as_ref() == Some(green)
     }
 
+    /// Whether the upgrade to `green` got past creating it, so that green's volumes are its own.
+    pub(crate) fn has_deployed(&self, green: &Revision) -> bool {
+        let rank = self.phase.as_ref().map_or(0, BlueGreenPhase::rank);
+        self.green_revision.as_ref() == Some(green) && rank > BlueGreenPhase::DeployingGreen.rank()
+    }
+
     /// Whether nothing is under way.
     #[must_use]
     pub fn is_idle(&self) -> bool {

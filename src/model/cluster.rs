@@ -64,6 +64,36 @@ impl Cluster {
         }
     }
 
+    /// The blue and green revisions of the unfinished blue/green upgrade: from the run record,
+    /// or from the status if the operator runs it.
+    pub(crate) fn colours(&self) -> Option<(Revision, Revision)> {
+        if let Some(run) = self.run.known()? {
+            let colours = run.blue_green.as_ref()?;
+            return Some((colours.blue.clone(), colours.green.clone()));
+        }
+        let status = self.status.blue_green.as_ref()?;
+        let blue = status.blue_revision.clone()?;
+        // Between two attempts the operator is idle, but keeps its lock.
+        let retried = || {
+            self.is_locked_for_upgrade()
+                .then(|| self.declared_revision())
+        };
+        let green = status.green_revision.clone().or_else(retried)?;
+        (green != blue).then_some((blue, green))
+    }
+
+    /// The revision that the operator computes from the spec.
+    pub(crate) fn declared_revision(&self) -> Revision {
+        let image = self.spec.image.as_deref().unwrap_or_default();
+        Revision::of(&self.spec.version, image, self.spec.replicas)
+    }
+
+    /// Whether the operator holds the operation lock for an upgrade.
+    pub(crate) fn is_locked_for_upgrade(&self) -> bool {
+        let lock = self.status.operation_lock.as_ref();
+        lock.is_some_and(|lock| lock.is_operators() && lock.operation == "Upgrade")
+    }
+
     /// The version of an upgrade that the operator has not finished. Only a rolling one
     /// stands in `status.upgrade`.
     #[must_use]

@@ -79,7 +79,11 @@ impl Observation {
     pub fn has_green(&self, green: &Revision) -> bool {
         let cluster = self.cluster.known();
         self.other_colour().is_some()
-            || cluster.is_some_and(|cluster| cluster.status.blue_revision() == Some(green))
+            || cluster.is_some_and(|cluster| {
+                let name = green.statefulset(&cluster.reference.name);
+                cluster.status.blue_revision() == Some(green)
+                    || self.voters.known().is_some_and(|set| set.name == name)
+            })
     }
 
     /// The same, to complete them.

@@ -62,6 +62,10 @@ pub struct RunRecord {
     /// The target an unfinished run gave up for the present one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub abandoned: Option<Version>,
+    /// The version of a target that this run replaced with another version or image. The spec
+    /// may still name it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub superseded: Option<Version>,
     /// The run took over an upgrade the operator had left unfinished.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub took_over: bool,
@@ -146,9 +150,14 @@ impl RunRecord {
     #[must_use]
     pub fn begin_line(&self, cluster: &ClusterRef, order: Option<&str>) -> String {
         let until = self.blue_green.as_ref().map(|colours| colours.until);
+        if self.took_over && self.abandoned.is_some() {
+            let ClusterRef { namespace, name } = cluster;
+            return format!("baoctl upgrade rollback {name} -n {namespace} --take-over");
+        }
+        let is_redirected = self.superseded.is_some() && self.blue_green.is_none();
         let line = UpgradeLine {
             opening: match &self.blue_green {
-                _ if self.took_over => Opening::TakeOver {
+                _ if self.took_over && !is_redirected => Opening::TakeOver {
                     cr_only: self.cr_only,
                 },
                 Some(_) => Opening::BlueGreen,
@@ -160,7 +169,9 @@ impl RunRecord {
             to: &self.target.version,
             order,
             options: match until {
-                _ if self.until_no_return && !self.took_over => "--until-point-of-no-return",
+                _ if self.took_over && is_redirected => "--take-over",
+                _ if self.took_over => "",
+                _ if self.until_no_return => "--until-point-of-no-return",
                 Some(Until::Done) | None => "",
                 Some(until) => until.flag(),
             },

@@ -30,7 +30,7 @@ impl World {
     }
 
     /// Whether it was done: refused or not, that is somebody's own affair.
-    pub(super) fn by_somebody(&mut self, method: Method, path: &str, body: Vec<u8>) -> bool {
+    pub(crate) fn by_somebody(&mut self, method: Method, path: &str, body: Vec<u8>) -> bool {
         let request = Request::builder()
             .method(method)
             .uri(path)

@@ -5,6 +5,7 @@ use hyper::body::Bytes;
 use serde_json::Value;
 
 use super::{
+    ground_truth::tag,
     kubernetes::{Key, Kind},
     oracle::{SetSeen, View, WriteEffect},
     world::World,
@@ -85,12 +86,22 @@ impl World {
         sets.map(spec).collect()
     }
 
+    /// Whether a rollback has put the old image back into a spec, and changed nothing else.
+    fn restores_image(&self, old: &Value, new: &Value) -> bool {
+        let image = &new["template"]["spec"]["containers"][0]["image"];
+        let mut restored = old.clone();
+        restored["template"]["spec"]["containers"][0]["image"] = image.clone();
+        let tag = tag(image.as_str().unwrap_or_default());
+        restored == *new && self.oracle.rolls_back_to(&tag)
+    }
+
     /// A StatefulSet of a colour that is there and was changed otherwise than
     /// in its size.
     fn reshaped(&self, before: &Before) -> Option<WriteEffect> {
         let after = self.specs_of_colours();
         let changed = |(old, new): (&Option<Value>, &Option<Value>)| {
-            old.is_some() && new.is_some() && old != new
+            let specs = old.as_ref().zip(new.as_ref());
+            specs.is_some_and(|(old, new)| old != new && !self.restores_image(old, new))
         };
         let place = before.specs.iter().zip(&after).position(changed)?;
         let set = self.sets.get(place)?.clone();

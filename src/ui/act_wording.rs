@@ -82,6 +82,9 @@ pub(super) fn done(action: &Action) -> Option<String> {
         Action::RetainVolumes { revision } => {
             format!("claim retention policy of {revision} set to Retain")
         }
+        Action::ScaleUp { revision, replicas } => format!(
+            "green ({revision}) was scaled down outside this run; scaled it back to {replicas} replicas"
+        ),
         Action::ScaleToNone { revision } => format!("{revision} scaled to none"),
         Action::DeletePart { revision, part } => format!("{part} of {revision} deleted"),
         Action::Complete => "status written: the upgrade is complete".to_owned(),

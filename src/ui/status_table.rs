@@ -99,8 +99,11 @@ fn facts(look: Look, status: &UpgradeStatus) -> Vec<(&'static str, Tone, String)
         status
             .operator_upgrade
             .as_ref()
-            .map(|upgrade| format!("is at its upgrade to {upgrade}, or stuck in it")),
+            .map(|upgrade| format!("has an unfinished upgrade to {upgrade}")),
     );
+    for problem in &status.problems {
+        fact("problem", Tone::Bad, Some(problem.clone()));
+    }
     if let Some((tone, text)) = paused(status) {
         fact("paused", tone, Some(text));
     }
@@ -357,7 +360,7 @@ mod tests {
             "-\n\
              \x20 version    2.6.2 -> 2.7.2\n\
              \x20 driver     nobody; alice/x was last at work 40 s ago, at 2026-11-28 11:59:20Z\n\
-             \x20 operator   is at its upgrade to 2.7.2, or stuck in it\n\
+             \x20 operator   has an unfinished upgrade to 2.7.2\n\
              \n\
              \x20 POD     ROLE     VERSION  IMAGE          STATE             LAG\n\
              \x20 prod-0  leader   2.6.2    openbao:2.6.2  Ready             0\n\

@@ -114,7 +114,13 @@ fn known<T: DeserializeOwned + Serialize>(manifest: &Value) -> Value {
 
 #[test]
 fn kubernetes_knows_every_field_of_the_jobs() {
-    let files = ["job", "pipelines/argo-cd-chart", "pipelines/flux-chart"];
+    let files = [
+        "job",
+        "pipelines/argo-cd-chart",
+        "pipelines/flux-chart",
+        "pipelines/argo-cd-operator",
+        "pipelines/flux-operator",
+    ];
     let texts = files.map(|name| read(&root().join(format!("examples/{name}.yaml"))));
     let documents = texts.iter().flat_map(|text| {
         let documents = serde_yaml::from_multiple::<Value>(text);

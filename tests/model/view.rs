@@ -99,6 +99,7 @@ impl Fixed {
             waivers: Vec::new(),
             newest_active: None,
             abandoned: None,
+            superseded: None,
             took_over: false,
             cr_only: false,
             until_no_return: false,

@@ -24,6 +24,8 @@ mod standstills;
 mod surprise;
 mod sweep;
 #[cfg(test)]
+mod take_over;
+#[cfg(test)]
 mod test_cluster;
 #[cfg(test)]
 mod two_colours;

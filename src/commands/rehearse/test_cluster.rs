@@ -1,12 +1,12 @@
 //! A simulated cluster on which a test runs several commands.
 
-use std::{cell::RefCell, rc::Rc, sync::Arc, time::Duration};
+use std::{cell::RefCell, ffi::OsString, rc::Rc, sync::Arc, time::Duration};
 
 use serde_json::{Value, json};
 
 use crate::{
-    cli::output::Format,
-    commands::screen::machine,
+    cli::{Cli, output::Format},
+    commands::{screen::machine, status},
     engine::Stop,
     model::{exit_code::ExitCode, finding::Finding},
     sim::{
@@ -17,7 +17,7 @@ use crate::{
         scenario::Scenario,
         world::{Death, Shared},
     },
-    ui::document::{Document, UpgradeResult},
+    ui::document::{Document, ErrorBody, UpgradeResult, UpgradeStatus},
 };
 
 use super::{
@@ -25,7 +25,7 @@ use super::{
     command_line::{Purpose, command_line},
     event_tap::Told,
     play::pause,
-    process::invoke,
+    process::{invoke, reach, request},
 };
 
 const ANNOTATION: &str = "baoctl.openbao.org/run";
@@ -40,6 +40,8 @@ pub(super) struct Cluster {
     executor: Executor,
     told: Rc<RefCell<Told>>,
     processes: u32,
+    /// The error of the last command, if it ended without a result.
+    pub(super) refusal: Option<ErrorBody>,
 }
 
 impl Cluster {
@@ -54,6 +56,7 @@ impl Cluster {
             executor,
             told: Rc::default(),
             processes: 0,
+            refusal: None,
         }
     }
 
@@ -80,7 +83,12 @@ impl Cluster {
             &self.told,
             &stop,
         );
-        match self.executor.play(process) {
+        let ended = self.executor.play(process);
+        self.refusal = match &ended {
+            Ended::With(Err(error)) => Some(error.body()),
+            _ => None,
+        };
+        match ended {
             Ended::With(Ok(ExitCode::Ok)) => DONE,
             Ended::With(result) => {
                 self.world.lock().oracle.begun_again();
@@ -92,6 +100,63 @@ impl Cluster {
                 Ended::By(death)
             }
         }
+    }
+
+    /// Runs a command line as it was printed.
+    pub(super) fn paste(&mut self, line: &str) -> Ended<ExitCode> {
+        self.run(line.split_whitespace().map(str::to_owned).collect())
+    }
+
+    /// What `baoctl status` shows.
+    pub(super) fn status(&mut self) -> UpgradeStatus {
+        let words = ["baoctl", "resume", "prod"].map(OsString::from);
+        let cli = Cli::of(&words).expect("a command line");
+        let look = async {
+            let request = request(&cli, machine(Format::Json)).expect("a request");
+            let reach = reach(&self.world, &self.scenario, &request).await;
+            let reach = reach.expect("the cluster");
+            status::look(&reach, None).await.0
+        };
+        match self.executor.play(Box::pin(look)) {
+            Ended::With(status) => status,
+            Ended::By(death) => panic!("status did not finish: {death:?}"),
+        }
+    }
+
+    /// Lets time pass without a baoctl process.
+    pub(super) fn wait(&self, duration: Duration) {
+        let mut world = self.world.lock();
+        let until = world.now() + duration;
+        world.go_on_alone(until);
+    }
+
+    /// Merges a patch into an object, as the field manager `by`.
+    pub(super) fn patch(&self, (kind, name): (Kind, &str), patch: Value, by: &str) {
+        let mut world = self.world.lock();
+        let now = world.now();
+        let key = Key::new(kind, "vault", name);
+        assert!(world.kubernetes.edit(&key, patch, by, now), "{name}");
+    }
+
+    /// The error or halt of the last command, for a failing assertion.
+    pub(super) fn report(&self) -> String {
+        let told = self.told.borrow();
+        let Some(Document::UpgradeResult(result)) = &told.result else {
+            return format!("{:?}", self.refusal);
+        };
+        let failed = result.findings.iter().filter(|it| it.verdict.stops());
+        let failed: Vec<_> = failed.map(|it| (&it.id, &it.message)).collect();
+        format!(
+            "{:?} {:?} {failed:?} {:?}",
+            self.refusal, result.halt, result.message
+        )
+    }
+
+    /// Lets the cluster settle after a finished run, and returns what the invariant checker found.
+    pub(super) fn violations(&self) -> Vec<Violation> {
+        let mut world = self.world.lock();
+        world.ended(Ending::Clean, true);
+        world.settle(AFTERMATH, true).violations
     }
 
     fn record_holder(&self) -> Key {
@@ -151,8 +216,6 @@ impl Cluster {
         let name = &self.scenario.name;
         assert_eq!(ended, DONE, "{name}: {:#?}", self.told.borrow().result);
         assert_eq!(self.record(), None, "{name}");
-        let mut world = self.world.lock();
-        world.ended(Ending::Clean, true);
-        world.settle(AFTERMATH, true).violations
+        self.violations()
     }
 }

@@ -19,19 +19,23 @@ pub(super) fn made(
 ) -> Option<Decision> {
     let green = &colours.rising;
     let revision = green.revision.clone();
-    if green.set.is_some() {
+    if let Some(set) = green.set {
         // Restored by an operator that was un-paused meanwhile: a pod that has
         // yet to start would found a cluster (`docs/facts/openbao.md` O25).
         let joined = green.names.iter().all(|pod| colours.vote(pod).is_some());
-        let empties = colours.parts.founds() && !joined;
-        return empties.then_some(Decision::Act(Action::EmptySelfInit));
+        let replicas = world.run.target.replicas;
+        let is_scaled_down = set.replicas < replicas;
+        if colours.parts.founds() && (!joined || is_scaled_down) {
+            return Some(Decision::Act(Action::EmptySelfInit));
+        }
+        return is_scaled_down.then_some(Decision::Act(Action::ScaleUp { revision, replicas }));
     }
     let volumes = colours.volumes(green);
-    // Where somebody has deleted the StatefulSet of voters, they come back on their own data.
-    let is_left_over = !colours.votes(green);
+    // If the StatefulSet of Raft members was deleted, they come back on their own data.
+    let is_left_over = colours.members_of(green).next().is_none();
     if !volumes.is_empty() && is_left_over {
         // A node on an old volume looks perfect and is no member (O26).
-        if !colours.run.delete_leftover_volumes {
+        if !colours.run.delete_leftover_volumes && !colours.status.has_deployed(&revision) {
             let names: Vec<&str> = volumes.iter().map(|volume| volume.name.as_str()).collect();
             return Some(Decision::Halt(Halt::new(
                 HaltReason::VolumesLeft,

@@ -35,7 +35,12 @@ pub(super) fn passed(world: &World<'_>, colours: &Colours<'_>) -> Option<Decisio
             job: job.name.clone(),
         }));
     }
-    if !job.is_of(&world.run.id) {
+    let is_ours = job.is_of(&world.run.id);
+    // The operator reuses a finished Job of this name, so its result may be for another green.
+    if !is_ours && world.run.took_over && job.state != HookState::Running {
+        return Some(deletion(job));
+    }
+    if !is_ours && !world.run.took_over {
         return Some(Decision::Halt(Halt::new(
             HaltReason::HookNotOurs,
             format!("the Job {} is there and not of this run", job.name),

@@ -7,6 +7,7 @@
 
 mod after_cutover;
 mod before_promotion;
+mod blue_image;
 mod colours;
 mod cutover;
 mod green;
@@ -47,7 +48,9 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster, run: &BlueGreenRun) -> 
     };
     // Only the end is left.
     if phase::is_at_rest(&colours) && is_declared(world.run, cluster) {
-        return after_cutover::last(world, cluster, &colours);
+        return blue_image::restored(world, &colours)
+            .or_else(|| blue_image::published(world, &colours))
+            .unwrap_or_else(|| after_cutover::last(world, cluster, &colours));
     }
     if colours.back && colours.status.removes_blue(&colours.run.green) {
         return Decision::Halt(Halt::new(
@@ -73,6 +76,9 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster, run: &BlueGreenRun) -> 
     if !colours.back
         && let Some(decision) = green::made(world, cluster, &colours)
     {
+        return decision;
+    }
+    if let Some(decision) = blue_image::restored(world, &colours) {
         return decision;
     }
     if let Some(decision) = cutover::next(world, &colours) {

@@ -1,11 +1,14 @@
 //! Checks of the resource.
 
 use crate::{
-    decide::pinned_target,
+    decide::{at_rest::asks_for_target, pinned_target},
     model::{cluster::Cluster, fact::Fact, finding::Finding, node::NodeView},
 };
 
 use super::{Preflight, judge};
+
+const TAKE_OVER: &str = "wait for the operator, or pass --take-over to pause it and continue from \
+    here. `baoctl status` shows why it is stuck and how to roll back";
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let fact = &preflight.survey.observed.cluster;
@@ -53,8 +56,14 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     ask("cluster.strategy", strategy);
     ask("cluster.operation-lock", operation_lock);
     ask("cluster.unfinished-upgrade", unfinished);
-    ask("cluster.break-glass", |_, cluster| {
-        if cluster.status.break_glass {
+    ask("cluster.break-glass", |preflight, cluster| {
+        if cluster.status.break_glass && preflight.run.took_over {
+            Finding::warn(
+                "cluster.break-glass",
+                "the operator is in break-glass mode, and stays in it after this run",
+            )
+            .remedy("when the run has finished, set spec.breakGlassAck")
+        } else if cluster.status.break_glass {
             Finding::fail(
                 "cluster.break-glass",
                 "the operator is in break-glass mode and waits for a person",
@@ -76,32 +85,50 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
             Finding::pass("cluster.not-paused-by-other", "not paused by another")
         }
     });
-    ask("cluster.gitops-owner", |_, cluster| {
-        let gitops: Vec<&str> = cluster
-            .version_owners
-            .iter()
-            .map(String::as_str)
-            .filter(|owner| {
-                owner.starts_with("argocd")
-                    || owner.contains("flux")
-                    || *owner == "kustomize-controller"
-                    || *owner == "helm-controller"
-            })
-            .collect();
-        if gitops.is_empty() {
-            Finding::pass("cluster.gitops-owner", "no GitOps tool owns spec.version")
-        } else {
-            Finding::warn(
-                "cluster.gitops-owner",
-                format!(
-                    "spec.version is owned by {}, which may set it back",
-                    gitops.join(", ")
-                ),
-            )
-            .remedy("change the version in the repository as well, or suspend its sync")
-        }
-    });
+    ask("cluster.gitops-owner", gitops_owner);
     findings.push(lease(preflight));
+}
+
+fn gitops_owner(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    const ID: &str = "cluster.gitops-owner";
+    let is_gitops = |owner: &&str| {
+        owner.starts_with("argocd")
+            || owner.contains("flux")
+            || ["kustomize-controller", "helm-controller"].contains(owner)
+    };
+    let owners = cluster.version_owners.iter().map(String::as_str);
+    let owners = owners.filter(is_gitops).collect::<Vec<_>>().join(", ");
+    let run = preflight.run;
+    if owners.is_empty() {
+        return Finding::pass(ID, "no GitOps tool owns spec.version");
+    }
+    if asks_for_target(run, cluster) {
+        return Finding::pass(ID, format!("{owners} already declares the target"));
+    }
+    let on = format!(
+        "{} -n {}",
+        cluster.reference.name, cluster.reference.namespace
+    );
+    let commit = format!(
+        "commit spec.version {} and spec.image {} to Git",
+        run.target.version, run.target.image
+    );
+    let strategy = run.blue_green.as_ref().map_or("rolling", |_| "bluegreen");
+    let message = format!(
+        "{owners} owns spec.version and declares {}. Its next sync would revert the target and \
+         halt the upgrade with mixed versions",
+        cluster.spec.version
+    );
+    Finding::warn(ID, message).remedy(if preflight.resuming {
+        format!("suspend the sync until this run has finished, and {commit}")
+    } else {
+        format!(
+            "declare the version in Git first:\n\
+             1. baoctl pause {on} --wait\n\
+             2. {commit}, and sync\n\
+             3. baoctl upgrade {strategy} {on}"
+        )
+    })
 }
 
 fn paused_by(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
@@ -202,7 +229,8 @@ fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
         return Finding::pass(ID, format!("phase {phase}, to be finished"));
     }
     if let Some(phase) = blue_green {
-        return Finding::fail(ID, format!("a blue/green upgrade is in phase {phase}"));
+        let message = format!("the operator's blue/green upgrade is in phase {phase}");
+        return Finding::fail(ID, message).remedy(TAKE_OVER);
     }
     match &cluster.status.upgrade {
         None => Finding::pass(ID, "none"),
@@ -220,7 +248,7 @@ fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
                 upgrade.from_version, upgrade.target_version, upgrade.current_partition
             ),
         )
-        .remedy("finish it with `baoctl resume --take-over`"),
+        .remedy(TAKE_OVER),
     }
 }
 

@@ -74,14 +74,16 @@ fn hook(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
             return Finding::pass(ID, format!("{} passed at {at}", hook.image));
         }
         judge(ID, "the hook's Job", &observed.hook, |job| match job {
-            Some(job) if !job.is_of(&preflight.run.id) => Finding::fail(
-                ID,
-                format!("the Job {} is there and not of this run", job.name),
-            )
-            .remedy(format!(
-                "once nobody needs it: kubectl -n {} delete job {}",
-                cluster.reference.namespace, job.name
-            )),
+            Some(job) if !job.is_of(&preflight.run.id) && !preflight.run.took_over => {
+                Finding::fail(
+                    ID,
+                    format!("the Job {} is there and not of this run", job.name),
+                )
+                .remedy(format!(
+                    "once nobody needs it: kubectl -n {} delete job {}",
+                    cluster.reference.namespace, job.name
+                ))
+            }
             _ => Finding::pass(
                 ID,
                 format!(

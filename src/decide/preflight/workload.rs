@@ -169,6 +169,12 @@ fn revisions_clean(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
     if preflight.resuming || preflight.intent.take_over {
         return Finding::skipped(ID, "an unfinished upgrade has two revisions");
     }
+    if preflight.run.blue_green.is_some() {
+        return Finding::skipped(
+            ID,
+            "green is created from the template, and replaces every pod",
+        );
+    }
     let odd: Vec<String> = workload
         .pods
         .iter()

@@ -1,7 +1,5 @@
 //! Which blue/green run this is: a new one, the unfinished one, or the way back.
 
-use std::time::Duration;
-
 use crate::{
     decide::{another_target, in_the_way::in_the_way},
     model::{
@@ -21,7 +19,6 @@ use super::{
     goal::{ColourGoal, ColourOptions},
     new_run::Beginning,
     refusal::{Refusal, of_other_strategy, unfinished_run},
-    target_image::derive,
     way_back::turned_back,
     way_forward::turned_forward,
 };
@@ -33,9 +30,17 @@ pub(super) fn chosen(
     beginning: &Beginning<'_>,
 ) -> Result<RunChoice, Refusal> {
     let reference = &beginning.cluster.reference;
-    let on = format!("{} -n {}", reference.name, reference.namespace);
     if beginning.cluster.chart.is_some() {
         return Err(of_a_chart(goal, stored, reference));
+    }
+    if let ColourGoal::Declared { image, options } = goal {
+        let version = beginning.declared_version(stored)?;
+        let goal = ColourGoal::upgrade(Some(version), image.clone(), *options);
+        return Ok(chosen(&goal, stored, beginning)?.or_end_pause(beginning));
+    }
+    let mut on = format!("{} -n {}", reference.name, reference.namespace);
+    if stored.is_some() && beginning.cluster.run == Fact::Known(None) {
+        on.push_str(" --take-over");
     }
     let Some(run) = stored else {
         return match goal {
@@ -44,11 +49,20 @@ pub(super) fn chosen(
                 image,
                 options,
             } => begun(version, image.as_deref(), *options, beginning),
-            ColourGoal::Promote { .. } | ColourGoal::Abort | ColourGoal::Rollback => {
-                Err(none_under_way(beginning.cluster, &on))
-            }
+            _ => Err(none_under_way(beginning.cluster, &on)),
         };
     };
+    continued(goal, run, beginning, &on)
+}
+
+/// Applies the goal to the unfinished run. `on` names the cluster in printed commands.
+fn continued(
+    goal: &ColourGoal,
+    run: &RunRecord,
+    beginning: &Beginning<'_>,
+    on: &str,
+) -> Result<RunChoice, Refusal> {
+    let reference = &beginning.cluster.reference;
     let forward = match goal {
         ColourGoal::To { version, .. } => turned_forward(run, version, beginning),
         _ => None,
@@ -61,17 +75,15 @@ pub(super) fn chosen(
             // Preflight refuses it where the new version has led across a one-way pair.
             ColourGoal::Rollback if back => Ok(RunChoice::resumed(run.clone())),
             ColourGoal::Rollback => Ok(RunChoice::resumed(turned_back(run, None))),
+            ColourGoal::Abort if !run.is_restart() => Err(Refusal::new("the unfinished upgrade is a rolling upgrade, and abort applies to blue/green upgrades only")
+                .hint(format!("to roll it back: baoctl upgrade rollback {on}"))
+                .hint(format!("to finish it: baoctl resume {on}"))),
             _ => Err(of_other_strategy(run, reference)),
         };
     };
     let with = |until: Until, options: Option<ColourOptions>| {
         let mut changed = run.clone();
-        let options = options.unwrap_or(ColourOptions {
-            until: None,
-            soak: Duration::from_secs(colours.soak_s),
-            delete_blue_volumes: false,
-            delete_leftover_volumes: false,
-        });
+        let options = options.unwrap_or(ColourOptions::DEFAULT);
         changed.blue_green = Some(BlueGreenRun {
             until,
             soak_s: colours.soak_s.max(options.soak.as_secs()),
@@ -82,7 +94,7 @@ pub(super) fn chosen(
         });
         RunChoice::resumed(changed)
     };
-    if !back && let Some(refusal) = behind_the_gate(goal, (beginning, colours), &on) {
+    if !back && let Some(refusal) = behind_the_gate(goal, (beginning, colours), on) {
         return Err(refusal);
     }
     match goal {
@@ -105,13 +117,15 @@ pub(super) fn chosen(
             }
             Ok(with(options.until.unwrap_or(colours.until), Some(*options)))
         }
-        ColourGoal::Promote { .. } | ColourGoal::To { .. } => Err(Refusal::new(format!(
-            "run {} to {} is unfinished{}",
-            run.id,
-            run.target.version,
-            if back { ", on its way back" } else { "" }
-        ))
-        .hint(format!("to finish it: baoctl resume {on}"))),
+        ColourGoal::Promote { .. } | ColourGoal::To { .. } | ColourGoal::Declared { .. } => {
+            Err(Refusal::new(format!(
+                "run {} to {} is unfinished{}",
+                run.id,
+                run.target.version,
+                if back { ", on its way back" } else { "" }
+            ))
+            .hint(format!("to finish it: baoctl resume {on}")))
+        }
         ColourGoal::Abort | ColourGoal::Rollback if back => Ok(RunChoice::resumed(run.clone())),
         ColourGoal::Abort | ColourGoal::Rollback if is_going(beginning, colours) => {
             let mut error =
@@ -185,7 +199,7 @@ fn behind_the_gate(
 ) -> Option<Refusal> {
     let until = match goal {
         ColourGoal::Promote { until } => Some(*until),
-        ColourGoal::To { options, .. } => options.until,
+        ColourGoal::To { options, .. } | ColourGoal::Declared { options, .. } => options.until,
         ColourGoal::Abort | ColourGoal::Rollback => None,
     };
     (until == Some(Until::Ready) && is_promoting(beginning)).then(|| {
@@ -199,7 +213,7 @@ fn behind_the_gate(
 }
 
 /// Whether green's first vote was about to be asked for, by the phase that was written.
-fn is_promoting(beginning: &Beginning<'_>) -> bool {
+pub(super) fn is_promoting(beginning: &Beginning<'_>) -> bool {
     let status = beginning.cluster.status.blue_green.as_ref();
     let phase = status.and_then(|status| status.phase.as_ref());
     phase.is_some_and(|phase| {
@@ -215,7 +229,7 @@ fn is_promoting(beginning: &Beginning<'_>) -> bool {
 
 /// Whether green may have a vote: by the leader's list, or because it was asked
 /// for. What cannot be seen may be.
-fn has_votes(beginning: &Beginning<'_>, colours: &BlueGreenRun) -> bool {
+pub(crate) fn has_votes(beginning: &Beginning<'_>, colours: &BlueGreenRun) -> bool {
     let begun = is_promoting(beginning);
     let prefix = format!(
         "{}-",
@@ -234,9 +248,7 @@ fn begun(
     options: ColourOptions,
     beginning: &Beginning<'_>,
 ) -> Result<RunChoice, Refusal> {
-    let Beginning {
-        cluster, observed, ..
-    } = *beginning;
+    let cluster = beginning.cluster;
     let refused = |text: String| Refusal::new(text);
     if !cluster.spec.blue_green {
         return Err(refused(
@@ -250,39 +262,47 @@ fn begun(
     let Some(from) = beginning.leaves(version, image)? else {
         return Ok(RunChoice::there_already(&cluster.reference, version));
     };
+    let image = beginning.image(image, &from, version);
+    let green = Revision::of(&version.to_string(), &image, cluster.spec.replicas);
+    let colours = planned(green, options, cluster)?;
+    if colours.green == colours.blue {
+        return Err(refused(format!(
+            "green would have blue's own name ({}): version, image and replicas are the same",
+            colours.blue
+        )));
+    }
+    let mut run = beginning.run(from, version.clone(), image);
+    run.blue_green = Some(colours);
+    Ok(RunChoice::Run {
+        run: Box::new(run),
+        resumed: false,
+    })
+}
+
+/// The blue/green part of a new record, from the flags and the spec.
+pub(super) fn planned(
+    green: Revision,
+    options: ColourOptions,
+    cluster: &Cluster,
+) -> Result<BlueGreenRun, Refusal> {
     let blue = cluster.status.blue_revision().cloned().ok_or_else(|| {
-        refused("which StatefulSet serves is not known: status.blueGreen does not say it, and there is not exactly one".to_owned())
+        Refusal::new("which StatefulSet serves is not known: status.blueGreen does not say it, and there is not exactly one")
     })?;
     let spec = &cluster.spec.blue_green_spec;
     let min_sync = match &spec.min_sync_duration {
         Fact::Known(duration) => *duration,
         Fact::Unknown(why) => {
-            return Err(refused(format!(
+            return Err(Refusal::new(format!(
                 "spec.upgrade.blueGreen.verification.minSyncDuration cannot be read: {why}"
             )));
         }
     };
-    let image = image
-        .map(ToOwned::to_owned)
-        .or_else(|| derive(cluster, observed, &from, version))
-        .unwrap_or_default();
-    let mut run = beginning.run(from, version.clone(), image);
-    let green = Revision::of(
-        &version.to_string(),
-        &run.target.image,
-        cluster.spec.replicas,
-    );
-    if green == blue {
-        return Err(refused(format!(
-            "green would have blue's own name ({blue}): version, image and replicas are the same"
-        )));
-    }
     let until = if spec.auto_promote {
         Until::Done
     } else {
         Until::Ready
     };
-    run.blue_green = Some(BlueGreenRun {
+    Ok(BlueGreenRun {
         blue,
         green,
         until: options.until.unwrap_or(until),
@@ -292,10 +312,6 @@ fn begun(
         cut_over_at: None,
         delete_leftover_volumes: options.delete_leftover_volumes,
         delete_blue_volumes: options.delete_blue_volumes,
-    });
-    Ok(RunChoice::Run {
-        run: Box::new(run),
-        resumed: false,
     })
 }
 

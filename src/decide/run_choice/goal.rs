@@ -9,7 +9,7 @@ use crate::model::{blue_green_run::Until, intent::DriverChange, version::Version
 pub enum Goal {
     /// `upgrade rolling --to`.
     To {
-        /// Where to; what a template asks for needs no saying.
+        /// The target. `None` means the one that the spec or the template declares.
         version: Option<Version>,
         /// `--image`.
         image: Option<String>,
@@ -40,7 +40,9 @@ impl Goal {
     pub const fn may_begin(&self) -> bool {
         match self {
             Self::To { .. } | Self::SetImage { .. } | Self::Restart => true,
-            Self::Colours(goal) => matches!(goal, ColourGoal::To { .. }),
+            Self::Colours(goal) => {
+                matches!(goal, ColourGoal::To { .. } | ColourGoal::Declared { .. })
+            }
             Self::Resume { .. } => false,
         }
     }
@@ -62,6 +64,13 @@ pub enum ColourGoal {
     To {
         /// Where to.
         version: Version,
+        /// `--image`.
+        image: Option<String>,
+        /// The other flags.
+        options: ColourOptions,
+    },
+    /// `upgrade bluegreen` without `--to`: to the version that the spec declares.
+    Declared {
         /// `--image`.
         image: Option<String>,
         /// The other flags.
@@ -89,4 +98,32 @@ pub struct ColourOptions {
     pub delete_blue_volumes: bool,
     /// Volumes that an earlier green has left are deleted first.
     pub delete_leftover_volumes: bool,
+}
+
+impl ColourOptions {
+    /// No flag was given.
+    pub(crate) const DEFAULT: Self = Self {
+        until: None,
+        soak: Duration::ZERO,
+        delete_blue_volumes: false,
+        delete_leftover_volumes: false,
+    };
+}
+
+impl ColourGoal {
+    /// `upgrade bluegreen`, with or without `--to`.
+    pub(crate) fn upgrade(
+        version: Option<Version>,
+        image: Option<String>,
+        options: ColourOptions,
+    ) -> Self {
+        match version {
+            Some(version) => Self::To {
+                version,
+                image,
+                options,
+            },
+            None => Self::Declared { image, options },
+        }
+    }
 }

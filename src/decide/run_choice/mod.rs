@@ -3,6 +3,7 @@
 
 mod choice;
 mod colours;
+mod declared;
 mod goal;
 mod new_run;
 mod pause;
@@ -11,6 +12,7 @@ mod restart;
 mod rolling;
 mod set_image;
 mod stale_record;
+pub(crate) mod take_over;
 mod target_image;
 mod template;
 mod unfinished;
@@ -25,13 +27,27 @@ pub use self::{
     refusal::Refusal,
 };
 
-use crate::{decide::storage_type, model::fact::Fact};
+pub(crate) use self::colours::has_votes as green_has_votes;
+
+use crate::{
+    decide::storage_type,
+    model::{fact::Fact, intent::DriverChange, record::RunRecord},
+};
 
 /// Looks at the resource and decides.
 ///
 /// # Errors
 /// Why nothing of what is asked for may be done, and what to type in its place.
 pub fn choose(goal: &Goal, beginning: &Beginning<'_>) -> Result<RunChoice, Refusal> {
+    choose_with(goal, goal.driver_change(), beginning)
+}
+
+/// The same for a command that may take over the operator's upgrade.
+pub(crate) fn choose_with(
+    goal: &Goal,
+    driver_change: DriverChange,
+    beginning: &Beginning<'_>,
+) -> Result<RunChoice, Refusal> {
     let cluster = beginning.cluster;
     if let Some(storage) = storage_type::other_than_raft(beginning.observed) {
         let why = format!(
@@ -54,19 +70,53 @@ pub fn choose(goal: &Goal, beginning: &Beginning<'_>) -> Result<RunChoice, Refus
     if let Some(refusal) = stored.and_then(|run| stale_record::refusal(run, beginning)) {
         return Err(refusal);
     }
+    if driver_change.takes_over() && cluster.chart.is_some() && goal.may_begin() {
+        let why = format!(
+            "--take-over needs an operator, and {} uses the Helm chart",
+            cluster.reference
+        );
+        return Err(Refusal::usage(why).hint("run the command again without --take-over"));
+    }
+    match take_over::stage(cluster, beginning.observed) {
+        Some(_) if driver_change.takes_over() => {
+            let mut run = take_over::record(beginning)?;
+            run.cr_only = driver_change == DriverChange::FromOperatorLater;
+            Ok(for_goal(goal, Some(&run), beginning)?.unrecorded())
+        }
+        Some(_) => match goal {
+            Goal::Colours(ColourGoal::Promote { .. }) if cluster.spec.blue_green => {
+                Err(take_over::required(cluster, "upgrade promote"))
+            }
+            Goal::Colours(ColourGoal::Abort) if cluster.spec.blue_green => {
+                Err(take_over::required(cluster, "upgrade abort"))
+            }
+            Goal::Colours(ColourGoal::Abort | ColourGoal::Rollback) => {
+                Err(take_over::required(cluster, "upgrade rollback"))
+            }
+            _ => for_goal(goal, None, beginning),
+        },
+        None => for_goal(goal, stored, beginning),
+    }
+}
+
+/// Applies the goal to the unfinished run, if there is one.
+fn for_goal(
+    goal: &Goal,
+    stored: Option<&RunRecord>,
+    beginning: &Beginning<'_>,
+) -> Result<RunChoice, Refusal> {
+    let cluster = beginning.cluster;
     match &target_image::in_current_variant(goal, cluster) {
         Goal::Colours(goal) => colours::chosen(goal, stored, beginning),
         Goal::To { version, image } if cluster.chart.is_some() => {
             template::chosen(version.as_ref(), image.as_deref(), stored, beginning)
         }
         Goal::To { version, image } => {
-            let version = version.as_ref().ok_or_else(|| {
-                let on = &cluster.reference;
-                Refusal::usage("no version is asked for").hint(format!(
-                    "say it with --to VERSION; to see which there are: baoctl preflight {} -n {} --list-targets",
-                    on.name, on.namespace
-                ))
-            })?;
+            let Some(version) = version else {
+                let version = beginning.declared_version(stored)?;
+                let choice = rolling::chosen(&version, image.as_deref(), stored, beginning)?;
+                return Ok(choice.or_end_pause(beginning));
+            };
             rolling::chosen(version, image.as_deref(), stored, beginning)
         }
         Goal::SetImage { version, image } => {

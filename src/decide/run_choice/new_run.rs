@@ -14,8 +14,10 @@ use crate::{
 };
 
 use super::{
+    declared,
     refusal::{Refusal, parse},
-    target_image::old_image,
+    take_over,
+    target_image::{derive, old_image},
 };
 
 /// What a run begins from.
@@ -34,6 +36,31 @@ pub struct Beginning<'a> {
 }
 
 impl Beginning<'_> {
+    pub(super) fn current_version(&self) -> Result<Version, Refusal> {
+        let current = self.cluster.status.current_version.as_deref();
+        let current = current.ok_or_else(|| {
+            Refusal::new("status.currentVersion is empty: the version it runs is not known")
+        })?;
+        parse("status.currentVersion", current)
+    }
+
+    /// The target of a command without `--to`. An unfinished run keeps its own, because a spec
+    /// that changed under it must stop it, not redirect it.
+    pub(super) fn declared_version(&self, stored: Option<&RunRecord>) -> Result<Version, Refusal> {
+        match stored {
+            Some(run) => Ok(run.target.version.clone()),
+            None => parse("spec.version", &self.cluster.spec.version),
+        }
+    }
+
+    /// The image of `version`: the given one, the declared one, or one derived from the current.
+    pub(super) fn image(&self, given: Option<&str>, from: &Version, version: &Version) -> String {
+        let image = given.map(ToOwned::to_owned);
+        let image = image.or_else(|| declared::image(self.cluster, self.observed, version));
+        let image = image.or_else(|| derive(self.cluster, self.observed, from, version));
+        image.unwrap_or_default()
+    }
+
     /// The version that an upgrade leaves; `None` where the cluster is at rest on the one
     /// that is asked for.
     pub(super) fn leaves(
@@ -41,18 +68,15 @@ impl Beginning<'_> {
         version: &Version,
         image: Option<&str>,
     ) -> Result<Option<Version>, Refusal> {
-        let current = self.cluster.status.current_version.as_deref();
-        let current = current.ok_or_else(|| {
-            Refusal::new("status.currentVersion is empty: the version it runs is not known")
-        })?;
-        let from = parse("status.currentVersion", current)?;
+        let from = self.current_version()?;
         let is_same_variant = version
             .vendor_suffix()
             .is_none_or(|it| from.vendor_suffix() == Some(it));
         let there = from == *version
             && is_same_variant
             && image.is_none()
-            && at_rest_with(self.cluster, current);
+            && at_rest_with(self.cluster, &from.to_string())
+            && take_over::stage(self.cluster, self.observed).is_none();
         Ok((!there).then_some(from))
     }
 
@@ -75,19 +99,23 @@ impl Beginning<'_> {
             .filter(|node| node.is_active())
             .filter_map(|node| node.version().cloned())
             .max();
+        let declared = cluster.spec.version.parse::<Version>().ok();
+        let from_image = match (&declared, take_over::stage(cluster, observed)) {
+            (Some(declared), Some(_)) => {
+                let target = cluster.spec.image.as_deref().unwrap_or(&image);
+                declared::previous_image(observed, &from, (declared, target))
+            }
+            _ => cluster.spec.image.clone().or_else(|| old_image(observed)),
+        };
+        let superseded =
+            declared.filter(|it| cluster.chart.is_none() && *it != from && *it != version);
         RunRecord {
             v: RunRecord::FORMAT,
             id: id.to_owned(),
             user: user.to_owned(),
             started_at: now,
             from,
-            // An unfinished upgrade of the operator's has the new one there already.
-            from_image: cluster
-                .spec
-                .image
-                .clone()
-                .filter(|_| cluster.status.upgrade.is_none())
-                .or_else(|| old_image(observed)),
+            from_image,
             target: PinnedTarget {
                 version,
                 image,
@@ -107,6 +135,7 @@ impl Beginning<'_> {
             waivers: Vec::new(),
             newest_active,
             abandoned: None,
+            superseded,
             took_over: false,
             cr_only: false,
             until_no_return: false,

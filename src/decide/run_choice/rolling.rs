@@ -1,12 +1,15 @@
 //! Which rolling upgrade this is: a new one, or the unfinished one.
 
-use crate::model::{cluster::Cluster, record::RunRecord, version::Version};
+use crate::model::{
+    fact::Fact, node::NodeView, record::RunRecord, version::Version, waiver::Waiver,
+};
 
 use super::{
     choice::RunChoice,
+    declared,
     new_run::Beginning,
     refusal::{Refusal, of_other_strategy, unfinished_run},
-    target_image::derive,
+    target_image::swap_tag,
     way_back::turned_back,
     way_forward::turned_forward,
 };
@@ -18,36 +21,34 @@ pub(super) fn chosen(
     stored: Option<&RunRecord>,
     beginning: &Beginning<'_>,
 ) -> Result<RunChoice, Refusal> {
-    let Beginning {
-        cluster, observed, ..
-    } = *beginning;
+    let cluster = beginning.cluster;
     if let Some(run) = stored {
         return if run.blue_green.is_some() {
             Err(of_other_strategy(run, &cluster.reference))
         } else {
             let forward = turned_forward(run, version, beginning);
-            retarget(forward.as_ref().unwrap_or(run), version, image, cluster)
+            retarget(forward.as_ref().unwrap_or(run), version, image, beginning)
         };
     }
     let Some(from) = beginning.leaves(version, image)? else {
         return Ok(RunChoice::there_already(&cluster.reference, version));
     };
-    let image = image.map(ToOwned::to_owned);
-    let image = image.or_else(|| derive(cluster, observed, &from, version));
+    let image = beginning.image(image, &from, version);
     Ok(RunChoice::Run {
-        run: Box::new(beginning.run(from, version.clone(), image.unwrap_or_default())),
+        run: Box::new(beginning.run(from, version.clone(), image)),
         resumed: false,
     })
 }
 
-/// The same run towards the same target, with a mended image, or back to where
-/// it came from; nothing else.
+/// Continues the run: to the same target, with a corrected image, back to the old version, or
+/// to a corrected version if no server runs the one it replaces.
 fn retarget(
     run: &RunRecord,
     version: &Version,
     image: Option<&str>,
-    cluster: &Cluster,
+    beginning: &Beginning<'_>,
 ) -> Result<RunChoice, Refusal> {
+    let cluster = beginning.cluster;
     let same = *version == run.target.version;
     if run.is_restart() && !(same && image.is_none()) {
         return Err(unfinished_run(run, &cluster.reference));
@@ -59,19 +60,58 @@ fn retarget(
         let mut changed = run.clone();
         changed.target.ask_for(image.unwrap_or_default().to_owned());
         // The image is no longer the operator's: it has to be declared.
-        changed.took_over &= changed.cr_only;
+        if changed.took_over && !changed.cr_only {
+            changed.superseded.get_or_insert_with(|| version.clone());
+        }
         return Ok(RunChoice::resumed(changed));
     }
     if *version == run.from {
         return Ok(RunChoice::resumed(turned_back(run, image)));
     }
+    let mut versions = beginning
+        .observed
+        .nodes
+        .values()
+        .filter_map(NodeView::version);
+    let has_run = run.newest_active.iter().any(|led| *led != run.from);
+    // A pipeline that repeats its command must not undo a rollback.
+    let is_abandoned = run.abandoned.as_ref() == Some(version);
+    if !has_run
+        && !is_abandoned
+        && versions.all(|running| *running == run.from || running == version)
+    {
+        let mut changed = run.clone();
+        changed.superseded = cluster.spec.version.parse().ok();
+        changed.abandoned = None;
+        changed.cr_only = false;
+        changed.target.version = version.clone();
+        let derived = || swap_tag(run.from_image.as_deref()?, &run.from, version);
+        let declared = || declared::image(cluster, beginning.observed, version);
+        let image = image
+            .map(ToOwned::to_owned)
+            .or_else(declared)
+            .or_else(derived);
+        changed.target.ask_for(image.unwrap_or_default());
+        // What was accepted for one version does not hold for another.
+        changed
+            .waivers
+            .retain(|waiver| *waiver != Waiver::AcceptOneWay);
+        return Ok(RunChoice::resumed(changed));
+    }
+    let take_over = if cluster.run == Fact::Known(None) {
+        " --take-over"
+    } else {
+        ""
+    };
     let on = format!(
-        "{} -n {}",
+        "{} -n {}{take_over}",
         cluster.reference.name, cluster.reference.namespace
     );
     Err(Refusal::new(format!(
-        "run {} from {} to {} is unfinished; it cannot be turned towards {version}",
-        run.id, run.from, run.target.version
+        "the upgrade from {} to {} is unfinished, and its target cannot be changed to {version} \
+         any more",
+        run.leaves(),
+        run.target.version
     ))
     .hint(format!("to finish it: baoctl resume {on}"))
     .hint(format!(

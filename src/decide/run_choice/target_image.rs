@@ -55,10 +55,12 @@ pub(super) fn derive(
             .known()
             .and_then(|voters| voters.image.clone())
     })?;
-    swap_tag(&present, from, to)
+    // The spec may already name another version, with its image.
+    let declared = || swap_tag(&present, &cluster.spec.version.parse().ok()?, to);
+    swap_tag(&present, from, to).or_else(declared)
 }
 
-fn swap_tag(image: &str, from: &Version, to: &Version) -> Option<String> {
+pub(super) fn swap_tag(image: &str, from: &Version, to: &Version) -> Option<String> {
     if image.contains('@') {
         return None;
     }

@@ -4,7 +4,8 @@
 use crate::{
     decide::{cr_only, hand_over, operation_lock::is_under_way},
     model::{
-        cluster::{Cluster, OperationLock, UpgradeStatus},
+        cluster::{Cluster, OperationLock},
+        fact::Fact,
         intent::DriverChange,
         record::RunRecord,
     },
@@ -15,7 +16,8 @@ use super::{
     colours,
     new_run::Beginning,
     pause::pause_to_end,
-    refusal::{Refusal, parse},
+    refusal::Refusal,
+    take_over::{self, Stage},
     template,
 };
 
@@ -40,7 +42,11 @@ pub(super) fn chosen(
         // Whoever may write more finishes it so.
         run.cr_only &= driver_change != DriverChange::FromOperator;
         let asked = driver_change == DriverChange::FromOperatorLater;
+        let is_recorded = cluster.run != Fact::Known(None);
         let refused = match driver_change {
+            _ if asked && run.blue_green.is_some() => {
+                Some("--cr-only applies to rolling upgrades only")
+            }
             DriverChange::ToOperator => hand_over::refused(&run, cluster),
             _ if asked && !run.cr_only => Some(
                 "this upgrade has begun with writes to the StatefulSets: --cr-only is for the operator's own",
@@ -54,80 +60,34 @@ pub(super) fn chosen(
             return Ok(RunChoice::resumed(run));
         };
         run.cr_only = false;
-        return Err(Refusal::new(why).hint(format!(
-            "to finish it from here: {}",
+        let line = if is_recorded {
             run.resume_line(&cluster.reference)
-        )));
+        } else {
+            run.begin_line(&cluster.reference, None)
+        };
+        return Err(Refusal::new(why).hint(format!("to finish it from here: {line}")));
     }
-    match (&cluster.status.upgrade, driver_change) {
-        (Some(upgrade), DriverChange::FromOperator) => taken_over(upgrade, false, beginning),
-        (Some(upgrade), DriverChange::FromOperatorLater) => taken_over(upgrade, true, beginning),
-        // With the pause over, the operator goes on with an upgrade of its own.
-        (unfinished, _) => match (
-            pause_to_end(cluster, beginning.user, end_pause)?,
-            unfinished,
-        ) {
-            (Some(request), _) => Ok(RunChoice::EndPause(request)),
-            (None, Some(_)) if driver_change == DriverChange::ToOperator => Ok(RunChoice::Nothing(
-                "the unfinished upgrade is the operator's already".to_owned(),
-            )),
-            (None, Some(upgrade)) => Err(of_the_operator(upgrade, cluster)),
-            // Killed before it had recorded itself.
-            (None, None) if is_locked_by_baoctl(cluster) => {
-                let on = &cluster.reference;
-                let on = format!("{} -n {}", on.name, on.namespace);
-                Err(colours::none_under_way(cluster, &on))
-            }
-            (None, None) => Ok(RunChoice::Nothing(
-                "there is no unfinished upgrade and no pause to end".to_owned(),
-            )),
-        },
+    let is_started = take_over::stage(cluster, beginning.observed) == Some(Stage::Started);
+    // When the pause ends, the operator continues its own upgrade.
+    match pause_to_end(cluster, beginning.user, end_pause)? {
+        Some(request) => Ok(RunChoice::EndPause(request)),
+        None if is_started && driver_change == DriverChange::ToOperator => Ok(RunChoice::Nothing(
+            "the unfinished upgrade is the operator's already".to_owned(),
+        )),
+        None if is_started => Err(take_over::required(cluster, "resume")),
+        // Killed before it had recorded itself.
+        None if is_locked_by_baoctl(cluster) => {
+            let on = &cluster.reference;
+            let on = format!("{} -n {}", on.name, on.namespace);
+            Err(colours::none_under_way(cluster, &on))
+        }
+        None => Ok(RunChoice::Nothing(
+            "there is no unfinished upgrade and no pause to end".to_owned(),
+        )),
     }
 }
 
 fn is_locked_by_baoctl(cluster: &Cluster) -> bool {
     let lock = cluster.status.operation_lock.as_ref();
     lock.is_some_and(OperationLock::is_baoctl)
-}
-
-fn of_the_operator(upgrade: &UpgradeStatus, cluster: &Cluster) -> Refusal {
-    let UpgradeStatus {
-        from_version: from,
-        target_version: to,
-        ..
-    } = upgrade;
-    let why = format!("the unfinished upgrade from {from} to {to} is the operator's");
-    Refusal::new(why).hint(format!(
-        "to finish it from here: baoctl resume {} -n {} --take-over",
-        cluster.reference.name, cluster.reference.namespace
-    ))
-}
-
-/// The run that finishes what the operator left unfinished.
-fn taken_over(
-    upgrade: &UpgradeStatus,
-    cr_only: bool,
-    beginning: &Beginning<'_>,
-) -> Result<RunChoice, Refusal> {
-    let Beginning {
-        cluster, observed, ..
-    } = *beginning;
-    if let Some(why) = cr_only::refused(cluster, observed).filter(|_| cr_only) {
-        return Err(Refusal::new(why));
-    }
-    let from = parse("status.upgrade.fromVersion", &upgrade.from_version)?;
-    let target = parse("spec.version", &cluster.spec.version)?;
-    let image = cluster.spec.image.clone().or_else(|| {
-        observed
-            .voters
-            .known()
-            .and_then(|voters| voters.image.clone())
-    });
-    let mut run = beginning.run(from, target, image.unwrap_or_default());
-    run.took_over = true;
-    run.cr_only = cr_only;
-    Ok(RunChoice::Run {
-        run: Box::new(run),
-        resumed: false,
-    })
 }

@@ -114,10 +114,9 @@ fn an_old_answer_is_not_written_over_what_has_happened_since() {
 
 #[test]
 fn a_lock_without_its_run_is_told_to_whoever_resumes() {
-    let mut world = Example::under_way("2.6.2", Order::LeaderLast);
-    let cluster = world.cluster();
-    cluster.run = Fact::Known(None);
-    cluster.status.upgrade = None;
+    let mut under_way = Example::under_way("2.6.2", Order::LeaderLast);
+    let mut world = Example::three("2.6.2");
+    world.cluster().status.operation_lock = under_way.cluster().status.operation_lock.take();
     let refusal = chosen(&world, &RESUME).expect_err("a lock is left");
     assert!(
         refusal.hints[0].contains("holds the operation lock"),

@@ -1,31 +1,32 @@
-//! The manager of blue/green upgrades, as far as it acts by itself: what it
-//! does before any phase (`docs/facts/operator.md` P33). The phases themselves,
-//! and their Jobs, are not part of this world.
+//! The manager of blue/green upgrades: what it does before any phase
+//! (`docs/facts/operator.md` P33).
 
 use serde_json::{Value, json};
 
-use crate::sim::scenario::Shape;
+use crate::sim::{scenario::Shape, servers::Servers};
 
 use super::{
     client::Client,
     entry::{self, SOON},
     pass::Pass,
+    phases,
 };
 
 /// One look, and what it does at once.
 pub(super) fn begin(
     client: &mut Client<'_>,
     shape: &Shape,
+    servers: &mut Servers,
     mut pass: Pass,
     version: &str,
-) -> Option<Pass> {
+) -> Pass {
     let phase = pass.text("blueGreen/phase").unwrap_or("Idle").to_owned();
     let under_way = phase != "Idle";
     let current = pass.text("currentVersion").unwrap_or_default();
     let is_current = current.is_empty() || current == version;
     if !under_way && is_current {
         // A lock of its own stays as well: only a finished Cleanup releases it.
-        return Some(pass);
+        return pass;
     }
     if let Some(holder) = entry::foreign_holder(&pass) {
         if under_way {
@@ -33,15 +34,16 @@ pub(super) fn begin(
         } else {
             pass.again = Some(SOON);
         }
-        return Some(pass);
+        return pass;
     }
     let message = format!("blue/green upgrade phase {phase}");
     if let Err(refused) = entry::take_lock(client, shape, &mut pass, &message) {
         pass.error = Some(refused);
-        return Some(pass);
+        return pass;
     }
     if !is_current {
-        return None;
+        phases::advance(client, shape, servers, &mut pass);
+        return pass;
     }
     // Whatever it is to raft, and without a word to it.
     if let Some(green) = pass.text("blueGreen/greenRevision").map(str::to_owned) {
@@ -56,5 +58,5 @@ pub(super) fn begin(
         colours.insert("phase".to_owned(), json!("Idle"));
         colours.retain(|field, _| !["greenRevision", "startTime"].contains(&field.as_str()));
     }
-    Some(pass)
+    pass
 }

@@ -35,9 +35,9 @@ pub(super) fn render(
         if object["kind"] == "ConfigMap" {
             apply(client, "/api/v1", "configmaps", &object)?;
         } else if !green_serves {
-            // Blue's template names the new image as soon as it is declared; its
-            // pods stay as they are.
-            let image = &resource["spec"]["image"];
+            // Before the first upgrade the status names no image, so blue's template gets the
+            // new one as soon as it is declared. Its pods stay as they are.
+            let image = says("blueImage").or(resource["spec"]["image"].as_str());
             object["spec"]["template"]["spec"]["containers"][0]["image"] = json!(image);
             apply(client, "/apis/apps/v1", "statefulsets", &object)?;
         }

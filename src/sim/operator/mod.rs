@@ -9,6 +9,7 @@ mod entry;
 mod executor;
 mod jobs;
 mod pass;
+mod phases;
 mod queue;
 mod refusal;
 mod rolling;
@@ -104,8 +105,15 @@ impl Operator {
     }
 
     /// It is taken away, or put back.
-    pub(super) const fn set_running(&mut self, runs: bool) {
+    pub(crate) const fn set_running(&mut self, runs: bool) {
         self.runs = runs;
+    }
+
+    /// Ends its process. A pass in progress is lost, and a restart reconciles everything.
+    #[cfg(test)]
+    pub(crate) fn kill(&mut self) {
+        *self = Self::new(&self.shape, self.rng.split());
+        self.runs = false;
     }
 
     /// When it next does something.

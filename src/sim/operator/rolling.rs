@@ -138,7 +138,7 @@ fn begin(client: &mut Client<'_>, shape: &Shape, servers: &mut Servers) -> Optio
     let mut pass = Pass::of(status_field_owners::status(object));
     let version = spec["version"].as_str().unwrap_or_default();
     if shape.is_blue_green() {
-        return blue_green::begin(client, shape, pass, version);
+        return Some(blue_green::begin(client, shape, servers, pass, version));
     }
     if pass.upgrade().is_none()
         && pass

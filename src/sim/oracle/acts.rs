@@ -176,7 +176,10 @@ impl Oracle {
     /// for it.
     pub(super) fn intended(&mut self, before: &View, now: SimTime) {
         self.check("S11");
-        if self.is_otherwise_declared(before, now) {
+        // A blue/green rollback restores blue first: an operator that finds the old version in
+        // the spec deletes green at once.
+        let restores_blue = self.back && before.selected.is_some();
+        if self.is_otherwise_declared(before, now) && !restores_blue {
             let text = format!("changed while spec.version is {}", before.declared);
             self.violated("S11", now, text);
         }

@@ -45,6 +45,11 @@ impl Oracle {
         self.tokenless = true;
     }
 
+    /// Whether the run returns to the image with this tag.
+    pub(in crate::sim) fn rolls_back_to(&self, tag: &str) -> bool {
+        self.back && self.tag == tag
+    }
+
     /// The run is a restart: none of these pods may be left.
     pub fn restart(&mut self, uids: impl Iterator<Item = String>) {
         self.restarts = uids.collect();

@@ -263,6 +263,24 @@ impl Servers {
         });
     }
 
+    /// Another client promotes a non-voter.
+    pub(in crate::sim) fn give_vote(&mut self, id: &str, now: SimTime) {
+        self.at(now, |servers| {
+            if let Some(node) = servers.serving() {
+                let _ = servers.promote(node, id, now);
+            }
+        });
+    }
+
+    /// Another client removes a Raft member.
+    pub(in crate::sim) fn remove_member(&mut self, id: &str, now: SimTime) {
+        self.at(now, |servers| {
+            if let Some(node) = servers.serving() {
+                let _ = servers.remove_peer(node, id, now);
+            }
+        });
+    }
+
     /// Somebody else steps the active node down.
     pub fn step_down(&mut self, now: SimTime) {
         self.at(now, |servers| {

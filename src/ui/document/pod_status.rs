@@ -74,11 +74,11 @@ impl PodRole {
 /// The colour of a pod, by the name of its StatefulSet.
 fn colour(observed: &Observation, workload: &Workload) -> Option<Colour> {
     let cluster = observed.cluster.known()?;
-    let run = cluster.run.known()?.as_ref()?.blue_green.as_ref()?;
+    let (blue, green) = cluster.colours()?;
     let name = &cluster.reference.name;
-    if run.blue.statefulset(name) == workload.name {
+    if blue.statefulset(name) == workload.name {
         Some(Colour::Blue)
-    } else if run.green.statefulset(name) == workload.name {
+    } else if green.statefulset(name) == workload.name {
         Some(Colour::Green)
     } else {
         None

@@ -66,7 +66,7 @@ pub struct UpgradeStatus {
     pub run_unreadable: Option<String>,
     /// The target of an upgrade the operator has not finished.
     pub operator_upgrade: Option<String>,
-    /// The colours of an unfinished blue/green run.
+    /// The colours of an unfinished blue/green upgrade, baoctl's or the operator's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub colours: Option<ColoursStatus>,
     /// On a cluster of the plain Helm chart: who writes its template, and who runs it.
@@ -93,6 +93,9 @@ pub struct UpgradeStatus {
     /// What could not be observed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unknown: Vec<String>,
+    /// What keeps an unfinished or declared upgrade from finishing.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub problems: Vec<String>,
     /// What to type next, when something is unfinished.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next: Vec<String>,
@@ -187,6 +190,7 @@ impl UpgradeStatus {
             health: None,
             pods: Vec::new(),
             unknown: Vec::new(),
+            problems: Vec::new(),
             next: Vec::new(),
         }
     }
@@ -288,22 +292,28 @@ fn template(observed: &Observation) -> Option<TemplateStatus> {
 
 fn colours(observed: &Observation) -> Option<ColoursStatus> {
     let cluster = observed.cluster.known()?;
-    let run = cluster.run.known()?.as_ref()?;
-    let colours = run.blue_green.as_ref()?;
+    let (blue, green) = cluster.colours()?;
+    let run = cluster.run.known()?.as_ref();
+    let colours = run.and_then(|run| run.blue_green.as_ref());
     let parts = observed.colour_parts.known().and_then(Option::as_ref);
     let selected = parts.and_then(|parts| parts.public_service.as_ref()?.revision.as_ref());
     let serves = match selected {
-        Some(revision) if *revision == colours.blue => Some(Colour::Blue),
-        Some(revision) if *revision == colours.green => Some(Colour::Green),
+        Some(revision) if *revision == blue => Some(Colour::Blue),
+        Some(revision) if *revision == green => Some(Colour::Green),
         _ => None,
     };
     let status = cluster.status.blue_green.as_ref();
+    let phase = status.and_then(|status| status.phase.clone());
+    let is_rolling_back = matches!(
+        phase,
+        Some(BlueGreenPhase::RollingBack | BlueGreenPhase::RollbackCleanup)
+    );
     Some(ColoursStatus {
-        blue: colours.blue.clone(),
-        green: colours.green.clone(),
-        phase: status.and_then(|status| status.phase.clone()),
+        blue,
+        green,
+        phase,
         serves,
-        until: colours.until,
-        back: run.abandoned.is_some(),
+        until: colours.map_or(Until::Done, |colours| colours.until),
+        back: run.map_or(is_rolling_back, |run| run.abandoned.is_some()),
     })
 }

@@ -40,6 +40,7 @@ fn record() -> RunRecord {
         waivers: Vec::new(),
         newest_active: None,
         abandoned: None,
+        superseded: None,
         took_over: false,
         cr_only: false,
         until_no_return: false,

@@ -153,6 +153,7 @@ impl Fixed {
             waivers: Vec::new(),
             newest_active: Some(if record.newest { new } else { old }.clone()),
             abandoned: record.abandoned.then(|| new.clone()),
+            superseded: None,
             took_over: false,
             cr_only: false,
             until_no_return: false,

@@ -211,6 +211,7 @@ async fn drive(
             waivers: vec![Waiver::AcceptOneWay, Waiver::AllowNoSnapshot],
             newest_active: None,
             abandoned: None,
+            superseded: None,
             took_over: false,
             cr_only: false,
             until_no_return: false,
@@ -260,7 +261,7 @@ async fn drive(
 }
 
 /// Plays them on a thread with the room that rehearsals have.
-pub(super) fn on_a_thread(runs: impl FnOnce() + Send + 'static) {
+pub(in crate::commands::rehearse) fn on_a_thread(runs: impl FnOnce() + Send + 'static) {
     let thread = thread::Builder::new().stack_size(STACK).spawn(runs);
     let ended = thread.expect("a thread").join();
     ended.unwrap_or_else(|what| std::panic::resume_unwind(what));

@@ -21,7 +21,8 @@ use crate::{
     },
 };
 
-use self::consecutive_runs::{ConsecutiveRuns, on_a_thread};
+use self::consecutive_runs::ConsecutiveRuns;
+pub(super) use self::consecutive_runs::on_a_thread;
 
 fn until(until: Until) -> impl Fn(&mut RunRecord) {
     move |run| {

@@ -68,6 +68,7 @@ fn record(cluster: &Cluster) -> RunRecord {
         waivers: Vec::new(),
         newest_active: None,
         abandoned: None,
+        superseded: None,
         took_over: false,
         cr_only: false,
         until_no_return: false,

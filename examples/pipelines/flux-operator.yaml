@@ -1,0 +1,136 @@
+# Flux Kustomizations for the OpenBaoCluster `prod` in the namespace `vault`. They apply a commit
+# in three steps: pause the operator, apply the spec, and upgrade to it.
+#
+# `./openbao` holds the OpenBaoCluster. `./openbao-pause` and `./openbao-upgrade` each hold one of
+# the Jobs below. Flux runs a Job again only if the Job has changed, so change the annotation
+# `example.com/release` of BOTH Jobs in the commit that changes the version. Other commits run
+# neither Job. Do not set ttlSecondsAfterFinished: Flux would recreate the pause Job on its own.
+#
+# Before you add these Jobs, create the cluster, build an image that contains baoctl, and create
+# the ServiceAccount. Both Jobs must use the same one, because a pause belongs to its user:
+#   kubectl create serviceaccount baoctl -n vault
+#   baoctl rbac prod -n vault --as-operator --subject serviceaccount:baoctl | kubectl apply -f -
+# See docs/gitops.md for failures and limits.
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata:
+  name: openbao-pause
+  namespace: flux-system
+spec:
+  sourceRef: { kind: GitRepository, name: flux-system }
+  path: ./openbao-pause
+  interval: 10m
+  prune: true
+  wait: true
+  # Replace the Job when it changes.
+  force: true
+  timeout: 35m
+---
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata:
+  name: openbao
+  namespace: flux-system
+spec:
+  dependsOn: [{ name: openbao-pause }]
+  sourceRef: { kind: GitRepository, name: flux-system }
+  path: ./openbao
+  interval: 10m
+  prune: true
+---
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata:
+  name: openbao-upgrade
+  namespace: flux-system
+spec:
+  dependsOn: [{ name: openbao }]
+  sourceRef: { kind: GitRepository, name: flux-system }
+  path: ./openbao-upgrade
+  interval: 10m
+  prune: true
+  wait: true
+  force: true
+  timeout: 4h10m
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: baoctl-pause
+  namespace: vault
+spec:
+  backoffLimit: 3
+  activeDeadlineSeconds: 1800
+  template:
+    metadata:
+      annotations:
+        example.com/release: 2.6.2
+    spec:
+      restartPolicy: Never
+      serviceAccountName: baoctl
+      automountServiceAccountToken: true
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: baoctl
+          image: registry.example.com/baoctl:0.1.0
+          command: [baoctl]
+          args: [pause, prod, --namespace=vault, --reason=gitops-sync, --wait, --timeout=20m]
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: baoctl-upgrade
+  namespace: vault
+spec:
+  # Retry after a lost pod and after the exit codes that are safe to retry. Any other exit
+  # code needs a person (docs/runbook.md).
+  backoffLimit: 3
+  podFailurePolicy:
+    rules:
+      - action: Ignore
+        onPodConditions: [{ type: DisruptionTarget, status: "True" }]
+      - action: FailJob
+        onExitCodes: { containerName: baoctl, operator: NotIn, values: [10, 124, 137, 143] }
+  activeDeadlineSeconds: 14400
+  template:
+    metadata:
+      annotations:
+        example.com/release: 2.6.2
+    spec:
+      restartPolicy: Never
+      serviceAccountName: baoctl
+      automountServiceAccountToken: true
+      terminationGracePeriodSeconds: 900
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: baoctl
+          image: registry.example.com/baoctl:0.1.0
+          command: [baoctl]
+          # The target is spec.version and spec.image. If they match the running servers, this
+          # ends the pause and exits 0. For the BlueGreen strategy, replace `rolling` with
+          # `bluegreen`. An irreversible upgrade also requires --accept-one-way, and --snapshot
+          # with a file on a volume that outlives the pod.
+          args:
+            - upgrade
+            - rolling
+            - prod
+            - --namespace=vault
+            - --yes
+            - --timeout=2h
+            - --as-operator
+            # The operator's NetworkPolicy blocks direct connections from other pods.
+            - --connect=port-forward
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }

@@ -1,0 +1,173 @@
+//! Upgrades whose target is in the spec before baoctl runs.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::{BLUE_GREEN, Cluster, NEW, OLD, RESOURCE, ROLLING, cluster};
+use crate::{
+    commands::rehearse::{process::USER, test_cluster::DONE, two_colours::on_a_thread},
+    model::{finding::Verdict, pause::PauseRequest},
+};
+
+const STRATEGIES: [(&str, &str); 2] = [
+    (ROLLING, "baoctl upgrade rolling prod -n vault"),
+    (BLUE_GREEN, "baoctl upgrade bluegreen prod -n vault"),
+];
+
+/// What `baoctl pause` writes.
+fn pause(cluster: &Cluster, by: &str) {
+    let request = PauseRequest {
+        by: by.to_owned(),
+        at: cluster.world.lock().now().wall(),
+        reason: None,
+        paused_before: None,
+    };
+    let request = serde_json::to_string(&request).expect("JSON");
+    let patch = json!({
+        "metadata": { "annotations": { "baoctl.openbao.org/pause-requested": request } },
+        "spec": { "paused": true },
+    });
+    cluster.patch(RESOURCE, patch, "baoctl");
+    cluster.wait(Duration::from_secs(5));
+}
+
+fn is_paused(cluster: &Cluster) -> bool {
+    cluster.object(RESOURCE)["spec"]["paused"] == true
+}
+
+#[test]
+fn the_declared_version_is_the_target_with_or_without_the_flag() {
+    on_a_thread(|| {
+        for (shape, command) in STRATEGIES {
+            for flags in [String::new(), format!("--to {NEW}")] {
+                let mut cluster = cluster(shape, None);
+                pause(&cluster, USER);
+                cluster.declare(NEW);
+                cluster.world.lock().oracle.declared_by_others();
+                assert_eq!(cluster.status().next, [command]);
+                cluster.assert_finishes(&format!("{command} {flags}"), NEW);
+            }
+        }
+    });
+}
+
+#[test]
+fn a_declared_upgrade_that_halts_rolls_back_to_the_image_that_ran() {
+    on_a_thread(|| {
+        for (shape, command) in STRATEGIES {
+            let mut cluster = cluster(shape, Some("imageMissing"));
+            pause(&cluster, USER);
+            cluster.declare(NEW);
+            assert_ne!(cluster.paste(command), DONE);
+            cluster.expect_rollback();
+            cluster.assert_finishes("baoctl upgrade rollback prod -n vault", OLD);
+        }
+    });
+}
+
+#[test]
+fn a_declared_image_alone_replaces_every_pod() {
+    on_a_thread(|| {
+        for (shape, command) in STRATEGIES {
+            let image = format!("mirror.example/openbao:{OLD}");
+            let mut cluster = Cluster::new(&format!(
+                "name: image\nto: {OLD}\nimage: {image}\ncluster: {{ version: {OLD}, {shape} }}\n"
+            ));
+            pause(&cluster, USER);
+            cluster.patch(
+                RESOURCE,
+                json!({ "spec": { "image": image } }),
+                "argocd-controller",
+            );
+            cluster.assert_finishes(command, OLD);
+            let pods = cluster.status().pods;
+            assert!(
+                pods.iter().all(|pod| pod.image.as_ref() == Some(&image)),
+                "{pods:?}"
+            );
+        }
+    });
+}
+
+#[test]
+fn without_a_change_only_the_users_own_pause_ends() {
+    on_a_thread(|| {
+        for (shape, command) in STRATEGIES {
+            let mut cluster = cluster(shape, None);
+            let pods = cluster.pod_uids();
+            assert_eq!(cluster.paste(command), DONE);
+            pause(&cluster, USER);
+            assert_eq!(cluster.paste(&format!("{command} --dry-run")), DONE);
+            assert!(is_paused(&cluster));
+            assert_eq!(cluster.paste(command), DONE);
+            assert!(!is_paused(&cluster));
+            pause(&cluster, "another-user");
+            assert_eq!(cluster.paste(command), DONE);
+            assert!(is_paused(&cluster));
+            assert_eq!(cluster.pod_uids(), pods);
+        }
+    });
+}
+
+#[test]
+fn preflight_lists_the_steps_if_git_still_holds_the_old_version() {
+    on_a_thread(|| {
+        for (shape, command) in STRATEGIES {
+            let mut cluster = cluster(shape, None);
+            cluster.stop_operator();
+            // A field manager owns only what it has changed.
+            cluster.declare(NEW);
+            cluster.declare(OLD);
+            assert_eq!(cluster.paste(&format!("{command} --to {NEW}")), DONE);
+            let finding = cluster.finding("cluster.gitops-owner");
+            assert_eq!(finding.verdict, Verdict::Warn);
+            let remedy = finding.remedy.expect("a remedy");
+            let steps = ["baoctl pause prod", "spec.version 2.6.2", command]
+                .map(|step| remedy.find(step).expect(step));
+            assert!(steps.is_sorted(), "{remedy}");
+        }
+    });
+}
+
+/// The ServiceAccount and arguments of each Job in an example, in the order in which they run.
+fn jobs(example: &str) -> Vec<(Value, String)> {
+    let manifests = serde_yaml::from_multiple::<Value>(example).expect("YAML");
+    let jobs = manifests.iter().filter(|it| it["kind"] == "Job");
+    jobs.map(|job| {
+        let pod = &job["spec"]["template"]["spec"];
+        let arguments: Vec<String> =
+            serde_json::from_value(pod["containers"][0]["args"].clone()).expect("arguments");
+        (
+            pod["serviceAccountName"].clone(),
+            format!("baoctl {}", arguments.join(" ")),
+        )
+    })
+    .collect()
+}
+
+#[test]
+fn the_gitops_examples_upgrade_a_changed_spec_and_unpause_an_unchanged_one() {
+    on_a_thread(|| {
+        for example in [
+            include_str!("../../../../examples/pipelines/argo-cd-operator.yaml"),
+            include_str!("../../../../examples/pipelines/flux-operator.yaml"),
+        ] {
+            let [(pauses_as, before), (upgrades_as, after)] = &jobs(example)[..] else {
+                panic!("an example has two Jobs");
+            };
+            assert_eq!(pauses_as, upgrades_as);
+            assert!(before.starts_with("baoctl pause prod --namespace=vault"));
+            // The test harness adds --yes.
+            let upgrade = after.replace(" --yes", "");
+            let mut unchanged = cluster("lock: january", None);
+            pause(&unchanged, USER);
+            assert_eq!(unchanged.paste(&upgrade), DONE, "{}", unchanged.report());
+            assert!(!is_paused(&unchanged));
+            let mut cluster = cluster("lock: january", None);
+            pause(&cluster, USER);
+            cluster.declare(NEW);
+            cluster.assert_finishes(&upgrade, NEW);
+        }
+    });
+}

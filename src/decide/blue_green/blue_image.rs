@@ -1,0 +1,56 @@
+//! Restores blue's image during a rollback.
+//!
+//! At a cluster's first blue/green upgrade, the operator takes the new image for
+//! `status.blueGreen.blueImage` and renders blue's template from it. Left there, it would upgrade
+//! or break every blue pod that restarts.
+
+use crate::{
+    decide::{Decision, gates, next_pod, pod_failure, world::World},
+    model::{
+        action::Action, blocker::Blocker, blue_green::BlueGreenStatus, names::Pool, workload::Pod,
+    },
+};
+
+use super::colours::Colours;
+
+/// The next step; `None` once blue's template and pods have the old image again.
+pub(super) fn restored(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
+    let blue = colours.rising.set.filter(|_| colours.back)?;
+    let (run, observed) = (world.run, world.observed);
+    let is_wrong = |pod: &Pod| {
+        gates::version_trouble(pod, run, observed).is_some()
+            || pod_failure::may_be_mended_by_the_template(pod)
+                && !run.target.is_image(pod.image.as_deref())
+    };
+    // A template whose image a working pod runs is correct, even if it is spelled differently.
+    let mut working = blue.pods.iter().filter(|pod| pod.ready && !is_wrong(pod));
+    let is_proven = working.any(|pod| pod.image == blue.image);
+    if !run.target.is_image(blue.image.as_deref()) && !is_proven {
+        return Some(Decision::Act(Action::SetImage {
+            pool: Pool::Voters,
+            image: run.target.image.clone(),
+        }));
+    }
+    let wrong: Vec<&Pod> = (blue.pods.iter().rev())
+        .filter(|pod| pod.revision != blue.update_revision && !pod.terminating && is_wrong(pod))
+        .collect();
+    if wrong.is_empty() {
+        return None;
+    }
+    if !blue.is_observed() {
+        return Some(Decision::wait(Blocker::NotObserved { pool: Pool::Voters }));
+    }
+    Some(next_pod::choose(world, blue, Pool::Voters, &wrong))
+}
+
+/// The write that corrects `blueImage` in a status that is otherwise idle.
+pub(super) fn published(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
+    let image = &world.run.target.image;
+    let stored = colours.status.blue_image.as_ref();
+    (colours.back && stored.is_some_and(|stored| stored != image)).then(|| {
+        let status = BlueGreenStatus::at_rest(colours.run.blue.clone(), Some(image.clone()));
+        Decision::Act(Action::WritePhase {
+            status: Box::new(status),
+        })
+    })
+}

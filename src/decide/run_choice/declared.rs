@@ -1,0 +1,105 @@
+//! The target that an OpenBaoCluster's spec declares, compared with what its servers run.
+
+use crate::{
+    decide::{image_version, versions::is},
+    model::{
+        cluster::Cluster,
+        image::{repository, tag},
+        node::NodeView,
+        observation::Observation,
+        version::Version,
+        workload::Pod,
+    },
+};
+
+use super::target_image::swap_tag;
+
+/// Whether `running` is `declared`, possibly pinned to a digest by the operator or by admission.
+pub(super) fn is_same_image(running: &str, declared: &str) -> bool {
+    let is_pinned = running.contains('@') && !declared.contains('@');
+    running == declared
+        || is_pinned
+            && repository(running) == repository(declared)
+            && tag(running).is_none_or(|running| Some(running) == tag(declared))
+}
+
+/// Whether the spec names another version or image than the one that runs.
+pub(super) fn differs(cluster: &Cluster, observed: &Observation) -> bool {
+    let Some(current) = cluster.status.current_version.as_deref() else {
+        return false;
+    };
+    let is_current = current
+        .parse()
+        .is_ok_and(|current| is(&cluster.spec.version, &current));
+    !is_current && cluster.spec.version != current || has_new_image(cluster, observed)
+}
+
+fn has_new_image(cluster: &Cluster, observed: &Observation) -> bool {
+    let spec = &cluster.spec;
+    let (Some(declared), Some(voters)) = (spec.image.as_deref(), observed.voters.known()) else {
+        return false;
+    };
+    let is_other = |image: &str| !is_same_image(image, declared);
+    if !spec.blue_green {
+        return voters.image.as_deref().is_some_and(is_other);
+    }
+    // The operator may write spec.image into blue's template, so only the pods show it.
+    let revision = cluster.declared_revision();
+    let mut images = voters.pods.iter().filter_map(|pod| pod.image.as_deref());
+    cluster.status.blue_revision() != Some(&revision) && images.any(is_other)
+}
+
+/// `spec.image`, if the spec already declares `version` as a change.
+pub(super) fn image(
+    cluster: &Cluster,
+    observed: &Observation,
+    version: &Version,
+) -> Option<String> {
+    let is_declared = is(&cluster.spec.version, version) && differs(cluster, observed);
+    cluster.spec.image.clone().filter(|_| is_declared)
+}
+
+/// The image that the cluster ran before its spec named `target`.
+pub(super) fn previous_image(
+    observed: &Observation,
+    from: &Version,
+    (to, target): (&Version, &str),
+) -> Option<String> {
+    let runs_from = |pod: &&Pod| match observed.node(&pod.pod.name).and_then(NodeView::version) {
+        Some(version) => version == from,
+        None => {
+            let image = pod.image.as_deref();
+            let tagged = image.and_then(|image| image_version::by_tag(image, observed));
+            from != to && tagged.as_ref() == Some(from)
+        }
+    };
+    let pods = observed.voters.known().into_iter();
+    let running = pods
+        .flat_map(|voters| &voters.pods)
+        .filter(runs_from)
+        .filter_map(|pod| pod.image.as_deref())
+        .find(|image| !is_same_image(image, target));
+    match (running, swap_tag(target, to, from)) {
+        // Prefer the form that the user wrote to a digest that was added later.
+        (Some(running), Some(derived)) if is_same_image(running, &derived) => Some(derived),
+        (Some(running), _) => Some(running.to_owned()),
+        (None, derived) => derived,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_added_digest_keeps_an_image_the_same() {
+        let declared = "r.io/bao:2.7.2";
+        assert!(is_same_image(declared, declared));
+        assert!(is_same_image("r.io/bao:2.7.2@sha256:01", declared));
+        assert!(is_same_image("r.io/bao@sha256:01", declared));
+        assert!(!is_same_image("r.io/bao:2.6.2@sha256:01", declared));
+        assert!(!is_same_image("mirror.io/bao:2.7.2", declared));
+        assert!(!is_same_image("r.io/bao@sha256:01", "r.io/bao@sha256:02"));
+        assert!(!is_same_image(declared, "r.io/bao:2.7.2@sha256:01"));
+    }
+}

@@ -1,0 +1,199 @@
+//! Builds the record of an upgrade that has none, from what the cluster shows.
+//!
+//! The ordinary rules then finish, retarget or undo it, whoever started it.
+
+use crate::{
+    decide::{image_version, one_way_door, versions::is},
+    model::{
+        blue_green::BlueGreenPhase,
+        blue_green_run::{BlueGreenRun, Until},
+        cluster::Cluster,
+        fact::Fact,
+        node::NodeView,
+        observation::Observation,
+        record::RunRecord,
+        revision::Revision,
+        version::Version,
+        workload::Workload,
+    },
+};
+
+use super::{
+    colours, declared,
+    goal::ColourOptions,
+    new_run::Beginning,
+    refusal::{Refusal, parse},
+    target_image::derive,
+    way_back::turned_back,
+};
+
+/// How far an upgrade without a run record has come.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Stage {
+    /// The spec names a new version or image, and nothing has acted on it.
+    Declared,
+    /// The operator has started it. Only `--take-over` continues or undoes it.
+    Started,
+}
+
+/// Returns `None` if the cluster is idle, has a run record, or has no operator.
+pub(crate) fn stage(cluster: &Cluster, observed: &Observation) -> Option<Stage> {
+    if cluster.chart.is_some() || cluster.run != Fact::Known(None) {
+        return None;
+    }
+    // A change of image alone leaves no trace in the status.
+    let is_rolling_out =
+        !cluster.spec.blue_green && observed.voters.known().is_some_and(has_pod_of_other_image);
+    if cluster.operator_upgrade().is_some() || is_rolling_out || cluster.is_locked_for_upgrade() {
+        return Some(Stage::Started);
+    }
+    declared::differs(cluster, observed).then_some(Stage::Declared)
+}
+
+fn has_pod_of_other_image(voters: &Workload) -> bool {
+    let outdated = voters.pods.iter();
+    outdated
+        .filter(|pod| pod.revision != voters.update_revision)
+        .filter_map(|pod| pod.image.as_deref().zip(voters.image.as_deref()))
+        .any(|(pod, template)| !declared::is_same_image(pod, template))
+}
+
+/// The record of the upgrade that [`stage`] finds.
+///
+/// # Errors
+/// If the versions or the serving StatefulSet cannot be determined.
+pub(crate) fn record(beginning: &Beginning<'_>) -> Result<RunRecord, Refusal> {
+    let Beginning {
+        cluster, observed, ..
+    } = *beginning;
+    let from = match &cluster.status.upgrade {
+        Some(upgrade) => parse("status.upgrade.fromVersion", &upgrade.from_version)?,
+        None => beginning.current_version()?,
+    };
+    let to = parse("spec.version", &cluster.spec.version)?;
+    let image = cluster.spec.image.clone();
+    let image = image.or_else(|| derive(cluster, observed, &from, &to));
+    let image = image.or_else(|| observed.voters.known()?.image.clone());
+    let mut run = beginning.run(from, to, image.unwrap_or_default());
+    run.took_over = true;
+    if cluster.spec.blue_green {
+        blue_green(run, beginning)
+    } else {
+        Ok(rolling(run, beginning))
+    }
+}
+
+/// If the spec was set back to the old version, the upgrade is a rollback.
+fn rolling(mut run: RunRecord, beginning: &Beginning<'_>) -> RunRecord {
+    if run.target.version == run.from {
+        let upgrade = beginning.cluster.status.upgrade.as_ref();
+        let published = upgrade.and_then(|upgrade| upgrade.target_version.parse().ok());
+        let running = beginning.observed.nodes.values();
+        let versions = running.filter_map(NodeView::version).cloned();
+        run.abandoned = versions.chain(published).find(|it| *it != run.from);
+    }
+    if run.abandoned.is_some() {
+        run.from_image = Some(run.target.image.clone());
+    }
+    run
+}
+
+fn blue_green(mut run: RunRecord, beginning: &Beginning<'_>) -> Result<RunRecord, Refusal> {
+    let Beginning {
+        cluster, observed, ..
+    } = *beginning;
+    let spec = &cluster.spec;
+    let status = cluster.status.blue_green.clone().unwrap_or_default();
+    let declared = cluster.declared_revision();
+    let green = status.green_revision.clone();
+    let green = green.unwrap_or_else(|| declared.clone());
+    let is_green_declared = green == declared;
+    if !is_green_declared {
+        aim_at_green(&mut run, &green, beginning);
+    }
+    let mut colours = colours::planned(green, ColourOptions::DEFAULT, cluster)?;
+    if colours.blue == colours.green && !declared::differs(cluster, observed) {
+        return Ok(reverted(run, colours, beginning));
+    }
+    if colours.blue == colours.green {
+        // The operator stopped after it had renamed green to blue.
+        let image = run.from_image.as_deref().unwrap_or_default();
+        colours.blue = Revision::of(&run.from.to_string(), image, spec.replicas);
+    }
+    let is_committed = status.removes_blue(&colours.green);
+    if colours::is_promoting(beginning) || is_committed {
+        colours.until = Until::Done;
+    }
+    run.blue_green = Some(colours);
+    let is_rolling_back = matches!(
+        status.phase,
+        Some(BlueGreenPhase::RollingBack | BlueGreenPhase::RollbackCleanup)
+    );
+    let can_roll_back = !is_committed && one_way_door::shut_by(&run.from, &run, observed).is_none();
+    if can_roll_back && (is_rolling_back || !is_green_declared) {
+        run = turned_back(&run, None);
+    }
+    Ok(run)
+}
+
+/// The spec was set back and the operator forgot green. It keeps its lock and leaves the new
+/// image in `status.blueGreen.blueImage`, which is the only remaining hint of green's name.
+fn reverted(mut run: RunRecord, mut colours: BlueGreenRun, beginning: &Beginning<'_>) -> RunRecord {
+    let status = beginning.cluster.status.blue_green.as_ref();
+    let image = status.and_then(|status| status.blue_image.as_deref());
+    let image = image
+        .filter(|image| *image != run.target.image)
+        .unwrap_or_default();
+    let version = image_version::by_tag(image, beginning.observed);
+    let version = version.unwrap_or_else(|| run.from.clone());
+    // Without an image and replicas, the name belongs to no object.
+    let replicas = if image.is_empty() {
+        0
+    } else {
+        run.target.replicas
+    };
+    colours.green = Revision::of(&version.to_string(), image, replicas);
+    run.from_image = Some(run.target.image.clone());
+    run.abandoned = Some(version);
+    run.blue_green = Some(colours);
+    run
+}
+
+/// The spec changed after green was created, so green's own pods show what it runs.
+fn aim_at_green(run: &mut RunRecord, green: &Revision, beginning: &Beginning<'_>) {
+    let Beginning {
+        cluster, observed, ..
+    } = *beginning;
+    if is(&cluster.spec.version, &run.from) {
+        run.from_image = cluster.spec.image.clone().or(run.from_image.take());
+    }
+    let name = green.statefulset(&cluster.reference.name);
+    let mut sets = observed.workloads();
+    let Some(image) = sets.find_map(|set| set.image.clone().filter(|_| set.name == name)) else {
+        return;
+    };
+    let version: Option<Version> = image_version::by_server(&image, observed).cloned();
+    run.superseded = Some(run.target.version.clone());
+    if let Some(version) = version.or_else(|| image_version::by_tag(&image, observed)) {
+        run.target.version = version;
+    }
+    run.target.ask_for(image);
+}
+
+/// The refusal of a command that would change the operator's upgrade without `--take-over`.
+pub(super) fn required(cluster: &Cluster, command: &str) -> Refusal {
+    let on = format!(
+        "{} -n {}",
+        cluster.reference.name, cluster.reference.namespace
+    );
+    let from = cluster.status.current_version.as_deref();
+    let to = cluster.operator_upgrade().unwrap_or(&cluster.spec.version);
+    Refusal::new(format!(
+        "the unfinished upgrade from {} to {to} is the operator's; nothing was changed",
+        from.unwrap_or("an unknown version")
+    ))
+    .hint(format!(
+        "to pause the operator and take over: baoctl {command} {on} --take-over"
+    ))
+    .hint(format!("to see why it is stuck: baoctl status {on}"))
+}
