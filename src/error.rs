@@ -8,7 +8,11 @@ use std::{
 
 use crate::{
     decide::run_choice::Refusal,
-    model::exit_code::ExitCode,
+    model::{
+        command::Command,
+        exit_code::ExitCode,
+        next_step::{self, NextStep},
+    },
     ports::PortError,
     ui::{document::ErrorBody, prompt::PromptError},
 };
@@ -18,7 +22,7 @@ use crate::{
 pub struct Error {
     code: ExitCode,
     message: String,
-    hints: Vec<String>,
+    hints: Vec<NextStep>,
     source: Option<Box<dyn StdError + Send + Sync>>,
 }
 
@@ -35,8 +39,20 @@ impl Error {
 
     /// Adds what to do about it.
     #[must_use]
-    pub fn hint(mut self, hint: impl Into<String>) -> Self {
-        self.hints.push(hint.into());
+    pub fn hint(self, hint: impl Into<String>) -> Self {
+        self.steps([NextStep::note(hint)])
+    }
+
+    /// Adds a command that helps.
+    #[must_use]
+    pub(crate) fn run(self, description: impl Into<String>, command: Command) -> Self {
+        self.steps([NextStep::run(description, command)])
+    }
+
+    /// Adds steps that help.
+    #[must_use]
+    pub(crate) fn steps(mut self, steps: impl IntoIterator<Item = NextStep>) -> Self {
+        self.hints.extend(steps);
         self
     }
 
@@ -70,7 +86,8 @@ impl Error {
         ErrorBody {
             code: self.code.outcome().to_owned(),
             message,
-            hint: (!self.hints.is_empty()).then(|| self.hints.join("\n")),
+            hint: next_step::paragraph(&self.hints),
+            next_steps: self.hints.clone(),
         }
     }
 }
@@ -115,7 +132,7 @@ impl From<Refusal> for Error {
             ExitCode::PreflightFailed
         };
         Self {
-            hints: refusal.hints,
+            hints: refusal.next_steps,
             ..Self::new(code, refusal.message)
         }
     }

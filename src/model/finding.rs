@@ -2,6 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::{
+    command::Command,
+    next_step::{self, NextStep},
+};
+
 /// One check's result. Ids are an interface (`--only`, `--ignore-check`).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -16,6 +21,9 @@ pub struct Finding {
     /// What to do about it, when there is something to do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub remedy: Option<String>,
+    /// The remedy as steps.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub next_steps: Vec<NextStep>,
 }
 
 /// What a check came to.
@@ -78,13 +86,27 @@ impl Finding {
             verdict,
             message: message.into(),
             remedy: None,
+            next_steps: Vec::new(),
         }
     }
 
     /// Adds what to do about it.
     #[must_use]
-    pub fn remedy(mut self, text: impl Into<String>) -> Self {
-        self.remedy = Some(text.into());
+    pub fn remedy(self, text: impl Into<String>) -> Self {
+        self.steps(text.into().lines().map(NextStep::note))
+    }
+
+    /// Adds a command to the remedy.
+    #[must_use]
+    pub(crate) fn run(self, description: impl Into<String>, command: Command) -> Self {
+        self.steps([NextStep::run(description, command)])
+    }
+
+    /// Adds steps to the remedy.
+    #[must_use]
+    pub(crate) fn steps(mut self, steps: impl IntoIterator<Item = NextStep>) -> Self {
+        self.next_steps.extend(steps);
+        self.remedy = next_step::paragraph(&self.next_steps);
         self
     }
 }

@@ -2,7 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{exit_code::ExitCode, names::PodName};
+use super::{
+    exit_code::ExitCode,
+    names::PodName,
+    next_step::{self, NextStep},
+};
 
 /// A stop. It is shown to the user, written to the resource (condition
 /// Degraded with `reason`), and decides the exit code.
@@ -21,6 +25,9 @@ pub struct Halt {
     pub evidence: Vec<String>,
     /// What to type next, one line each.
     pub next: Vec<String>,
+    /// The same advice as steps.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub next_steps: Vec<NextStep>,
 }
 
 impl Halt {
@@ -32,6 +39,7 @@ impl Halt {
             message: message.into(),
             evidence: Vec::new(),
             next: Vec::new(),
+            next_steps: Vec::new(),
         }
     }
 
@@ -58,8 +66,14 @@ impl Halt {
     /// Adds a line of advice.
     #[must_use]
     pub fn next(mut self, line: impl Into<String>) -> Self {
-        self.next.push(line.into());
+        self.advise([NextStep::note(line)]);
         self
+    }
+
+    /// Adds steps of advice.
+    pub(crate) fn advise(&mut self, steps: impl IntoIterator<Item = NextStep>) {
+        self.next_steps.extend(steps);
+        self.next = next_step::lines(&self.next_steps);
     }
 
     /// Adds a line of evidence.

@@ -15,6 +15,7 @@ pub mod junit;
 pub mod live;
 pub mod manifests;
 pub mod ndjson;
+mod next_steps;
 pub mod outcome;
 pub mod plain;
 pub mod plan_table;

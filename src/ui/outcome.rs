@@ -7,6 +7,7 @@ use crate::model::names::PodName;
 use super::{
     bundle_summary, check_list, cluster_table,
     document::{Document, ErrorBody, PodResult, UpgradeResult},
+    next_steps::Steps,
     plan_table, preflight_table, rehearsal_table, status_table,
     style::{Look, Tone},
     target_list,
@@ -27,7 +28,7 @@ pub fn success(out: &mut dyn Write, look: Look, result: &Document) -> io::Result
                 Some(plan) => plan_table::write(out, look, plan)?,
                 None => preflight_table::notable(out, look, &document.findings)?,
             }
-            next(out, look, &document.next)
+            Steps::of(&document.next_steps, &document.next).section(out, look, "Next")
         }
         Document::UpgradeStatus(status) => status_table::write(out, look, status),
         Document::UpgradeResult(result) => upgraded(out, look, result),
@@ -82,23 +83,18 @@ pub fn failure(out: &mut dyn Write, look: Look, result: &Document) -> io::Result
     if let Some(rehearsal) = &run.rehearsal {
         rehearsal_table::verdict(out, look, rehearsal)?;
     }
-    let advice = run
-        .halt
-        .iter()
-        .flat_map(|halt| &halt.next)
-        .chain(&run.next)
-        .cloned()
-        .collect::<Vec<_>>();
-    if run.rehearsal.is_some() {
-        return section(
-            out,
-            look,
-            "Next, were this a real cluster",
-            Tone::Normal,
-            &advice,
-        );
-    }
-    next(out, look, &advice)
+    let halt = run.halt.as_ref();
+    let steps = halt.map_or_else(Steps::default, |halt| {
+        Steps::of(&halt.next_steps, &halt.next)
+    });
+    let title = if run.rehearsal.is_some() {
+        "Next, if this were a real cluster"
+    } else {
+        "Next"
+    };
+    steps
+        .and(&run.next_steps, &run.next)
+        .section(out, look, title)
 }
 
 /// An error with its hints.
@@ -109,10 +105,7 @@ pub fn error(out: &mut dyn Write, look: Look, error: &ErrorBody) -> io::Result<(
     let front = look.paint(Tone::Bad, "error: ");
     writeln!(out, "{}", look.line(&front, Tone::Normal, &error.message))?;
     let front = look.paint(Tone::Notice, "hint: ");
-    for hint in error.hint.iter().flat_map(|hint| hint.lines()) {
-        writeln!(out, "{}", look.line(&front, Tone::Normal, hint))?;
-    }
-    Ok(())
+    Steps::of(&error.next_steps, &error.hint).write(out, look, &front, "        ")
 }
 
 fn upgraded(out: &mut dyn Write, look: Look, result: &UpgradeResult) -> io::Result<()> {
@@ -172,7 +165,7 @@ fn upgraded(out: &mut dyn Write, look: Look, result: &UpgradeResult) -> io::Resu
     for warning in &result.warnings {
         writeln!(out, "{}", look.line("  warning: ", Tone::Notice, warning))?;
     }
-    next(out, look, &result.next)
+    Steps::of(&result.next_steps, &result.next).section(out, look, "Next")
 }
 
 fn so_far(run: &UpgradeResult) -> Vec<String> {
@@ -215,10 +208,6 @@ fn so_far(run: &UpgradeResult) -> Vec<String> {
         ));
     }
     lines
-}
-
-fn next(out: &mut dyn Write, look: Look, lines: &[String]) -> io::Result<()> {
-    section(out, look, "Next", Tone::Strong, lines)
 }
 
 fn section(

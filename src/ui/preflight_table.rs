@@ -8,6 +8,7 @@ use crate::model::finding::{Finding, Verdict};
 
 use super::{
     document::PreflightReport,
+    next_steps::Steps,
     style::{Look, Tone, tone},
     wording::count,
 };
@@ -111,16 +112,17 @@ fn row(out: &mut dyn Write, look: Look, finding: &Finding, width: usize) -> io::
     let painted = look.paint(tone(finding.verdict), mark);
     let front = format!("  {painted} {:width$}  ", finding.id);
     writeln!(out, "{}", look.line(&front, Tone::Normal, &text))?;
-    let front = format!("{:1$}", "", display_width(&front));
-    let remedy = finding
-        .remedy
-        .iter()
-        .filter(|_| !matches!(finding.verdict, Verdict::Pass | Verdict::Skipped));
-    for line in remedy.flat_map(|text| text.lines()) {
-        let line = format!("{} {line}", look.arrow());
-        writeln!(out, "{}", look.line(&front, Tone::Normal, &line))?;
+    if matches!(finding.verdict, Verdict::Pass | Verdict::Skipped) {
+        return Ok(());
     }
-    Ok(())
+    let indent = format!("{:1$}", "", display_width(&front));
+    let front = format!("{indent}{} ", look.arrow());
+    Steps::of(&finding.next_steps, &finding.remedy).write(
+        out,
+        look,
+        &front,
+        &format!("{indent}    "),
+    )
 }
 
 #[cfg(test)]

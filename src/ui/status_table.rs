@@ -9,6 +9,7 @@ use crate::model::{
 use super::{
     disagreement,
     document::{ColoursStatus, SilentDriver, TemplateStatus, UpgradeStatus},
+    next_steps::Steps,
     pod_table,
     style::{Look, Tone},
     times::moment,
@@ -37,13 +38,7 @@ pub fn write(out: &mut dyn Write, look: Look, status: &UpgradeStatus) -> io::Res
         writeln!(out)?;
         pod_table::write(out, look, &status.pods)?;
     }
-    if !status.next.is_empty() {
-        writeln!(out, "\nNext:")?;
-    }
-    for line in &status.next {
-        writeln!(out, "{}", look.line("  ", Tone::Normal, line))?;
-    }
-    Ok(())
+    Steps::of(&status.next_steps, &status.next).section(out, look, "Next")
 }
 
 fn facts(look: Look, status: &UpgradeStatus) -> Vec<(&'static str, Tone, String)> {

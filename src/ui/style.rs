@@ -10,16 +10,6 @@ use super::columns::Columns;
 
 /// How far in a text stands whose front has a line of its own.
 const ALONE: usize = 6;
-/// How the commands begin that people are given to copy.
-const COMMANDS: [&str; 7] = [
-    "baoctl pause",
-    "baoctl preflight",
-    "baoctl rehearse",
-    "baoctl resume",
-    "baoctl status",
-    "baoctl upgrade",
-    "kubectl ",
-];
 
 /// The abilities of one of the two outputs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -84,12 +74,10 @@ impl Look {
     }
 
     /// A line of text in its tone after what stands in front of it, broken between
-    /// words where the output ends; what is broken off stands below the text. One with
-    /// a command is left whole: whoever copies it would copy the breaks.
+    /// words where the output ends; what is broken off stands below the text.
     #[must_use]
     pub fn line(self, front: &str, tone: Tone, text: &str) -> String {
-        let has_command = COMMANDS.iter().any(|name| text.contains(name));
-        let Some(columns) = self.columns.now().filter(|_| !has_command) else {
+        let Some(columns) = self.columns.now() else {
             return format!("{front}{}", self.paint(tone, text));
         };
         let width = display_width(front);

@@ -16,7 +16,12 @@ pub mod write;
 use serde::{Deserialize, Serialize};
 
 use crate::model::{
-    exit_code::ExitCode, finding::Finding, halt::Halt, names::ClusterRef, plan::Plan,
+    exit_code::ExitCode,
+    finding::Finding,
+    halt::Halt,
+    names::ClusterRef,
+    next_step::{self, NextStep},
+    plan::Plan,
     version::Version,
 };
 
@@ -78,6 +83,9 @@ pub struct ErrorBody {
     /// What to do, one line each.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hint: Option<String>,
+    /// The hint as steps.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub next_steps: Vec<NextStep>,
 }
 
 /// All findings.
@@ -125,6 +133,9 @@ pub struct UpgradePlan {
     /// The command that carries it out.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next: Vec<String>,
+    /// The same commands as steps, with descriptions.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub next_steps: Vec<NextStep>,
 }
 
 impl PreflightReport {
@@ -145,6 +156,12 @@ impl PreflightReport {
 }
 
 impl UpgradePlan {
+    /// Sets what to do next.
+    pub(crate) fn advise(&mut self, steps: Vec<NextStep>) {
+        self.next = next_step::commands(&steps);
+        self.next_steps = steps;
+    }
+
     /// A document of this plan.
     #[must_use]
     pub fn new(exit_code: ExitCode, plan: Option<Plan>, findings: Vec<Finding>) -> Self {
@@ -156,6 +173,7 @@ impl UpgradePlan {
             plan,
             findings,
             next: Vec::new(),
+            next_steps: Vec::new(),
         }
     }
 }

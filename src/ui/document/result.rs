@@ -14,6 +14,7 @@ use crate::{
         health_fields,
         intent::Order,
         names::{ClusterRef, PodName},
+        next_step::{self, NextStep},
         record::SnapshotRecord,
         version::Version,
     },
@@ -90,6 +91,9 @@ pub struct UpgradeResult {
     /// What to type next.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next: Vec<String>,
+    /// The same commands as steps, with descriptions.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub next_steps: Vec<NextStep>,
     /// Requests sent.
     pub requests: Requests,
     /// How long this invocation took, in whole seconds.
@@ -149,6 +153,12 @@ pub struct NoReturn {
 }
 
 impl UpgradeResult {
+    /// Sets what to do next.
+    pub(crate) fn advise(&mut self, steps: Vec<NextStep>) {
+        self.next = next_step::commands(&steps);
+        self.next_steps = steps;
+    }
+
     /// When a run that this invocation resumed was begun, and how many seconds
     /// before its end that was.
     #[must_use]
@@ -186,6 +196,7 @@ impl UpgradeResult {
             halted_at: None,
             health: None,
             next: Vec::new(),
+            next_steps: Vec::new(),
             requests: Requests::default(),
             seconds: 0,
             rehearsal: None,
@@ -206,6 +217,7 @@ impl UpgradeResult {
                 code: halt.reason.code(),
                 message: halt.message.clone(),
                 hint: (!halt.next.is_empty()).then(|| halt.next.join("\n")),
+                next_steps: halt.next_steps.clone(),
             });
         }
     }

@@ -12,6 +12,7 @@ use crate::model::{
     fact::Fact,
     health_fields,
     names::{ClusterRef, PodName},
+    next_step::{self, NextStep},
     observation::Observation,
     pause::PauseRequest,
     record::RunRecord,
@@ -99,6 +100,9 @@ pub struct UpgradeStatus {
     /// What to type next, when something is unfinished.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next: Vec<String>,
+    /// The same commands as steps, with descriptions.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub next_steps: Vec<NextStep>,
 }
 
 /// A run whose lease has ended without having been given back.
@@ -162,6 +166,12 @@ impl ColoursStatus {
 }
 
 impl UpgradeStatus {
+    /// Sets what to do next.
+    pub(crate) fn advise(&mut self, steps: Vec<NextStep>) {
+        self.next = next_step::commands(&steps);
+        self.next_steps = steps;
+    }
+
     /// A status of which nothing is known yet.
     #[must_use]
     pub fn new(exit_code: ExitCode) -> Self {
@@ -192,6 +202,7 @@ impl UpgradeStatus {
             unknown: Vec::new(),
             problems: Vec::new(),
             next: Vec::new(),
+            next_steps: Vec::new(),
         }
     }
 

@@ -1,0 +1,128 @@
+//! A command that baoctl prints for the user to paste into a shell.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::{names::ClusterRef, shell::quoted};
+
+/// A program and its arguments. They are quoted only when the command is displayed, so text from
+/// a cluster stays one argument.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct Command {
+    /// The program to run, such as `baoctl`, `kubectl` or `bao`.
+    pub program: String,
+    /// Its arguments, unquoted. A word in capitals, such as `VERSION`, is a placeholder.
+    pub args: Vec<String>,
+}
+
+impl Command {
+    pub(crate) const BAOCTL: &'static str = "baoctl";
+    pub(crate) const KUBECTL: &'static str = "kubectl";
+
+    /// A program with fixed words, separated by spaces. Add values with [`Self::arg`].
+    pub(crate) fn new(program: &str, words: &'static str) -> Self {
+        let command = Self {
+            program: program.to_owned(),
+            args: Vec::new(),
+        };
+        command.words(words)
+    }
+
+    /// `baoctl SUBCOMMAND NAME -n NAMESPACE`.
+    pub(crate) fn baoctl(subcommand: &'static str, cluster: &ClusterRef) -> Self {
+        let command = Self::new(Self::BAOCTL, subcommand).arg(&cluster.name);
+        command.flag("-n", &cluster.namespace)
+    }
+
+    /// `kubectl -n NAMESPACE WORDS`.
+    pub(crate) fn kubectl(namespace: &str, words: &'static str) -> Self {
+        Self::new(Self::KUBECTL, "-n").arg(namespace).words(words)
+    }
+
+    /// Appends fixed words, separated by spaces.
+    #[must_use]
+    pub(crate) fn words(self, words: &'static str) -> Self {
+        self.args(words.split_whitespace())
+    }
+
+    /// Appends one argument, whatever it contains.
+    #[must_use]
+    pub(crate) fn arg(mut self, value: impl fmt::Display) -> Self {
+        self.args.push(value.to_string());
+        self
+    }
+
+    /// Appends each value as one argument.
+    #[must_use]
+    pub(crate) fn args(self, values: impl IntoIterator<Item = impl fmt::Display>) -> Self {
+        values.into_iter().fold(self, Self::arg)
+    }
+
+    /// Appends a flag and its value.
+    #[must_use]
+    pub(crate) fn flag(self, name: &'static str, value: impl fmt::Display) -> Self {
+        self.arg(name).arg(value)
+    }
+
+    /// Appends a flag and its value, if there is one.
+    #[must_use]
+    pub(crate) fn optional(self, name: &'static str, value: Option<impl fmt::Display>) -> Self {
+        match value {
+            Some(value) => self.flag(name, value),
+            None => self,
+        }
+    }
+
+    /// Appends the arguments of `kubectl patch` for a JSON merge patch.
+    #[must_use]
+    pub(crate) fn merge_patch(self, patch: &serde_json::Value) -> Self {
+        self.words("--type merge").flag("-p", patch)
+    }
+}
+
+impl fmt::Display for Command {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&word(&self.program))?;
+        self.args
+            .iter()
+            .try_for_each(|arg| write!(f, " {}", word(arg)))
+    }
+}
+
+/// `=` and `,` mean nothing to a shell inside an argument, and are common in flags.
+fn word(value: &str) -> String {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:@+=,".contains(c);
+    if value.chars().all(is_plain) && !value.is_empty() && !value.starts_with('=') {
+        value.to_owned()
+    } else {
+        quoted(value)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_shell_reads_each_value_as_one_argument() {
+        for value in [
+            "my backups/prod.snap; echo X",
+            "$(id)",
+            "it's",
+            "",
+            "a=b,c",
+            "{a,b}",
+            "~",
+            "=ls",
+        ] {
+            let command = Command::new("bao", "operator raft snapshot restore").arg(value);
+            let words = shlex::split(&command.to_string()).expect("shell words");
+            assert_eq!(words[1..], command.args, "{command}");
+        }
+        let plain = Command::new("bao", "write").arg("server_id=prod-1");
+        assert_eq!(plain.to_string(), "bao write server_id=prod-1");
+    }
+}

@@ -1,0 +1,66 @@
+//! What the user should do next.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::command::Command;
+
+/// One piece of advice, with the command that carries it out if there is one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct NextStep {
+    /// What to do, or what the command is for.
+    pub description: String,
+    /// The command to run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub command: Option<Command>,
+}
+
+impl NextStep {
+    /// A command with a description, such as "To roll back". It has no final punctuation.
+    pub(crate) fn run(description: impl Into<String>, command: Command) -> Self {
+        Self {
+            description: description.into(),
+            command: Some(command),
+        }
+    }
+
+    /// Advice without a command.
+    pub(crate) fn note(description: impl Into<String>) -> Self {
+        Self {
+            description: description.into(),
+            command: None,
+        }
+    }
+}
+
+impl fmt::Display for NextStep {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.description)?;
+        self.command
+            .iter()
+            .try_for_each(|command| write!(f, ": {command}"))
+    }
+}
+
+/// One line for each step, as a halt's `next` has them.
+pub(crate) fn lines(steps: &[NextStep]) -> Vec<String> {
+    steps.iter().map(ToString::to_string).collect()
+}
+
+/// The same lines as one text, as `remedy` and `hint` have them.
+pub(crate) fn paragraph(steps: &[NextStep]) -> Option<String> {
+    (!steps.is_empty()).then(|| lines(steps).join("\n"))
+}
+
+/// The commands without their descriptions, as a document's `next` has them.
+pub(crate) fn commands(steps: &[NextStep]) -> Vec<String> {
+    let line = |step: &NextStep| {
+        step.command
+            .as_ref()
+            .map_or_else(|| step.to_string(), ToString::to_string)
+    };
+    steps.iter().map(line).collect()
+}

@@ -1,0 +1,73 @@
+//! Prints next steps, each command on its own line.
+
+use std::io::{self, Write};
+
+use crate::model::next_step::NextStep;
+
+use super::style::{Look, Tone};
+
+/// Steps, with the text form that recordings of earlier releases have in their place.
+#[derive(Debug, Default)]
+pub(super) struct Steps<'a> {
+    structured: Vec<&'a NextStep>,
+    text: Vec<&'a str>,
+}
+
+impl<'a> Steps<'a> {
+    /// `text` is used only if there are no `steps`.
+    pub(super) fn of(steps: &'a [NextStep], text: impl IntoIterator<Item = &'a String>) -> Self {
+        Self::default().and(steps, text)
+    }
+
+    /// Appends more of them.
+    pub(super) fn and(
+        mut self,
+        steps: &'a [NextStep],
+        text: impl IntoIterator<Item = &'a String>,
+    ) -> Self {
+        self.structured.extend(steps);
+        if steps.is_empty() {
+            self.text
+                .extend(text.into_iter().flat_map(|text| text.lines()));
+        }
+        self
+    }
+
+    /// Prints each description after `front`, and its command below it after `indent`.
+    /// Commands are never wrapped, because the line breaks would be pasted too.
+    pub(super) fn write(
+        &self,
+        out: &mut dyn Write,
+        look: Look,
+        front: &str,
+        indent: &str,
+    ) -> io::Result<()> {
+        for step in &self.structured {
+            let Some(command) = &step.command else {
+                writeln!(out, "{}", look.line(front, Tone::Normal, &step.description))?;
+                continue;
+            };
+            writeln!(
+                out,
+                "{}",
+                look.line(front, Tone::Normal, &format!("{}:", step.description))
+            )?;
+            writeln!(
+                out,
+                "{indent}{}",
+                look.paint(Tone::Strong, &command.to_string())
+            )?;
+        }
+        let mut text = self.text.iter();
+        text.try_for_each(|line| writeln!(out, "{front}{}", look.paint(Tone::Normal, line)))
+    }
+
+    /// Prints them under a heading, if there are any.
+    pub(super) fn section(&self, out: &mut dyn Write, look: Look, title: &str) -> io::Result<()> {
+        if self.structured.is_empty() && self.text.is_empty() {
+            return Ok(());
+        }
+        writeln!(out, "\n{}:", look.paint(Tone::Strong, title))?;
+        self.write(out, look, "  ", "    ")
+    }
+}
