@@ -2,17 +2,16 @@
 
 use std::path::PathBuf;
 
-use crate::{
-    cli::access::{AccessArgs, ConnectChoice},
-    model::shell::quoted,
-};
+use crate::cli::access::{AccessArgs, ConnectChoice};
+
+use super::carried_flags::{self, Flag};
 
 /// The flags of how OpenBao is reached, where they are not the defaults. Of a token
 /// only its file's name: `BAO_TOKEN` is in the same shell.
-pub(super) fn of_access(access: &AccessArgs) -> String {
+pub(super) fn of_access(access: &AccessArgs) -> Vec<Flag> {
     let mut words = Vec::new();
     let mut flag = |name: &str, value: Option<&str>| {
-        words.extend(value.map(|value| format!("{name} {}", quoted(value))));
+        words.extend(value.map(|value| carried_flags::flag(name, value)));
     };
     let path = |file: &Option<PathBuf>| {
         let file = file.as_deref();
@@ -39,7 +38,7 @@ pub(super) fn of_access(access: &AccessArgs) -> String {
         ConnectChoice::Direct => flag("--connect", Some("direct")),
     }
     if access.allow_plain_http {
-        words.push("--allow-plain-http".to_owned());
+        words.push(vec!["--allow-plain-http".to_owned()]);
     }
-    words.join(" ")
+    words
 }

@@ -1,62 +1,69 @@
 //! What to type after a run that was asked to stop, and stopped.
 
 use crate::{
-    decide::{another_target::how_to_go_back, versions::is_one_way},
+    decide::{another_target, versions::is_one_way},
     engine::StopReason,
     model::{
         blue_green_run::Until,
+        command::Command,
         halt::{Halt, HaltReason},
         names::ClusterRef,
+        next_step::NextStep,
         record::RunRecord,
     },
 };
 
-/// Where it was asked to stop.
-pub(super) fn next_of(
-    why: StopReason,
-    run: &RunRecord,
-    cluster: &ClusterRef,
-    on: &str,
-) -> Vec<String> {
-    let verify = run.verify_flag();
+/// The next steps after a requested stop.
+pub(super) fn next_of(why: StopReason, run: &RunRecord, cluster: &ClusterRef) -> Vec<NextStep> {
+    let command = |subcommand| Command::baoctl(subcommand, cluster);
+    let resume = NextStep::run("To continue", run.resume_command(cluster));
+    let promote = |description| {
+        NextStep::run(
+            description,
+            command("upgrade promote").words(run.verify_flag()),
+        )
+    };
     let mut next = match why {
-        StopReason::AtTheDoor => vec![
-            run.resume_line(cluster),
-            how_to_go_back(run, on, &run.resume_line(cluster)),
-        ],
+        StopReason::AtTheDoor => vec![resume, another_target::back(run, cluster, "")],
         StopReason::Reached(Until::Ready) => vec![
-            format!("baoctl upgrade promote {on}{verify}"),
-            format!("baoctl upgrade abort {on}"),
+            promote("To promote green and finish"),
+            NextStep::run("To remove green", command("upgrade abort")),
         ],
         StopReason::Reached(_) if is_one_way(&run.from, &run.target.version) => {
-            vec![format!("baoctl upgrade promote {on}{verify}")]
+            vec![promote("To remove blue and finish")]
         }
         StopReason::Reached(_) => vec![
-            format!("baoctl upgrade promote {on}{verify}"),
-            format!("baoctl upgrade rollback {on}"),
+            promote("To remove blue and finish"),
+            another_target::back(run, cluster, ""),
         ],
         StopReason::HandedOver => {
-            return vec![format!("baoctl status {on} --wait")];
+            return vec![NextStep::run(
+                "To wait for the operator",
+                command("status").arg("--wait"),
+            )];
         }
-        _ => vec![run.resume_line(cluster)],
+        _ => vec![resume],
     };
-    next.push(format!("baoctl status {on}"));
+    next.push(NextStep::run(
+        "To see the cluster's state",
+        command("status"),
+    ));
     next
 }
 
-/// Where it halted and the resource could not be seen: nothing could be advised by it.
-pub(super) fn unadvised(
-    halt: &Halt,
-    run: &RunRecord,
-    cluster: &ClusterRef,
-    on: &str,
-) -> Vec<String> {
+/// The next steps after a halt that has no advice because the cluster could not be read.
+pub(super) fn unadvised(halt: &Halt, run: &RunRecord, cluster: &ClusterRef) -> Vec<NextStep> {
     if !halt.next.is_empty() || halt.reason == HaltReason::ClusterGone {
         return Vec::new();
     }
-    let resume = run.resume_line(cluster);
     vec![
-        format!("to go on once the API server answers: {resume}"),
-        format!("to see how the cluster stands then: baoctl status {on}"),
+        NextStep::run(
+            "When the API server responds again, run",
+            run.resume_command(cluster),
+        ),
+        NextStep::run(
+            "To see the cluster's state",
+            Command::baoctl("status", cluster),
+        ),
     ]
 }

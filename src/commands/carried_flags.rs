@@ -1,102 +1,112 @@
-//! The flags that say which Kubernetes cluster, and as whom: every command that is
-//! printed carries them. Pasted without, it would go to another one.
+//! Adds the user's flags to every printed command. Pasted without them, a command could reach
+//! another cluster or run as another user.
 
-use std::path::Path;
+use std::time::Duration;
 
 use crate::{
     cli::{
-        Cli, Command,
+        self, Cli,
         access::AccessArgs,
         change::{ChangeArgs, LockArgs, OperatorAccount, StepDownArg},
         kind::KindArg,
-        program,
         target::TargetArgs,
         verify,
     },
-    decide::limits::{START_TIMEOUT, STEP_DOWN_TIMEOUT},
+    decide::{
+        limits::{START_TIMEOUT, STEP_DOWN_TIMEOUT},
+        unseal,
+    },
     event::{Event, EventKind},
     k8s::OperatorAccount as OperatorUser,
-    model::{blocker::Blocker, finding::Finding, halt::Halt, shell::quoted},
+    model::{
+        blocker::Blocker,
+        command::Command,
+        finding::Finding,
+        halt::Halt,
+        next_step::{self, NextStep},
+    },
     ui::document::{Document, ErrorBody},
 };
 
 use super::access_flags::of_access;
 
-/// Commands of baoctl that take the flags of locked writes.
+/// Subcommands that take the flags of locked writes.
 const LOCKED: [&str; 3] = ["upgrade", "resume", "preflight"];
 
-/// Commands of baoctl that carry an upgrade out.
+/// Subcommands that run an upgrade.
 const RUNS: [&str; 2] = ["upgrade", "resume"];
 
-/// Some of the commands that are printed say another one.
-const START_TIMEOUT_FLAG: &str = "--start-timeout";
+/// Subcommands that connect to OpenBao.
+const ASKS_SERVERS: [&str; 5] = ["upgrade", "resume", "preflight", "status", "support-bundle"];
 
-/// Commands of baoctl that talk to OpenBao.
-const ASKS_NODES: [&str; 4] = ["upgrade", "resume", "preflight", "status"];
+/// One flag, with its value if it has one.
+pub(super) type Flag = Vec<String>;
 
-/// What was typed of them.
+/// The flags that the user gave.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct CarriedFlags {
-    /// Which cluster, and as whom: kubectl's as well.
-    target: String,
-    /// What goes by the cluster's name: baoctl's alone.
-    kind: String,
-    /// With whose rights locked writes are sent.
-    lock: String,
-    /// The operator's account, where the lock leaves `kubectl` no other way to write.
-    operator: String,
+    /// Which Kubernetes cluster, and as which user. kubectl takes these too.
+    target: Vec<Flag>,
+    /// Which kind of object the cluster's name refers to.
+    kind: Vec<Flag>,
+    /// Which identity locked writes use.
+    lock: Vec<Flag>,
     /// How OpenBao is reached.
-    access: String,
-    /// How leaders are stepped down.
-    step_down: String,
-    /// How long a step-down may hang.
-    step_down_timeout: String,
-    /// How long a new pod may take.
-    start_timeout: String,
-    /// How long the `--verify` command may take.
-    verify_timeout: String,
-    /// What is typed in place of `baoctl`.
+    access: Vec<Flag>,
+    /// Timeouts and the step-down method of a run.
+    run: Vec<Flag>,
+    /// The operator's account, without which the lock denies kubectl's writes.
+    operator: Option<String>,
+    /// The namespace of the run's cluster.
+    namespace: Option<String>,
+    /// The words that start baoctl as a kubectl plugin.
     plugin: Option<String>,
 }
 
-/// The program that a printed word belongs to.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Program {
-    Kubectl,
-    Baoctl {
-        locked: bool,
-        asks_nodes: bool,
-        runs: bool,
-    },
+/// A flag with a value.
+pub(super) fn flag(name: &str, value: impl ToString) -> Flag {
+    vec![name.to_owned(), value.to_string()]
 }
 
 impl CarriedFlags {
     /// Of a command line.
     pub(super) fn typed(cli: &Cli) -> Self {
-        let lock = match &cli.command {
-            Command::Preflight(typed) => Some(&typed.lock),
-            Command::Upgrade(typed) => Some(&typed.change().lock),
-            Command::Resume(typed) => Some(&typed.change.lock),
-            _ => None,
-        };
-        let access = match &cli.command {
-            Command::Preflight(typed) => Some(&typed.access),
-            Command::Status(typed) => Some(&typed.access),
-            Command::Upgrade(typed) => Some(&typed.change().access),
-            Command::Resume(typed) => Some(&typed.change.access),
-            _ => None,
-        };
-        let run = match &cli.command {
-            Command::Upgrade(typed) => Some(typed.change()),
-            Command::Resume(typed) => Some(&typed.change),
-            _ => None,
-        };
-        Self::of(&cli.target, lock, access).running(run)
+        let target = &cli.target;
+        match &cli.command {
+            cli::Command::Preflight(typed) => {
+                Self::of(target, Some(&typed.lock), Some(&typed.access))
+            }
+            cli::Command::Status(typed) => Self::of(target, None, Some(&typed.access)),
+            cli::Command::Upgrade(typed) => Self::of_change(target, typed.change()),
+            cli::Command::Resume(typed) => Self::of_change(target, &typed.change),
+            _ => Self::of(target, None, None),
+        }
     }
 
     /// Of a command that changes a cluster.
     pub(super) fn of_change(target: &TargetArgs, change: &ChangeArgs) -> Self {
-        Self::of(target, Some(&change.lock), Some(&change.access)).running(Some(change))
+        let timeout = |name: &str, given: Duration, default: Duration| {
+            (given != default).then(|| flag(name, format!("{}s", given.as_secs_f64().ceil())))
+        };
+        let run = &change.run;
+        let flags = [
+            (run.step_down_via == StepDownArg::Job).then(|| flag("--step-down-via", "job")),
+            timeout(
+                "--step-down-timeout",
+                run.step_down_timeout,
+                STEP_DOWN_TIMEOUT,
+            ),
+            timeout(
+                "--verify-timeout",
+                change.verify.verify_timeout,
+                verify::DEFAULT_TIMEOUT,
+            ),
+            timeout("--start-timeout", run.start_timeout, START_TIMEOUT),
+        ];
+        Self {
+            run: flags.into_iter().flatten().collect(),
+            ..Self::of(target, Some(&change.lock), Some(&change.access))
+        }
     }
 
     /// Of these flags.
@@ -105,159 +115,100 @@ impl CarriedFlags {
         lock: Option<&LockArgs>,
         access: Option<&AccessArgs>,
     ) -> Self {
-        let mut words = Vec::new();
-        let mut flag = |name: &str, value: &str| words.push(format!("{name} {}", quoted(value)));
-        if let Some(file) = target.kubeconfig.as_deref().map(Path::to_string_lossy) {
-            flag("--kubeconfig", &file);
-        }
-        if let Some(context) = &target.context {
-            flag("--context", context);
-        }
-        if let Some(user) = &target.as_user {
-            flag("--as", user);
-        }
-        for group in &target.as_group {
-            flag("--as-group", group);
-        }
-        let account = lock.and_then(|lock| lock.as_operator.as_ref());
-        Self {
-            target: words.join(" "),
-            // Any other is looked for first.
-            kind: match target.kind {
-                Some(KindArg::StatefulSet) => "--kind statefulset".to_owned(),
-                Some(KindArg::OpenBaoCluster) | None => String::new(),
-            },
-            lock: match account {
-                Some(OperatorAccount::Find) => "--as-operator".to_owned(),
-                Some(OperatorAccount::Named { namespace, name }) => {
-                    format!("--as-operator={}", quoted(&format!("{namespace}/{name}")))
-                }
-                None if lock.is_some_and(|lock| lock.maintenance_override) => {
-                    "--maintenance-override".to_owned()
-                }
-                None => String::new(),
-            },
-            operator: String::new(),
-            access: access.map(of_access).unwrap_or_default(),
-            step_down: String::new(),
-            step_down_timeout: String::new(),
-            start_timeout: String::new(),
-            verify_timeout: String::new(),
-            plugin: target.plugin.clone(),
-        }
-    }
-
-    /// The same with how a run was to go, where that is not the default.
-    fn running(mut self, change: Option<&ChangeArgs>) -> Self {
-        let verify_timeout = change.map(|change| change.verify.verify_timeout);
-        if let Some(other) = verify_timeout.filter(|span| *span != verify::DEFAULT_TIMEOUT) {
-            self.verify_timeout = format!("--verify-timeout {}s", other.as_secs_f64().ceil());
-        }
-        let run = change.map(|change| &change.run);
-        if run.is_some_and(|run| run.step_down_via == StepDownArg::Job) {
-            "--step-down-via job".clone_into(&mut self.step_down);
-        }
-        let step_down_timeout = run.map(|run| run.step_down_timeout);
-        if let Some(other) = step_down_timeout.filter(|span| *span != STEP_DOWN_TIMEOUT) {
-            self.step_down_timeout = format!("--step-down-timeout {}s", other.as_secs());
-        }
-        let start_timeout = run.map(|run| run.start_timeout);
-        if let Some(other) = start_timeout.filter(|span| *span != START_TIMEOUT) {
-            self.start_timeout = format!("{START_TIMEOUT_FLAG} {}s", other.as_secs());
-        }
-        self
-    }
-
-    /// The same, where writes go through this account's rights.
-    pub(super) fn writing_as(mut self, account: Option<&OperatorUser>) -> Self {
-        self.operator = account.map_or_else(String::new, |it| format!(" --as {}", it.user()));
-        self
-    }
-
-    /// A text whose commands can be pasted.
-    pub(super) fn text(&self, text: &str) -> String {
-        let text = self.with_flags(text);
-        match &self.plugin {
-            Some(program) => program::retyped(&text, program),
-            None => text,
-        }
-    }
-
-    /// A text with the flags behind the namespace of each command in it.
-    fn with_flags(&self, text: &str) -> String {
-        let typed = [
-            &self.target,
-            &self.kind,
-            &self.lock,
-            &self.access,
-            &self.step_down,
-            &self.step_down_timeout,
-            &self.start_timeout,
-            &self.verify_timeout,
-        ];
-        if typed.into_iter().all(String::is_empty) {
-            return text.to_owned();
-        }
-        let mut program = None;
-        let mut words = text.split(' ').peekable();
-        let mut out: Vec<String> = Vec::new();
-        while let Some(word) = words.next() {
-            out.push(word.to_owned());
-            match (word.trim_start_matches(['`', '(']), program) {
-                ("kubectl", _) => program = Some(Program::Kubectl),
-                ("baoctl", _) => {
-                    let verb = words.peek().copied().unwrap_or_default();
-                    program = Some(Program::Baoctl {
-                        locked: LOCKED.contains(&verb),
-                        asks_nodes: ASKS_NODES.contains(&verb),
-                        runs: RUNS.contains(&verb),
-                    });
-                }
-                ("-n", Some(of)) => {
-                    let Some(namespace) = words.next() else {
-                        break;
-                    };
-                    let end = namespace
-                        .trim_end_matches(['`', ',', ')', ';', ':', '.'])
-                        .len();
-                    let (namespace, rest) = namespace.split_at(end);
-                    let mut flags = self.flags(of, text.contains(START_TIMEOUT_FLAG));
-                    if of == Program::Kubectl && matches!(words.peek(), Some(&("delete" | "patch")))
-                    {
-                        flags.push_str(&self.operator);
-                    }
-                    out.push(format!("{namespace}{flags}{rest}"));
-                    program = None;
-                }
-                // The end of what was quoted in a sentence.
-                (word, _) if word.ends_with(['`', ';', '.']) => program = None,
-                _ => {}
+        let kubeconfig = target.kubeconfig.iter();
+        let flags = (kubeconfig.map(|file| flag("--kubeconfig", file.display())))
+            .chain(target.context.iter().map(|it| flag("--context", it)))
+            .chain(target.as_user.iter().map(|it| flag("--as", it)))
+            .chain(target.as_group.iter().map(|it| flag("--as-group", it)));
+        let lock = lock.and_then(|lock| match &lock.as_operator {
+            Some(OperatorAccount::Find) => Some("--as-operator".to_owned()),
+            Some(OperatorAccount::Named { namespace, name }) => {
+                Some(format!("--as-operator={namespace}/{name}"))
             }
+            None => lock
+                .maintenance_override
+                .then(|| "--maintenance-override".to_owned()),
+        });
+        // An OpenBaoCluster is looked for first anyway.
+        let kind =
+            (target.kind == Some(KindArg::StatefulSet)).then(|| flag("--kind", "statefulset"));
+        Self {
+            target: flags.collect(),
+            kind: kind.into_iter().collect(),
+            lock: lock.into_iter().map(|flag| vec![flag]).collect(),
+            access: access.map(of_access).unwrap_or_default(),
+            plugin: target.plugin.clone(),
+            ..Self::default()
         }
-        out.join(" ")
     }
 
-    fn flags(&self, program: Program, says_how_long: bool) -> String {
-        let mut flags = vec![&self.target];
-        if let Program::Baoctl {
-            locked,
-            asks_nodes,
-            runs,
-        } = program
+    /// The same for a run in this namespace, whose writes may use the operator's account.
+    pub(super) fn running(mut self, namespace: &str, account: Option<&OperatorUser>) -> Self {
+        self.namespace = Some(namespace.to_owned());
+        self.operator = account.map(|account| account.user().to_string());
+        self
+    }
+
+    /// The command with the flags that its program takes.
+    pub(super) fn command(&self, mut command: Command) -> Command {
+        let args = &command.args;
+        let after_namespace = args
+            .iter()
+            .position(|it| it == "-n")
+            .map(|at| (at + 2).min(args.len()));
+        let (at, mut flags) = match command.program.as_str() {
+            Command::KUBECTL => {
+                let at = after_namespace.unwrap_or(0);
+                (at, self.for_kubectl(args.get(at)))
+            }
+            Command::BAOCTL => (
+                after_namespace.unwrap_or(args.len()),
+                self.for_baoctl(args.first()),
+            ),
+            _ => return command,
+        };
+        // A value that the advice itself sets replaces the user's.
+        flags.retain(|flag| !args.contains(&flag[0]));
+        command.args.splice(at..at, flags.into_iter().flatten());
+        match self
+            .plugin
+            .as_deref()
+            .filter(|_| command.program == Command::BAOCTL)
         {
-            flags.push(&self.kind);
-            flags.extend(locked.then_some(&self.lock));
-            flags.extend(asks_nodes.then_some(&self.access));
-            flags.extend(runs.then_some(&self.step_down));
-            flags.extend(runs.then_some(&self.step_down_timeout));
-            flags.extend(runs.then_some(&self.verify_timeout));
-            flags.extend((runs && !says_how_long).then_some(&self.start_timeout));
+            Some(plugin) => Command::new(Command::KUBECTL, "")
+                .args(plugin.split(' ').skip(1))
+                .args(command.args),
+            None => command,
         }
-        let typed = flags.into_iter().filter(|flags| !flags.is_empty());
-        typed.fold(String::new(), |line, flags| line + " " + flags)
     }
 
-    /// An event whose commands carry them.
+    fn for_kubectl(&self, verb: Option<&String>) -> Vec<Flag> {
+        let is_write = verb.is_some_and(|verb| ["delete", "patch"].contains(&verb.as_str()));
+        let Some(operator) = self.operator.as_ref().filter(|_| is_write) else {
+            return self.target.clone();
+        };
+        // kubectl impersonates only one user.
+        let target = self
+            .target
+            .iter()
+            .filter(|flag| !flag[0].starts_with("--as"));
+        target.cloned().chain([flag("--as", operator)]).collect()
+    }
+
+    fn for_baoctl(&self, subcommand: Option<&String>) -> Vec<Flag> {
+        let is_in = |list: &[&str]| subcommand.is_some_and(|it| list.contains(&it.as_str()));
+        let groups = [
+            (true, &self.target),
+            (true, &self.kind),
+            (is_in(&LOCKED), &self.lock),
+            (is_in(&ASKS_SERVERS), &self.access),
+            (is_in(&RUNS), &self.run),
+        ];
+        let taken = groups.into_iter().filter(|(is_taken, _)| *is_taken);
+        taken.flat_map(|(_, flags)| flags.clone()).collect()
+    }
+
+    /// An event whose commands carry the flags.
     pub(super) fn event(&self, mut event: Event) -> Event {
         match &mut event.event {
             EventKind::PreflightDone { findings } => self.findings(findings),
@@ -271,7 +222,7 @@ impl CarriedFlags {
         event
     }
 
-    /// A document whose commands carry them.
+    /// A document whose commands carry the flags.
     pub(super) fn document(&self, mut document: Document) -> Document {
         match &mut document {
             Document::PreflightReport(report) => {
@@ -280,16 +231,16 @@ impl CarriedFlags {
             }
             Document::UpgradePlan(plan) => {
                 self.findings(&mut plan.findings);
-                self.lines(&mut plan.next);
+                plan.advise(self.steps(&plan.next_steps));
                 self.error(plan.error.as_mut());
             }
             Document::UpgradeStatus(status) => {
-                self.lines(&mut status.next);
+                status.advise(self.steps(&status.next_steps));
                 self.error(status.error.as_mut());
             }
             Document::UpgradeResult(result) => {
                 self.findings(&mut result.findings);
-                self.lines(&mut result.next);
+                result.advise(self.steps(&result.next_steps));
                 if let Some(halt) = &mut result.halt {
                     self.halt(halt);
                 }
@@ -300,45 +251,51 @@ impl CarriedFlags {
         document
     }
 
-    /// An error whose commands carry them.
+    /// An error whose commands carry the flags.
     pub(super) fn error(&self, error: Option<&mut ErrorBody>) {
-        if let Some(hint) = error.and_then(|error| error.hint.as_mut()) {
-            self.paragraph(hint);
+        if let Some(error) = error {
+            error.next_steps = self.steps(&error.next_steps);
+            error.hint = next_step::paragraph(&error.next_steps);
         }
     }
 
     fn findings(&self, findings: &mut [Finding]) {
-        for remedy in findings.iter_mut().filter_map(|one| one.remedy.as_mut()) {
-            self.paragraph(remedy);
+        for finding in findings {
+            finding.next_steps = self.steps(&finding.next_steps);
+            finding.remedy = next_step::paragraph(&finding.next_steps);
         }
     }
 
-    fn paragraph(&self, text: &mut String) {
-        let lines: Vec<String> = text.lines().map(|line| self.text(line)).collect();
-        *text = lines.join("\n");
-    }
-
     fn halt(&self, halt: &mut Halt) {
-        halt.message = self.text(&halt.message);
-        self.lines(&mut halt.next);
+        let steps = std::mem::take(&mut halt.next_steps);
+        halt.advise(self.steps(&steps));
     }
 
-    /// Whoever types a key has to type it where the run is.
+    /// A key that is entered in another cluster's pod is exposed there.
     fn blockers(&self, blockers: &mut [Blocker]) {
         for blocker in blockers {
-            if let Blocker::NodeSealed {
-                unseal: Some(line), ..
-            } = blocker
+            if let (
+                Blocker::NodeSealed {
+                    pod,
+                    unseal: Some(line),
+                    ..
+                },
+                Some(namespace),
+            ) = (blocker, &self.namespace)
             {
-                *line = self.text(line);
+                *line = self
+                    .command(unseal::command(pod, Some(namespace)))
+                    .to_string();
             }
         }
     }
 
-    fn lines(&self, lines: &mut [String]) {
-        for line in lines {
-            *line = self.text(line);
-        }
+    fn steps(&self, steps: &[NextStep]) -> Vec<NextStep> {
+        let step = |step: &NextStep| NextStep {
+            description: step.description.clone(),
+            command: step.command.clone().map(|command| self.command(command)),
+        };
+        steps.iter().map(step).collect()
     }
 }
 

@@ -17,7 +17,7 @@ use crate::{
     engine::StopReason,
     error::Error,
     model::{
-        blue_green_run::Until,
+        command::Command,
         intent::OrderChoice,
         names::ClusterRef,
         observation::Observation,
@@ -108,15 +108,15 @@ fn question(
     irreversible: bool,
 ) -> String {
     let verb = if resumed {
-        "Go on with"
+        "Continue"
     } else if run.took_over {
         "Take over"
     } else {
-        "Begin"
+        "Start"
     };
     let to = &run.target.version;
     let way = if irreversible {
-        ", which cannot be undone once a new node has led"
+        ", which cannot be undone once a server of the new version becomes leader"
     } else {
         ""
     };
@@ -128,11 +128,11 @@ fn question(
     };
     // Its template may have changed since it was begun.
     if run.is_restart() && run.from == *to {
-        return format!("{verb} the restart of {cluster}{at} on {to}, pod by pod?");
+        return format!("{verb} the restart of {cluster}{at} on {to}, one pod at a time?");
     }
     let from = run.leaves();
     if run.abandoned.is_some() {
-        return format!("Take {cluster}{at} back from {from} to {to}{way}?");
+        return format!("Roll back {cluster}{at} from {from} to {to}{way}?");
     }
     format!("{verb} the upgrade of {cluster}{at} from {from} to {to}{way}?")
 }
@@ -145,7 +145,7 @@ fn word(run: &RunRecord, irreversible: bool) -> Option<String> {
 }
 
 /// What to type for what was planned, with the same words on safety.
-pub(super) fn again(plan: &Plan, request: &Request<'_>) -> String {
+pub(super) fn again(plan: &Plan, request: &Request<'_>) -> Command {
     let image = match &request.goal {
         Goal::To { image, .. }
         | Goal::SetImage { image, .. }
@@ -177,8 +177,8 @@ pub(super) fn again(plan: &Plan, request: &Request<'_>) -> String {
         snapshot: snapshot.as_deref(),
     };
     match request.change.verify.verify {
-        Some(_) => format!("{line} --verify COMMAND"),
-        None => line.to_string(),
+        Some(_) => line.command().words("--verify COMMAND"),
+        None => line.command(),
     }
 }
 
@@ -210,58 +210,36 @@ fn options(request: &Request<'_>) -> String {
 
 /// What to say of a run that was asked to stop.
 pub(super) fn stopped(why: StopReason, safe: bool, run: &RunRecord) -> String {
-    if let StopReason::Reached(until) = why {
-        let next = match until {
-            Until::Ready => "`baoctl upgrade promote` goes on, `baoctl upgrade abort` removes it",
-            Until::Cutover | Until::Done => {
-                "`baoctl upgrade promote` removes blue, `baoctl upgrade rollback` goes back to it"
-            }
-        };
-        return format!("{}; {next}. The operator stays paused", why.text());
-    }
-    if why == StopReason::HandedOver {
-        return format!(
-            "{}: the operator goes on with it by its own rules, and baoctl has nothing to resume",
-            why.text()
-        );
-    }
-    // Nobody operates a cluster that follows its template.
+    let stop = why.text();
+    // A cluster that follows its template has no operator.
     let has_operator = !run.follows_template();
-    if why == StopReason::AtTheDoor {
-        let stays = if has_operator {
-            ". The operator stays paused"
-        } else {
-            ""
-        };
-        return format!(
-            "{}: the new version would lead from then on. Go on soon: until then any loss of the \
-             leader does the same by itself{stays}",
-            why.text()
-        );
-    }
-    if !has_operator {
-        let how = if safe {
-            "stopped at a safe point"
-        } else {
-            "exited at once; a pod that was being replaced comes back by itself"
-        };
-        return format!(
-            "{}: {how}. The progress is on the lease: finish with `baoctl resume`",
-            why.text()
-        );
-    }
-    if safe {
-        format!(
-            "{}: stopped at a safe point; the operator stays paused and the progress is on the \
-             resource. Un-pausing it by hand moves no pod: finish with `baoctl resume`",
-            why.text()
-        )
+    let paused = if has_operator {
+        ". The operator stays paused"
     } else {
-        format!(
-            "{}: exited at once; a pod that was being replaced comes back by itself, and the operator \
-             is still paused. Do not un-pause it by hand before `baoctl status` says what that would replace",
-            why.text()
-        )
+        ""
+    };
+    match why {
+        StopReason::Reached(_) => format!("{stop}{paused}"),
+        StopReason::HandedOver => {
+            format!("{stop}: the operator continues the upgrade, and baoctl has nothing to resume")
+        }
+        StopReason::AtTheDoor => format!(
+            "{stop}: the next step makes the new version the leader. Continue or roll back soon, \
+             because a leader failure has the same effect{paused}"
+        ),
+        _ if safe && has_operator => format!(
+            "{stop}: stopped at a safe point. Progress is stored in the cluster{paused}; unpausing \
+             it does not replace any pod"
+        ),
+        _ if safe => format!("{stop}: stopped at a safe point. Progress is stored in the cluster"),
+        _ if has_operator => format!(
+            "{stop}: exited immediately. Kubernetes recreates a pod that was being replaced{paused}. \
+             Before you unpause it, check in the status which pods that would replace"
+        ),
+        _ => format!(
+            "{stop}: exited immediately. Kubernetes recreates a pod that was being replaced. \
+             Progress is stored in the cluster"
+        ),
     }
 }
 
@@ -269,7 +247,7 @@ pub(super) fn stopped(why: StopReason, safe: bool, run: &RunRecord) -> String {
 mod tests {
     use super::*;
     use crate::{
-        cli::{Cli, Command},
+        cli::{self, Cli},
         commands::{request::of_upgrade, screen},
         decide::example::Example,
     };
@@ -288,7 +266,7 @@ mod tests {
             let line = format!("baoctl upgrade {command} prod -n vault --to 2.7.2 {flags}");
             let words: Vec<_> = line.split_whitespace().map(Into::into).collect();
             let cli = Cli::of(&words).expect("a command line");
-            let Command::Upgrade(typed) = &cli.command else {
+            let cli::Command::Upgrade(typed) = &cli.command else {
                 panic!("an upgrade")
             };
             let request = of_upgrade(&cli.target, screen::of(&cli.output), typed);

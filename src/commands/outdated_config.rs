@@ -6,7 +6,10 @@
 use std::collections::BTreeSet;
 
 use crate::{
-    model::{finding::Finding, names::PodName, observation::Observation},
+    model::{
+        command::Command, finding::Finding, names::PodName, next_step::NextStep,
+        observation::Observation,
+    },
     ports::{Clock, Inspection, Workloads as _},
 };
 
@@ -17,7 +20,7 @@ pub(super) struct OutdatedConfig {
     pub(super) pods: Vec<PodName>,
     sources: BTreeSet<String>,
     /// The command that applies the configuration.
-    pub(super) restart: String,
+    pub(super) restart: NextStep,
 }
 
 impl OutdatedConfig {
@@ -48,17 +51,16 @@ impl OutdatedConfig {
                 .into_iter()
                 .flat_map(|it| it.changed_since_start)
                 .collect(),
-            restart: format!(
-                "baoctl upgrade rolling {} -n {} --restart",
-                on.name, on.namespace
+            restart: NextStep::run(
+                "To apply the configuration now",
+                Command::baoctl("upgrade rolling", on).arg("--restart"),
             ),
         })
     }
 
     pub(super) fn finding(&self) -> Finding {
         let message = format!("the cluster matches its template, but {}", self.message());
-        Finding::warn("config.changes", message)
-            .remedy(format!("to apply it now: {}", self.restart))
+        Finding::warn("config.changes", message).steps([self.restart.clone()])
     }
 
     pub(super) fn message(&self) -> String {

@@ -14,7 +14,7 @@ use crate::{
     event::EventKind,
     model::{
         cluster::Cluster, exit_code::ExitCode, fact::Fact, finding::Finding, intent::Intent,
-        pause::PauseRequest, plan::Plan, record::RunRecord, survey::Survey,
+        next_step::NextStep, pause::PauseRequest, plan::Plan, record::RunRecord, survey::Survey,
     },
     ports::Clock,
     ui::{
@@ -93,11 +93,8 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
             let outdated = Box::pin(OutdatedConfig::find(&reach.side, &observed)).await;
             show.result.message = Some(match outdated {
                 Some(outdated) => {
-                    show.result.next = vec![outdated.restart.clone()];
-                    format!(
-                        "{why}, but {}. To apply it now, use --restart",
-                        outdated.message()
-                    )
+                    show.result.advise(vec![outdated.restart.clone()]);
+                    format!("{why}, but {}", outdated.message())
                 }
                 None => why,
             });
@@ -124,7 +121,7 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
         user: &user,
         asked: !request.dry_run && !request.change.run.yes && prompt::can_ask(),
     };
-    let mut order_reason = "chosen when the run began".to_owned();
+    let mut order_reason = "chosen when the run started".to_owned();
     let evaluation = evaluated(
         (reach, PATIENCE),
         observed,
@@ -248,7 +245,7 @@ fn planned(request: &Request<'_>, plan: Plan, findings: Vec<Finding>) -> Prepare
     let plan = Some(plan).filter(|_| refused.is_none());
     let mut document = UpgradePlan::new(code, plan, findings);
     if refused.is_none() && request.goal.may_begin() {
-        document.next = vec![next];
+        document.advise(vec![NextStep::run("To run this plan", next)]);
     }
     let mut document = Document::UpgradePlan(Box::new(document));
     if let Some(error) = refused {

@@ -58,8 +58,10 @@ pub(super) async fn run(request: Request<'_>) -> Result<ExitCode, Error> {
         show: Show::new(
             Box::new(screen),
             receiver,
-            CarriedFlags::of_change(request.target, request.change)
-                .writing_as(reach.side.operator.as_ref()),
+            CarriedFlags::of_change(request.target, request.change).running(
+                &reach.cluster.reference.namespace,
+                reach.side.operator.as_ref(),
+            ),
         ),
         nonce: nonce(),
         stop: stop.clone(),
@@ -125,7 +127,7 @@ async fn decided<T: Transport, C: Clock + Clone + 'static>(
             let ended = pause_ended(&reach.cluster);
             show.result.message = Some(if request.goal.may_begin() {
                 let (name, version) = (&reach.cluster.reference, &reach.cluster.spec.version);
-                format!("{name} runs {version} already; {ended}")
+                format!("{name} already runs {version}; {ended}")
             } else {
                 ended.to_owned()
             });
@@ -165,24 +167,23 @@ fn ended<T: Transport, C: Clock + 'static>(
 ) -> Result<ExitCode, Error> {
     let code = outcome.exit_code();
     let cluster = reach.side.kube.reference();
-    let on = format!("{} -n {}", cluster.name, cluster.namespace);
     if let End::Stopped { why, safe } = outcome.end {
         if outcome.begun {
             show.result.message = Some(if outcome.run.cr_only {
                 format!(
-                    "{}: the operator may be at work again; the next command finishes the upgrade",
+                    "{}: the operator may be running again; the command below finishes the upgrade",
                     why.text()
                 )
             } else {
                 stopped(why, safe, &outcome.run)
             });
-            show.result.next = next_of(why, &outcome.run, cluster, &on);
+            show.result.advise(next_of(why, &outcome.run, cluster));
         } else {
             show.result.message = Some(format!("{}: nothing was changed", why.text()));
         }
     }
     if let End::Halted(halt) = &outcome.end {
-        show.result.next = unadvised(halt, &outcome.run, cluster, &on);
+        show.result.advise(unadvised(halt, &outcome.run, cluster));
     }
     if let (ExitCode::Ok, Some(chart)) = (code, &reach.cluster.chart) {
         let to_change = chart.values_to_change(&outcome.run);

@@ -55,8 +55,9 @@ pub(super) async fn run(
         return clusters::run(target, screen).await;
     }
     if arguments.watch && screen.format.is_one_document() {
-        let message = "--watch shows more than one status, and this format is for one document";
-        return Err(Error::new(ExitCode::Usage, message).hint("give -o ndjson"));
+        let message =
+            "--watch prints more than one status, but this output format holds only one document";
+        return Err(Error::new(ExitCode::Usage, message).hint("Pass -o ndjson"));
     }
     let side = Side::open(
         target,
@@ -120,11 +121,11 @@ pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
     status.silent_driver = silent_driver;
     if let Some(why) = unread {
         status.refuse(format!(
-            "the OpenBaoCluster, so that its name is gone by: {why}"
+            "the OpenBaoCluster could not be read, so its pods were found by name: {why}"
         ));
     }
     if let Some(why) = &reach.access.no_trust {
-        let why = format!("no node was asked: {why}; give their CA with --ca-cert FILE");
+        let why = format!("no server was contacted: {why}; pass their CA with --ca-cert FILE");
         status.refuse(why);
     }
     if let (Some(cluster), Some(voters)) = (observed.cluster.known(), observed.voters.known())
@@ -137,14 +138,15 @@ pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
     }
     let live = holder.known().is_some_and(Option::is_some);
     if let Some(cluster) = observed.cluster.known().filter(|_| !live) {
-        let Recovery { problems, next } = recovery::of(cluster, &observed);
-        (status.problems, status.next) = (problems, next);
-        let has_commands = cluster.chart.is_none() && !status.next.is_empty();
+        let Recovery { problems, mut next } = recovery::of(cluster, &observed);
+        let has_commands = cluster.chart.is_none() && !next.is_empty();
         if has_commands && Box::pin(needs_operator_identity(reach, &observed)).await {
-            for command in &mut status.next {
-                command.push_str(" --as-operator");
+            for command in next.iter_mut().filter_map(|step| step.command.as_mut()) {
+                command.args.push("--as-operator".to_owned());
             }
         }
+        status.problems = problems;
+        status.advise(next);
     }
     if let Some(storage) = storage_type::other_than_raft(&observed) {
         status.without_raft(storage);
@@ -152,7 +154,7 @@ pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
         template.downgrades_from = image_version::downgraded_from(&observed);
         if let Some(outdated) = OutdatedConfig::find(&reach.side, &observed).await {
             template.outdated_config = outdated.pods;
-            status.next.push(outdated.restart);
+            status.advise(vec![outdated.restart]);
         }
     }
     (status, holder)

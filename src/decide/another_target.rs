@@ -1,6 +1,9 @@
 //! What to type for an unfinished run to aim at something else.
 
-use crate::model::{observation::Observation, record::RunRecord, version::Version};
+use crate::model::{
+    command::Command, names::ClusterRef, next_step::NextStep, observation::Observation,
+    record::RunRecord, version::Version,
+};
 
 use super::{one_way_door, versions::is};
 
@@ -16,25 +19,48 @@ pub(super) fn is_on_the_way(run: &RunRecord, version: &Version) -> bool {
     version >= newest(run) || *version == run.from
 }
 
-/// At the same version by another image. `on` names the cluster as commands do.
-pub(super) fn with_another_image(run: &RunRecord, on: &str, resume: &str) -> String {
-    let to = &run.target.version;
-    let how = if run.template_image.is_some() {
-        format!("baoctl upgrade rolling {on} --set-image --to {to} --image IMAGE")
-    } else if run.follows_template() {
-        format!("change it in the template, then {resume}")
-    } else {
-        format!("baoctl upgrade rolling {on} --to {to} --image IMAGE")
+/// `upgrade rolling` to this version, for a run that writes the template or the spec itself.
+fn rolling(run: &RunRecord, cluster: &ClusterRef, version: &Version) -> Command {
+    let set_image = run.template_image.map(|_| "--set-image");
+    Command::baoctl("upgrade rolling", cluster)
+        .args(set_image)
+        .flag("--to", version)
+}
+
+/// Whether the user, and not the run, has to change the template.
+const fn is_template_the_users(run: &RunRecord) -> bool {
+    run.follows_template() && run.template_image.is_none()
+}
+
+/// Continues at the same version with another image.
+pub(super) fn with_another_image(run: &RunRecord, cluster: &ClusterRef) -> NextStep {
+    if is_template_the_users(run) {
+        let description = "To use another image, change it in the template, then run";
+        return NextStep::run(description, run.resume_command(cluster));
+    }
+    let command = rolling(run, cluster, &run.target.version).words("--image IMAGE");
+    NextStep::run(
+        "To continue with another image",
+        command.words(run.verify_flag()),
+    )
+}
+
+/// Rolls back. `when` is added to the description.
+pub(crate) fn back(run: &RunRecord, cluster: &ClusterRef, when: &str) -> NextStep {
+    let from = &run.from;
+    if is_template_the_users(run) {
+        let description =
+            format!("To roll back{when}, set the template's image back to {from}, then run");
+        return NextStep::run(description, run.resume_command(cluster));
+    }
+    let command = match run.blue_green {
+        Some(_) => Command::baoctl("upgrade rollback", cluster),
+        None => rolling(run, cluster, from),
     };
-    format!("to go on with another image: {how}")
+    NextStep::run(format!("To roll back{when}"), command)
 }
 
-/// At the version it came from; `when` is told first.
-pub(super) fn back(run: &RunRecord, on: &str, resume: &str, when: &str) -> String {
-    format!("to go back{when}: {}", how_to_go_back(run, on, resume))
-}
-
-/// What is to be typed or done for that.
+/// The rollback as text. `on` is `NAME -n NAMESPACE`, and `resume` the command that resumes.
 #[must_use]
 pub fn how_to_go_back(run: &RunRecord, on: &str, resume: &str) -> String {
     let from = &run.from;
@@ -49,33 +75,34 @@ pub fn how_to_go_back(run: &RunRecord, on: &str, resume: &str) -> String {
     }
 }
 
-/// At the version that it gave up, where that is the only way left. `None` where it gave
-/// none up.
-pub(super) fn forward(run: &RunRecord, on: &str, resume: &str) -> Option<String> {
-    let left = run.abandoned.as_ref()?;
-    let how = if run.blue_green.is_some() {
-        format!("baoctl upgrade bluegreen {on} --to {left}")
-    } else if run.template_image.is_some() {
-        format!("baoctl upgrade rolling {on} --set-image --to {left}")
-    } else if run.follows_template() {
-        format!("put the template to {left} again, then {resume}")
-    } else {
-        format!("baoctl upgrade rolling {on} --to {left}")
+/// Finishes the upgrade that a rollback gave up. Empty if the run is not a rollback.
+pub(super) fn forward(run: &RunRecord, cluster: &ClusterRef) -> Vec<NextStep> {
+    let step = |left: &Version| {
+        if is_template_the_users(run) {
+            let description = format!(
+                "To finish the upgrade, set the template's image to {left} again, then run"
+            );
+            return NextStep::run(description, run.resume_command(cluster));
+        }
+        let command = match run.blue_green {
+            Some(_) => Command::baoctl("upgrade bluegreen", cluster).flag("--to", left),
+            None => rolling(run, cluster, left),
+        };
+        NextStep::run("To finish the upgrade", command)
     };
-    Some(format!("to finish forward: {how}"))
+    run.abandoned.iter().map(step).collect()
 }
 
 /// Back, where the resource asks for the version that the run came from and that can lead.
 pub(super) fn as_asked_for(
     run: &RunRecord,
     observed: &Observation,
-    on: &str,
-    resume: &str,
-) -> Option<String> {
+    cluster: &ClusterRef,
+) -> Option<NextStep> {
     let asked = &observed.cluster.known()?.spec.version;
     let is_back = !run.follows_template() && run.from != run.target.version && is(asked, &run.from);
     let is_open = one_way_door::shut_by(&run.from, run, observed).is_none();
-    (is_back && is_open).then(|| back(run, on, resume, ", as it asks now"))
+    (is_back && is_open).then(|| back(run, cluster, " to the version that the spec now names"))
 }
 
 /// When a run that somebody has given another target may go on.
@@ -83,11 +110,11 @@ pub(super) fn when_to_go_on(run: &RunRecord, observed: &Observation) -> String {
     let asked = observed.cluster.known();
     let asked = asked.and_then(|cluster| cluster.spec.version.parse().ok());
     if !run.follows_template() {
-        "then".to_owned()
+        "Then run".to_owned()
     } else if asked.is_none_or(|asked| is_on_the_way(run, &asked)) {
-        "to go on with the template as it is by then".to_owned()
+        "To continue with the current template".to_owned()
     } else {
         let (newest, from) = (newest(run), &run.from);
-        format!("to go on once the template asks for {newest} or newer, or for {from} again")
+        format!("Set the template to {newest} or newer, or back to {from}, then run")
     }
 }

@@ -3,8 +3,8 @@
 use serde_json::json;
 
 use crate::model::{
-    blocker::Blocker, names::ClusterRef, observation::Observation, record::RunRecord,
-    shell::quoted, workload::Workload,
+    blocker::Blocker, command::Command, names::ClusterRef, next_step::NextStep,
+    observation::Observation, record::RunRecord, workload::Workload,
 };
 
 use super::{gates, pod_failure, world::World};
@@ -38,7 +38,11 @@ fn can_become_healthy(voters: &Workload) -> i64 {
 }
 
 /// What to do about the budget. The caller adds the command that resumes the run.
-pub(super) fn advice(run: &RunRecord, observed: &Observation, cluster: &ClusterRef) -> Vec<String> {
+pub(super) fn advice(
+    run: &RunRecord,
+    observed: &Observation,
+    cluster: &ClusterRef,
+) -> Vec<NextStep> {
     let Some((budget, voters)) = observed.budget.as_ref().zip(observed.voters.known()) else {
         return Vec::new();
     };
@@ -49,20 +53,26 @@ pub(super) fn advice(run: &RunRecord, observed: &Observation, cluster: &ClusterR
         .map(|pod| pod.pod.name.as_str())
         .collect();
     if broken.is_empty() {
-        return vec![format!(
-            "let the budget allow one unavailable pod: kubectl -n {namespace} edit pdb {name}"
+        let command = Command::kubectl(namespace, "edit pdb").arg(name);
+        return vec![NextStep::run(
+            "Change the budget to allow one unavailable pod",
+            command,
         )];
     }
     let patch = json!({ "spec": { "unhealthyPodEvictionPolicy": "AlwaysAllow" } });
-    let mut lines = vec![format!(
-        "allow the eviction of pods that are not Ready: kubectl -n {namespace} patch pdb {name} --type merge -p {}",
-        quoted(&patch.to_string())
+    let command = Command::kubectl(namespace, "patch pdb")
+        .arg(name)
+        .merge_patch(&patch);
+    let mut lines = vec![NextStep::run(
+        "Allow the eviction of pods that are not Ready",
+        command,
     )];
     // Below a partition, a deleted pod returns on the current revision.
     if run.follows_template() || voters.current_revision == voters.update_revision {
-        lines.push(format!(
-            "or delete the failed pods, which serve no clients: kubectl -n {namespace} delete pod {}",
-            broken.join(" ")
+        let command = Command::kubectl(namespace, "delete pod").args(broken);
+        lines.push(NextStep::run(
+            "Or delete the failed pods, which serve no clients",
+            command,
         ));
     }
     lines

@@ -1,8 +1,10 @@
 //! The next steps after a halt that the new pods' configuration caused.
 
 use crate::model::{
+    command::Command,
     halt::{Halt, HaltReason},
     names::ClusterRef,
+    next_step::NextStep,
     record::RunRecord,
 };
 
@@ -12,36 +14,34 @@ pub(super) fn steps(
     halt: &Halt,
     cluster: &ClusterRef,
     run: &RunRecord,
-    resume: &str,
-) -> Vec<String> {
+    resume: &Command,
+) -> Vec<NextStep> {
     let fix = match (halt.reason, &halt.pod) {
         (HaltReason::NotInitialized, _) => {
-            "do not initialize this server. Check that its Raft path and volume are the previous \
+            "Do not initialize this server. Check that its Raft path and volume are the previous \
              ones. If the data is gone, join it to the cluster, or restore a snapshot if it is the \
              only server"
         }
         (HaltReason::NodeIdChanged, _) => {
-            "restore the previous node ID setting: server.ha.raft.setNodeId in the Helm chart, \
+            "Restore the previous node ID setting: server.ha.raft.setNodeId in the Helm chart, \
              BAO_RAFT_NODE_ID, or node_id in the storage stanza"
         }
         (_, Some(_)) => {
-            "restore the label in the template, or service_registration \"kubernetes\" if the \
+            "Restore the label in the template, or service_registration \"kubernetes\" if the \
              label starts with openbao-"
         }
-        (_, None) => "check that the Service's selector and target port match the leader's pod",
+        (_, None) => "Check that the Service's selector and target port match the leader's pod",
     };
-    let mut lines = vec![fix.to_owned()];
+    let mut steps = vec![NextStep::note(fix)];
     // A run cannot replace a pod that is not Ready, or one that matches its template.
-    lines.extend(halt.pod.iter().map(|pod| {
-        let namespace = &cluster.namespace;
-        format!("after the fix, recreate the pod: kubectl -n {namespace} delete pod {pod}")
+    steps.extend(halt.pod.iter().map(|pod| {
+        let command = Command::kubectl(&cluster.namespace, "delete pod").arg(pod);
+        NextStep::run("After the fix, recreate the pod", command)
     }));
-    lines.push(format!("then: {resume}"));
+    steps.push(NextStep::run("Then run", resume.clone()));
     if halt.reason == HaltReason::ServiceMismatch && services::are_tracked(run) {
-        let check = services::CHECK;
-        lines.push(format!(
-            "if no client uses this Service: {resume} --ignore-check {check}"
-        ));
+        let command = resume.clone().flag("--ignore-check", services::CHECK);
+        steps.push(NextStep::run("If no client uses this Service", command));
     }
-    lines
+    steps
 }

@@ -124,7 +124,7 @@ pub(super) fn sealed(pod: &Pod, record: &RunRecord, observed: &Observation) -> O
         keys: health.keys,
         unseal: unseal::is_by_people(record).then(|| {
             let cluster = observed.cluster.known();
-            unseal::line(name, cluster.map(|it| it.reference.namespace.as_str()))
+            unseal::command(name, cluster.map(|it| it.reference.namespace.as_str())).to_string()
         }),
     })
 }

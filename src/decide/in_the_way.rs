@@ -1,7 +1,13 @@
 //! What else stops the next command, whatever this run ended for.
 
 use crate::model::{
-    names::PodName, node::NodeView, observation::Observation, raft::Membership, record::RunRecord,
+    command::Command,
+    names::PodName,
+    next_step::{self, NextStep},
+    node::NodeView,
+    observation::Observation,
+    raft::Membership,
+    record::RunRecord,
 };
 
 use super::{absence, pinned_target, pod_failure, quorum};
@@ -10,23 +16,33 @@ use super::{absence, pinned_target, pod_failure, quorum};
 /// `about` is the pod that is told of already.
 #[must_use]
 pub fn in_the_way(about: Option<&PodName>, run: &RunRecord, observed: &Observation) -> Vec<String> {
+    next_step::lines(&obstacles(about, run, observed))
+}
+
+pub(super) fn obstacles(
+    about: Option<&PodName>,
+    run: &RunRecord,
+    observed: &Observation,
+) -> Vec<NextStep> {
     let Some(cluster) = observed.cluster.known() else {
         return Vec::new();
     };
     let mut lines = Vec::new();
     // What others ask for is what such a run goes on to.
     if !run.follows_template() && pinned_target::asks_for_another(run, cluster) {
-        lines.push(format!(
-            "to have the cluster ask for {} again: {}",
-            run.target.version,
-            pinned_target::ask_for_target(run, &cluster.reference)
+        lines.push(NextStep::run(
+            format!(
+                "To set the spec back to the run's target, {}",
+                run.target.version
+            ),
+            pinned_target::patch_to_target(run, &cluster.reference),
         ));
     }
     if let Some(membership) = observed.membership.known() {
-        lines.extend(quorum::removals(membership, observed));
+        lines.extend(quorum::removal_steps(membership, observed));
         // The colours have and lose their votes by the run itself.
         if run.blue_green.is_none() {
-            lines.extend(without_vote(observed).map(|pod| give_vote(&pod, Some(membership))));
+            lines.extend(without_vote(observed).map(|pod| promotion(&pod, Some(membership))));
         }
     }
     let pods = observed.workloads().flat_map(|set| &set.pods);
@@ -34,10 +50,12 @@ pub fn in_the_way(about: Option<&PodName>, run: &RunRecord, observed: &Observati
         .filter(|pod| Some(&pod.pod.name) != about && pod_failure::class(pod).is_some())
         .map(|pod| &pod.pod.name);
     lines.extend(broken.map(|pod| {
-        format!(
-            "to see what is the matter with {pod} ({}): kubectl -n {} describe pod {pod}",
-            absence::in_short(pod, observed),
-            cluster.reference.namespace
+        NextStep::run(
+            format!(
+                "To find out what is wrong with {pod} ({})",
+                absence::in_short(pod, observed)
+            ),
+            Command::kubectl(&cluster.reference.namespace, "describe pod").arg(pod),
         )
     }));
     lines
@@ -47,9 +65,19 @@ pub fn in_the_way(about: Option<&PodName>, run: &RunRecord, observed: &Observati
 /// its id in the list, which need not be its name.
 #[must_use]
 pub fn give_vote(pod: &PodName, members: Option<&Membership>) -> String {
+    promotion(pod, members).to_string()
+}
+
+pub(super) fn promotion(pod: &PodName, members: Option<&Membership>) -> NextStep {
     let peer = members.and_then(|members| members.peer(pod));
     let id = peer.map_or(pod.as_str(), |peer| &peer.id);
-    format!("to give {pod} its vote back: bao write sys/storage/raft/promote server_id={id}")
+    // bao reads a value that starts with @ from a file, unless it is escaped.
+    let escape = if id.starts_with('@') { "\\" } else { "" };
+    let command = Command::new("bao", "write sys/storage/raft/promote");
+    NextStep::run(
+        format!("To promote {pod} to a voter"),
+        command.arg(format!("server_id={escape}{id}")),
+    )
 }
 
 /// The pods whose nodes serve, and are in the leader's list without a vote.

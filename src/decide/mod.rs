@@ -70,7 +70,7 @@ pub(crate) mod stranded;
 mod template;
 pub mod timeouts;
 mod unpaused;
-mod unseal;
+pub(crate) mod unseal;
 pub(crate) mod verification;
 pub mod versions;
 pub mod voters_from_logs;

@@ -1,7 +1,9 @@
 //! A pod that is to be made elsewhere because its node is away.
 
 use crate::model::{
+    command::Command,
     halt::{Halt, HaltReason},
+    next_step::NextStep,
     observation::Observation,
     workload::Disruption,
 };
@@ -10,7 +12,7 @@ use super::pod_failure;
 
 /// How to have a pod made elsewhere whose node is away; `None` where no node is lost,
 /// or others are served from it: the taint would evict them, too.
-pub(super) fn out_of_service(halt: &Halt, observed: &Observation) -> Option<String> {
+pub(super) fn out_of_service(halt: &Halt, observed: &Observation) -> Option<NextStep> {
     let pod = observed.pod(halt.pod.as_ref()?).filter(|pod| !pod.ready)?;
     let is_lost = halt.reason == HaltReason::NodeLost
         || pod_failure::class(pod) == Some(pod_failure::Class::NodeLost)
@@ -20,8 +22,10 @@ pub(super) fn out_of_service(halt: &Halt, observed: &Observation) -> Option<Stri
     let shared = others
         .any(|other| other.ready && other.node.as_deref() == Some(node) && other.pod != pod.pod);
     (!shared).then(|| {
-        format!(
-            "to have the pod made elsewhere, once that node is certain to be off and where its volume can follow: kubectl taint nodes {node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
+        let taint = "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute";
+        NextStep::run(
+            format!("Confirm that {node} is powered off and that the volume can attach to another node. Then reschedule the pod"),
+            Command::new(Command::KUBECTL, "taint nodes").arg(node).arg(taint),
         )
     })
 }

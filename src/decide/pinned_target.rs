@@ -4,10 +4,10 @@ use serde_json::json;
 
 use crate::model::{
     cluster::Cluster,
+    command::Command,
     halt::{Halt, HaltReason},
     names::ClusterRef,
     record::RunRecord,
-    shell::quoted,
 };
 
 use super::{at_rest::asks_for_target, start_steps_done::is_declared, versions::is, world::World};
@@ -18,7 +18,7 @@ pub(super) fn target_changed(world: &World<'_>, cluster: &Cluster) -> Option<Hal
     let halt = |what: String| Some(Halt::new(HaltReason::TargetChanged, what));
     if cluster.spec.replicas != run.target.replicas {
         return halt(format!(
-            "spec.replicas is {} and was {} when the run began",
+            "spec.replicas is {}, but was {} when the run started",
             cluster.spec.replicas, run.target.replicas
         ));
     }
@@ -34,7 +34,7 @@ pub(super) fn target_changed(world: &World<'_>, cluster: &Cluster) -> Option<Hal
         && image.is_some_and(|image| image != run.target.image)
     {
         return halt(format!(
-            "spec.image is {} and the run goes to {}",
+            "spec.image is {}, but the run's target is {}",
             image.unwrap_or_default(),
             run.target.image
         ));
@@ -66,7 +66,7 @@ pub fn version_changed(run: &RunRecord, cluster: &Cluster) -> Option<String> {
     };
     let target = &run.target.version;
     Some(format!(
-        "spec.version is {version}{by} and the run goes to {target}"
+        "spec.version is {version}{by}, but the run's target is {target}"
     ))
 }
 
@@ -86,7 +86,7 @@ pub fn taken_back(run: &RunRecord, cluster: &Cluster) -> Option<String> {
     let is_taken_over = run.took_over && asks_for_target(run, cluster);
     (under_way && !is_declared(run, cluster) && !is_taken_over).then(|| {
         format!(
-            "the resource asks for {} ({}) and the run goes to {} ({})",
+            "the spec names {} ({}), but the run's target is {} ({})",
             cluster.spec.version,
             cluster.spec.image.as_deref().unwrap_or("no image"),
             run.target.version,
@@ -107,16 +107,16 @@ pub(super) fn asks_for_another(run: &RunRecord, cluster: &Cluster) -> bool {
 /// The command that makes the resource ask for the run's target again.
 #[must_use]
 pub fn ask_for_target(run: &RunRecord, cluster: &ClusterRef) -> String {
+    patch_to_target(run, cluster).to_string()
+}
+
+pub(super) fn patch_to_target(run: &RunRecord, cluster: &ClusterRef) -> Command {
     let target = &run.target;
     let spec = json!({
         "version": target.version, "image": target.image, "replicas": target.replicas,
     });
-    format!(
-        "kubectl -n {} patch openbaocluster {} --type merge -p {}",
-        cluster.namespace,
-        cluster.name,
-        quoted(&json!({ "spec": spec }).to_string())
-    )
+    let command = Command::kubectl(&cluster.namespace, "patch openbaocluster").arg(&cluster.name);
+    command.merge_patch(&json!({ "spec": spec }))
 }
 
 /// Whether the target was declared and published, by this process or an earlier

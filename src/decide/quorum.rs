@@ -6,8 +6,10 @@
 
 use crate::model::{
     blocker::Blocker,
+    command::Command,
     fact::Fact,
     names::PodName,
+    next_step::{self, NextStep},
     node::NodeView,
     observation::Observation,
     raft::{self, Membership},
@@ -85,6 +87,10 @@ pub fn strangers(membership: &Membership, observed: &Observation) -> Vec<String>
 /// strangers may be that one.
 #[must_use]
 pub fn removals(membership: &Membership, observed: &Observation) -> Vec<String> {
+    next_step::lines(&removal_steps(membership, observed))
+}
+
+pub(super) fn removal_steps(membership: &Membership, observed: &Observation) -> Vec<NextStep> {
     let is_unlisted = |pod: PodName| {
         let serves = observed.node(&pod).is_some_and(NodeView::is_unsealed);
         serves && membership.peer(&pod).is_none()
@@ -103,9 +109,11 @@ pub fn removals(membership: &Membership, observed: &Observation) -> Vec<String> 
             let what = if was_a_pod {
                 "was a pod of this StatefulSet"
             } else {
-                "never was a pod of this StatefulSet"
+                "was never a pod of this StatefulSet"
             };
-            format!("to remove {id}, which {what}: bao operator raft remove-peer {id}")
+            let command = Command::new("bao", "operator raft remove-peer");
+            let command = command.args(id.starts_with('-').then_some("--")).arg(&id);
+            NextStep::run(format!("To remove the voter {id}, which {what}"), command)
         })
         .collect()
 }

@@ -1,8 +1,8 @@
 //! Why an unfinished upgrade makes no progress, and which commands finish or undo it.
 
 use crate::model::{
-    blue_green::BlueGreenPhase, blue_green_run::Until, cluster::Cluster, observation::Observation,
-    record::RunRecord, workload::Pod,
+    blue_green::BlueGreenPhase, blue_green_run::Until, cluster::Cluster, command::Command,
+    fact::Fact, next_step::NextStep, observation::Observation, record::RunRecord, workload::Pod,
 };
 
 use super::{
@@ -10,6 +10,7 @@ use super::{
     run_choice::{
         Beginning, green_has_votes,
         take_over::{self, Stage},
+        upgrade_subcommand,
     },
 };
 
@@ -19,7 +20,7 @@ pub(crate) struct Recovery {
     /// What keeps it from finishing.
     pub problems: Vec<String>,
     /// Commands, the recommended one first.
-    pub next: Vec<String>,
+    pub next: Vec<NextStep>,
 }
 
 /// Empty if no upgrade is unfinished or declared.
@@ -31,13 +32,11 @@ pub(crate) fn of(cluster: &Cluster, observed: &Observation) -> Recovery {
         now: observed.at,
         id: "",
     };
-    let reference = &cluster.reference;
-    let on = format!("{} -n {}", reference.name, reference.namespace);
     if let Some(run) = cluster.run.known().and_then(Option::as_ref) {
         let problems = missing_green(run, &beginning).into_iter();
         return Recovery {
             problems: problems.chain(failing_pods(observed)).collect(),
-            next: commands(run, &beginning, &on),
+            next: commands(run, &beginning),
         };
     }
     let Some(stage) = take_over::stage(cluster, observed) else {
@@ -54,12 +53,8 @@ pub(crate) fn of(cluster: &Cluster, observed: &Observation) -> Recovery {
     };
     let mut problems = operator_problems(cluster, stage);
     if stage == Stage::Declared && !is_renamed(&run, cluster) {
-        let strategy = if cluster.spec.blue_green {
-            "bluegreen"
-        } else {
-            "rolling"
-        };
-        let next = vec![format!("baoctl upgrade {strategy} {on}")];
+        let command = Command::baoctl(upgrade_subcommand(cluster), &cluster.reference);
+        let next = vec![NextStep::run("To run the declared upgrade", command)];
         return Recovery { problems, next };
     }
     problems.splice(0..0, failing_pods(observed));
@@ -73,7 +68,7 @@ pub(crate) fn of(cluster: &Cluster, observed: &Observation) -> Recovery {
     }
     Recovery {
         problems,
-        next: commands(&run, &beginning, &format!("{on} --take-over")),
+        next: commands(&run, &beginning),
     }
 }
 
@@ -83,13 +78,20 @@ fn is_renamed(run: &RunRecord, cluster: &Cluster) -> bool {
     green.is_some() && green == cluster.status.blue_revision()
 }
 
-/// `on` is the cluster's name and namespace, with `--take-over` if the run has no record yet.
-fn commands(run: &RunRecord, beginning: &Beginning<'_>, on: &str) -> Vec<String> {
+fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
     let Beginning {
         cluster, observed, ..
     } = *beginning;
-    let upgrade = |verb: &str| format!("baoctl upgrade {verb} {on}");
-    let resume = format!("baoctl resume {on}");
+    let forward = |subcommand| beginning.command(subcommand).words(run.verify_flag());
+    let resume = NextStep::run(
+        run.abandoned
+            .as_ref()
+            .map_or("To finish the upgrade", |_| "To finish the rollback"),
+        match cluster.run {
+            Fact::Known(None) => beginning.command("resume"),
+            _ => run.resume_command(&cluster.reference),
+        },
+    );
     if run.follows_template() || run.is_restart() {
         return vec![resume];
     }
@@ -98,32 +100,50 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>, on: &str) -> Vec<String>
     let can_roll_back = one_way_door::shut_by(&run.from, run, observed).is_none()
         && colours.is_none_or(|colours| !status.removes_blue(&colours.green));
     if let Some(abandoned) = &run.abandoned {
-        let strategy = colours.map_or("rolling", |_| "bluegreen");
+        let command = forward(upgrade_subcommand(cluster)).flag("--to", abandoned);
         return vec![if can_roll_back {
             resume
         } else {
-            format!("{} --to {abandoned}", upgrade(strategy))
+            NextStep::run(
+                "A rollback is no longer possible. To finish the upgrade",
+                command,
+            )
         }];
     }
     let undo = match colours {
-        Some(colours) if !green_has_votes(beginning, colours) => upgrade("abort"),
-        _ => upgrade("rollback"),
+        Some(colours) if !green_has_votes(beginning, colours) => NextStep::run(
+            "To remove green and keep the old version",
+            beginning.command("upgrade abort"),
+        ),
+        _ => NextStep::run("To roll back", beginning.command("upgrade rollback")),
     };
     let undo = (can_roll_back && run.from_image.is_some()).then_some(undo);
     let mut pods = observed.workloads().flat_map(|set| &set.pods);
     if pods.any(|pod| is_failing_on_target(pod, run, observed)) {
         let retarget = colours.is_none();
-        let retarget = retarget.then(|| format!("{} --to VERSION", upgrade("rolling")));
+        let retarget = retarget.then(|| {
+            NextStep::run(
+                "To move to a corrected version",
+                forward("upgrade rolling").words("--to VERSION"),
+            )
+        });
         return undo.into_iter().chain(retarget).chain([resume]).collect();
     }
     if has_discarded_green(run, observed) {
-        let retry = format!("{} --delete-leftover-volumes", upgrade("bluegreen"));
+        let retry = NextStep::run(
+            "To delete green's volumes and try again",
+            forward("upgrade bluegreen").arg("--delete-leftover-volumes"),
+        );
         return undo.into_iter().chain([retry]).collect();
     }
     let gate = colours
         .filter(|colours| colours.may_have_arrived(status.phase.as_ref()))
         .filter(|_| missing_green(run, beginning).is_none());
-    let promote = [upgrade("promote")].into_iter();
+    let promote = [NextStep::run(
+        "To continue past the gate",
+        forward("upgrade promote"),
+    )]
+    .into_iter();
     match gate.map(|colours| colours.until) {
         // Whether green has caught up is not checked here. `resume` waits for it.
         Some(Until::Ready) => promote.chain(undo).chain([resume]).collect(),

@@ -1,7 +1,13 @@
 //! The way back once a one-way door is shut: a snapshot of before the upgrade,
 //! restored into another cluster.
 
-use crate::model::{names::ClusterRef, record::SnapshotRecord, version::Version};
+use crate::model::{
+    command::Command,
+    names::ClusterRef,
+    next_step::{self, NextStep},
+    record::SnapshotRecord,
+    version::Version,
+};
 
 /// The steps, each a line; the first says what is lost.
 ///
@@ -16,6 +22,14 @@ pub fn steps(
     snapshot: Option<&SnapshotRecord>,
     cluster: &ClusterRef,
 ) -> Vec<String> {
+    next_step::lines(&next_steps(older, snapshot, cluster))
+}
+
+pub(crate) fn next_steps(
+    older: &Version,
+    snapshot: Option<&SnapshotRecord>,
+    cluster: &ClusterRef,
+) -> Vec<NextStep> {
     let (source, file) = match snapshot {
         Some(snapshot) => (
             format!(
@@ -25,29 +39,44 @@ pub fn steps(
             snapshot.file.as_str(),
         ),
         None => (
-            "one of your own backups; this run took none".to_owned(),
+            "use one of your own backups; this run took none".to_owned(),
             "FILE",
         ),
     };
+    // bao would read a name that starts with a hyphen as a flag.
+    let file = if file.starts_with('-') {
+        format!("./{file}")
+    } else {
+        file.to_owned()
+    };
     vec![
-        format!(
-            "to have {older} again: a snapshot from before the upgrade ({source}), restored into \
-             another cluster; what was written since then is lost"
+        NextStep::note(format!(
+            "To return to {older}, restore a snapshot from before the upgrade into a new cluster \
+             ({source}). Everything written since that snapshot is lost"
+        )),
+        NextStep::run(
+            format!("1. Save the current data of {cluster}"),
+            Command::new("bao", "operator raft snapshot save now.snap"),
         ),
-        format!("1. keep what {cluster} holds now: bao operator raft snapshot save now.snap"),
-        format!(
-            "2. make a new cluster of {older} beside it, under another name and with the same seal \
-             (the same key), and wait until it is initialized and unsealed"
+        NextStep::note(format!(
+            "2. Create a new {older} cluster with another name and the same seal and key. Wait \
+             until it is initialized and unsealed"
+        )),
+        NextStep::run(
+            format!(
+                "3. Set BAO_ADDR to the leader of the new cluster. Do not use {cluster}, whose data \
+                 would be overwritten, or a standby, which would seal itself. Then restore"
+            ),
+            Command::new("bao", "operator raft snapshot restore -force").arg(file),
         ),
-        format!(
-            "3. point BAO_ADDR at the leader of that new cluster, not at {cluster}, whose data this \
-             would overwrite, and not at a standby, which would seal itself: \
-             bao operator raft snapshot restore -force {file}"
+        NextStep::run(
+            "4. Log in with a token from the snapshot, read a secret that you know, and check the \
+             members. The recovery keys are also those of the snapshot",
+            Command::new("bao", "operator raft list-peers"),
         ),
-        "4. look at it: bao status and bao operator raft list-peers on the new cluster, then a secret \
-         you know; tokens and recovery keys are those of the snapshot"
-            .to_owned(),
-        format!("5. send the clients there; remove {cluster} once nobody misses what it holds"),
+        NextStep::note(format!(
+            "5. Move clients to the new cluster. Delete {cluster} when its data is no longer needed"
+        )),
     ]
 }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::model::{names::PodName, record::RunRecord, waiver::Waiver};
+use crate::model::{command::Command, names::PodName, record::RunRecord, waiver::Waiver};
 
 /// How long they are waited for at each pod, where a start is given no longer.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(30 * 60);
@@ -12,8 +12,11 @@ pub(super) fn is_by_people(run: &RunRecord) -> bool {
     run.waivers.contains(&Waiver::WaitForUnseal)
 }
 
-/// What they type, once for each key.
-pub(super) fn line(pod: &PodName, namespace: Option<&str>) -> String {
-    let namespace = namespace.map_or_else(String::new, |name| format!("-n {name} "));
-    format!("kubectl {namespace}exec -it {pod} -- bao operator unseal")
+/// The command that submits one unseal key.
+pub(crate) fn command(pod: &PodName, namespace: Option<&str>) -> Command {
+    let kubectl = Command::new(Command::KUBECTL, "").optional("-n", namespace);
+    kubectl
+        .words("exec -it")
+        .arg(pod)
+        .words("-- bao operator unseal")
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::{
     decide::{
-        advice::advice, cluster_health::is_seen, pod_failure, server_log,
+        advice::Halted, cluster_health::is_seen, pod_failure, server_log,
         voters_from_logs::LISTS_MEMBERS,
     },
     model::{
@@ -124,10 +124,14 @@ pub(super) fn advise(
         on.observed
     };
     if let Some(cluster) = observed.cluster.known() {
-        let question = on.image_in_question;
-        let cluster = &cluster.reference;
-        let lines = advice(halt, question, cluster, run, &observed, start_timeout);
-        halt.next.extend(lines);
+        let halted = Halted {
+            halt,
+            image_in_question: on.image_in_question,
+            cluster: &cluster.reference,
+            run,
+            observed: &observed,
+        };
+        halt.advise(halted.next_steps(start_timeout));
     }
 }
 
@@ -136,7 +140,7 @@ fn why_no_vote(name: &PodName, observed: &Observation) -> Option<String> {
     let membership = observed.membership.known()?;
     Some(match membership.peer(name) {
         Some(_) => format!(
-            "the leader lists {name} without a vote: somebody took it, or autopilot has never given it one"
+            "{name} is a non-voter in the Raft configuration: it was demoted, or autopilot has never promoted it"
         ),
         None => format!("the Raft configuration has no server for pod {name}"),
     })

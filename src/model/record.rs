@@ -5,11 +5,11 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     blue_green_run::{BlueGreenRun, Until},
+    command::Command,
     intent::Order,
     names::{ClusterRef, PodRef},
     revision::Revision,
     service::TrackedService,
-    shell::quoted,
     upgrade_line::{Opening, UpgradeLine},
     version::Version,
     waiver::Waiver,
@@ -149,10 +149,13 @@ impl RunRecord {
     /// The command that begins it, for where nothing of it is left on the cluster.
     #[must_use]
     pub fn begin_line(&self, cluster: &ClusterRef, order: Option<&str>) -> String {
+        self.begin_command(cluster, order).to_string()
+    }
+
+    pub(crate) fn begin_command(&self, cluster: &ClusterRef, order: Option<&str>) -> Command {
         let until = self.blue_green.as_ref().map(|colours| colours.until);
         if self.took_over && self.abandoned.is_some() {
-            let ClusterRef { namespace, name } = cluster;
-            return format!("baoctl upgrade rollback {name} -n {namespace} --take-over");
+            return Command::baoctl("upgrade rollback", cluster).arg("--take-over");
         }
         let is_redirected = self.superseded.is_some() && self.blue_green.is_none();
         let line = UpgradeLine {
@@ -180,7 +183,7 @@ impl RunRecord {
             waivers: &self.waivers,
             snapshot: self.snapshot_wanted.as_deref(),
         };
-        line.to_string() + self.verify_flag()
+        line.command().words(self.verify_flag())
     }
 
     /// Whether a command that continues the run needs `--verify` or `--no-verify`. A rollback
@@ -193,7 +196,7 @@ impl RunRecord {
     /// secrets, so this is a placeholder.
     pub(crate) const fn verify_flag(&self) -> &'static str {
         if self.requires_verify() {
-            " --verify COMMAND"
+            "--verify COMMAND"
         } else {
             ""
         }
@@ -203,19 +206,20 @@ impl RunRecord {
     /// to be taken is asked for again.
     #[must_use]
     pub fn resume_line(&self, cluster: &ClusterRef) -> String {
+        self.resume_command(cluster).to_string()
+    }
+
+    pub(crate) fn resume_command(&self, cluster: &ClusterRef) -> Command {
         if self.cr_only {
             // Until its last pod is new, the upgrade is the operator's.
-            return self.begin_line(cluster, None);
+            return self.begin_command(cluster, None);
         }
-        let verify = self.verify_flag();
-        let line = format!(
-            "baoctl resume {} -n {}{verify}",
-            cluster.name, cluster.namespace
-        );
-        match &self.snapshot_wanted {
-            Some(file) if self.snapshot.is_none() => format!("{line} --snapshot {}", quoted(file)),
-            _ => line,
-        }
+        let snapshot = self
+            .snapshot_wanted
+            .as_ref()
+            .filter(|_| self.snapshot.is_none());
+        let command = Command::baoctl("resume", cluster).words(self.verify_flag());
+        command.optional("--snapshot", snapshot)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{names::ClusterRef, shell::quoted, version::Version, waiver::Waiver};
+use super::{command::Command, names::ClusterRef, version::Version, waiver::Waiver};
 
 /// Its words. What is `None` is left to the command's own choice.
 #[derive(Debug, Clone, Copy)]
@@ -43,37 +43,40 @@ pub enum Opening {
     },
 }
 
-impl fmt::Display for UpgradeLine<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let ClusterRef { namespace, name } = self.cluster;
-        let (command, rest) = match self.opening {
-            Opening::Rolling => ("upgrade rolling", format!("--to {}", self.to)),
-            Opening::Restart => ("upgrade rolling", "--restart".to_owned()),
-            Opening::SetImage => ("upgrade rolling", format!("--set-image --to {}", self.to)),
-            Opening::BlueGreen => ("upgrade bluegreen", format!("--to {}", self.to)),
-            Opening::TakeOver { cr_only: false } => ("resume", "--take-over".to_owned()),
-            Opening::TakeOver { cr_only: true } => ("resume", "--take-over --cr-only".to_owned()),
+impl UpgradeLine<'_> {
+    pub(crate) fn command(&self) -> Command {
+        let start = |subcommand| Command::baoctl(subcommand, self.cluster);
+        let command = match self.opening {
+            Opening::Rolling => start("upgrade rolling").flag("--to", self.to),
+            Opening::Restart => start("upgrade rolling").arg("--restart"),
+            Opening::SetImage => start("upgrade rolling")
+                .arg("--set-image")
+                .flag("--to", self.to),
+            Opening::BlueGreen => start("upgrade bluegreen").flag("--to", self.to),
+            Opening::TakeOver { cr_only: false } => start("resume").arg("--take-over"),
+            Opening::TakeOver { cr_only: true } => start("resume").words("--take-over --cr-only"),
         };
-        write!(f, "baoctl {command} {name} -n {namespace} {rest}")?;
-        if let Some(order) = self.order {
-            write!(f, " --order {order}")?;
-        }
-        if !self.options.is_empty() {
-            write!(f, " {}", self.options)?;
-        }
         let names_target = matches!(
             self.opening,
             Opening::Rolling | Opening::SetImage | Opening::BlueGreen
         );
-        if let Some(image) = self.image.filter(|_| names_target) {
-            write!(f, " --image {}", quoted(image))?;
-        }
-        for waiver in self.waivers {
-            write!(f, " {waiver}")?;
-        }
-        match self.snapshot {
-            Some(file) => write!(f, " --snapshot {}", quoted(file)),
-            None => Ok(()),
-        }
+        let command = command
+            .optional("--order", self.order)
+            .args(self.options.split_whitespace())
+            .optional("--image", self.image.filter(|_| names_target));
+        let waived = self
+            .waivers
+            .iter()
+            .fold(command, |command, waiver| match waiver {
+                Waiver::IgnoreCheck(id) => command.flag("--ignore-check", id),
+                flag => command.arg(flag),
+            });
+        waived.optional("--snapshot", self.snapshot)
+    }
+}
+
+impl fmt::Display for UpgradeLine<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.command().fmt(f)
     }
 }

@@ -5,6 +5,15 @@ use clap::Parser as _;
 use super::*;
 use crate::model::names::PodName;
 
+impl CarriedFlags {
+    /// A command as it is printed, from the same command without the flags.
+    fn text(&self, line: &str) -> String {
+        let mut args = shlex::split(line).expect("a command line");
+        let program = args.remove(0);
+        self.command(Command { program, args }).to_string()
+    }
+}
+
 fn typed(line: &str) -> CarriedFlags {
     let words = shlex::split(line).expect("a command line");
     CarriedFlags::typed(&Cli::try_parse_from(words).expect("a command"))
@@ -17,27 +26,25 @@ fn each_printed_command_goes_where_this_one_went() {
     );
     for (printed, pasted) in [
         (
-            "to go on: baoctl resume prod -n vault",
-            "to go on: baoctl resume prod -n vault --context 'prod eu' --as jane --as-operator",
+            "baoctl resume prod -n vault",
+            "baoctl resume prod -n vault --context 'prod eu' --as jane --as-operator",
         ),
         (
-            "to look: kubectl -n vault describe pod prod-2",
-            "to look: kubectl -n vault --context 'prod eu' --as jane describe pod prod-2",
+            "kubectl -n vault describe pod prod-2",
+            "kubectl -n vault --context 'prod eu' --as jane describe pod prod-2",
         ),
         (
-            "kubectl -n vault delete job x, then baoctl resume prod -n vault, and wait",
-            "kubectl -n vault --context 'prod eu' --as jane delete job x, then baoctl resume prod \
-             -n vault --context 'prod eu' --as jane --as-operator, and wait",
+            "kubectl taint nodes node-1 a=b:NoExecute",
+            "kubectl --context 'prod eu' --as jane taint nodes node-1 a=b:NoExecute",
         ),
         (
-            "to see: `baoctl status prod -n vault`",
-            "to see: `baoctl status prod -n vault --context 'prod eu' --as jane`",
+            "baoctl status prod -n vault",
+            "baoctl status prod -n vault --context 'prod eu' --as jane",
         ),
         (
-            "`baoctl resume` ends it; -n NAMESPACE says where",
-            "`baoctl resume` ends it; -n NAMESPACE says where",
+            "bao operator raft remove-peer -n",
+            "bao operator raft remove-peer -n",
         ),
-        ("the log says -n vault", "the log says -n vault"),
     ] {
         assert_eq!(typed.text(printed), pasted);
     }
@@ -48,7 +55,7 @@ fn each_printed_command_goes_where_this_one_went() {
 fn what_kubectl_is_to_write_goes_through_the_operator_s_rights_as_well() {
     let account = "ops/bao".parse().expect("an account");
     let typed = typed("baoctl resume prod -n vault --as-operator");
-    let typed = typed.writing_as(Some(&account));
+    let typed = typed.running("vault", Some(&account));
     assert_eq!(
         typed.text("kubectl -n vault delete pod prod-1"),
         "kubectl -n vault --as system:serviceaccount:ops:bao delete pod prod-1"
@@ -62,14 +69,14 @@ fn a_plugin_s_commands_are_kubectl_s() {
     let words = ["kubectl-openbao_upgrade", "status", "--context", "eu"];
     let cli = Cli::of(&words.map(Into::into)).expect("a command");
     assert_eq!(
-        CarriedFlags::typed(&cli).text("to go on: baoctl resume prod -n vault"),
-        "to go on: kubectl openbao-upgrade resume prod -n vault --context eu"
+        CarriedFlags::typed(&cli).text("baoctl resume prod -n vault"),
+        "kubectl openbao-upgrade resume prod -n vault --context eu"
     );
 }
 
 #[test]
 fn a_kind_that_was_said_is_said_again_to_baoctl_alone() {
-    let line = "kubectl -n vault get pods, then baoctl resume prod -n vault";
+    let line = "baoctl resume prod -n vault";
     assert_eq!(
         typed("baoctl status prod -n vault --kind statefulset").text(line),
         format!("{line} --kind statefulset")
@@ -83,7 +90,7 @@ fn a_kind_that_was_said_is_said_again_to_baoctl_alone() {
 #[test]
 fn without_flags_nothing_changes() {
     let typed = typed("baoctl status prod -n vault");
-    let line = "to go on: baoctl resume prod -n vault";
+    let line = "baoctl resume prod -n vault";
     assert_eq!(typed.text(line), line);
 }
 
@@ -140,7 +147,7 @@ fn only_a_step_down_timeout_other_than_the_default_is_carried() {
 #[test]
 fn keys_are_asked_for_where_the_run_is() {
     let typed = typed("baoctl --context eu upgrade rolling prod -n vault --to 2.7.2");
-    let event = typed.event(Event {
+    let event = typed.running("vault", None).event(Event {
         seq: 1,
         at: jiff::Timestamp::UNIX_EPOCH,
         event: EventKind::Waiting {
@@ -155,5 +162,5 @@ fn keys_are_asked_for_where_the_run_is() {
         panic!("a wait")
     };
     let line = "kubectl -n vault --context eu exec -it prod-2 -- bao operator unseal";
-    assert!(blockers[0].to_string().ends_with(line), "{}", blockers[0]);
+    assert!(matches!(&blockers[0], Blocker::NodeSealed { unseal: Some(it), .. } if it == line));
 }

@@ -11,9 +11,9 @@ use super::colours::Colours;
 use crate::{
     decide::Decision,
     model::{
-        action::Action, blocker::Blocker, blue_green_run::BlueGreenRun, names::ClusterRef,
-        observation::Observation, record::RunRecord, shell::quoted, volume::Volume,
-        workload::Workload,
+        action::Action, blocker::Blocker, blue_green_run::BlueGreenRun, command::Command,
+        names::ClusterRef, next_step::NextStep, observation::Observation, record::RunRecord,
+        volume::Volume, workload::Workload,
     },
 };
 
@@ -77,7 +77,7 @@ pub(in crate::decide) fn disown_commands(
     run: &RunRecord,
     observed: &Observation,
     cluster: &ClusterRef,
-) -> Vec<String> {
+) -> Vec<NextStep> {
     let blue = (run.blue_green.as_ref()).map(|run| run.blue.statefulset(&cluster.name));
     let set = observed
         .workloads()
@@ -89,11 +89,10 @@ pub(in crate::decide) fn disown_commands(
     let command = |(volume, uid): (&Volume, &String)| {
         let owner = json!({ "$patch": "delete", "uid": uid });
         let patch = json!({ "metadata": { "ownerReferences": [owner] } });
-        format!(
-            "to keep the claim, remove its owner: kubectl -n {} patch pvc {} -p {}",
-            cluster.namespace,
-            volume.name,
-            quoted(&patch.to_string())
+        let command = Command::kubectl(&cluster.namespace, "patch pvc").arg(&volume.name);
+        NextStep::run(
+            "To keep the claim, remove its owner",
+            command.flag("-p", patch),
         )
     };
     owned_by(set, &parts.blue_volumes).map(command).collect()

@@ -23,7 +23,7 @@ pub enum RunChoice {
 impl RunChoice {
     /// Nobody has to do anything.
     pub(super) fn there_already(cluster: &ClusterRef, version: &Version) -> Self {
-        Self::Nothing(format!("{cluster} runs {version} already"))
+        Self::Nothing(format!("{cluster} already runs {version}"))
     }
 
     /// The same choice for a run whose record was built from the cluster and is not stored yet.

@@ -1,11 +1,14 @@
 //! Which blue/green run this is: a new one, the unfinished one, or the way back.
 
+use serde_json::json;
+
 use crate::{
-    decide::{another_target, in_the_way::in_the_way},
+    decide::{another_target, in_the_way::obstacles},
     model::{
         blue_green::BlueGreenPhase,
         blue_green_run::{BlueGreenRun, Until},
         cluster::Cluster,
+        command::Command,
         fact::Fact,
         names::ClusterRef,
         record::RunRecord,
@@ -17,7 +20,7 @@ use crate::{
 use super::{
     choice::RunChoice,
     goal::{ColourGoal, ColourOptions},
-    new_run::Beginning,
+    new_run::{Beginning, upgrade_subcommand},
     refusal::{Refusal, of_other_strategy, unfinished_run},
     way_back::turned_back,
     way_forward::turned_forward,
@@ -38,10 +41,6 @@ pub(super) fn chosen(
         let goal = ColourGoal::upgrade(Some(version), image.clone(), *options);
         return Ok(chosen(&goal, stored, beginning)?.or_end_pause(beginning));
     }
-    let mut on = format!("{} -n {}", reference.name, reference.namespace);
-    if stored.is_some() && beginning.cluster.run == Fact::Known(None) {
-        on.push_str(" --take-over");
-    }
     let Some(run) = stored else {
         return match goal {
             ColourGoal::To {
@@ -49,18 +48,17 @@ pub(super) fn chosen(
                 image,
                 options,
             } => begun(version, image.as_deref(), *options, beginning),
-            _ => Err(none_under_way(beginning.cluster, &on)),
+            _ => Err(none_under_way(beginning.cluster)),
         };
     };
-    continued(goal, run, beginning, &on)
+    continued(goal, run, beginning)
 }
 
-/// Applies the goal to the unfinished run. `on` names the cluster in printed commands.
+/// Applies the goal to the unfinished run.
 fn continued(
     goal: &ColourGoal,
     run: &RunRecord,
     beginning: &Beginning<'_>,
-    on: &str,
 ) -> Result<RunChoice, Refusal> {
     let reference = &beginning.cluster.reference;
     let forward = match goal {
@@ -75,9 +73,12 @@ fn continued(
             // Preflight refuses it where the new version has led across a one-way pair.
             ColourGoal::Rollback if back => Ok(RunChoice::resumed(run.clone())),
             ColourGoal::Rollback => Ok(RunChoice::resumed(turned_back(run, None))),
-            ColourGoal::Abort if !run.is_restart() => Err(Refusal::new("the unfinished upgrade is a rolling upgrade, and abort applies to blue/green upgrades only")
-                .hint(format!("to roll it back: baoctl upgrade rollback {on}"))
-                .hint(format!("to finish it: baoctl resume {on}"))),
+            ColourGoal::Abort if !run.is_restart() => {
+                let why = "abort applies to blue/green upgrades only, and the unfinished upgrade is a rolling one";
+                Err(Refusal::new(why)
+                    .run("To roll it back", beginning.command("upgrade rollback"))
+                    .run("To finish it", beginning.command("resume")))
+            }
             _ => Err(of_other_strategy(run, reference)),
         };
     };
@@ -94,7 +95,7 @@ fn continued(
         });
         RunChoice::resumed(changed)
     };
-    if !back && let Some(refusal) = behind_the_gate(goal, (beginning, colours), on) {
+    if !back && let Some(refusal) = behind_the_gate(goal, (beginning, colours)) {
         return Err(refusal);
     }
     match goal {
@@ -108,12 +109,11 @@ fn continued(
                 .as_ref()
                 .is_some_and(|image| *image != run.target.image)
             {
-                return Err(Refusal::new(
-                    "another image is another green: its name comes from version and image",
-                )
-                .hint(format!(
-                    "to remove this green first: baoctl upgrade abort {on}"
-                )));
+                let why = "green's image cannot be changed, because its name is derived from the version and image";
+                return Err(Refusal::new(why).run(
+                    "Remove this green first",
+                    beginning.command("upgrade abort"),
+                ));
             }
             Ok(with(options.until.unwrap_or(colours.until), Some(*options)))
         }
@@ -122,67 +122,62 @@ fn continued(
                 "run {} to {} is unfinished{}",
                 run.id,
                 run.target.version,
-                if back { ", on its way back" } else { "" }
+                if back { " (it is a rollback)" } else { "" }
             ))
-            .hint(format!("to finish it: baoctl resume {on}")))
+            .run("To finish it", beginning.command("resume")))
         }
         ColourGoal::Abort | ColourGoal::Rollback if back => Ok(RunChoice::resumed(run.clone())),
         ColourGoal::Abort | ColourGoal::Rollback if is_going(beginning, colours) => {
-            let mut error =
-                Refusal::new("blue is being removed, or is gone: it cannot be gone back to");
-            for line in in_the_way(None, run, beginning.observed) {
-                error = error.hint(line);
-            }
-            Err(error.hint(format!("to finish the upgrade: baoctl resume {on}")))
+            Err(Refusal::new(
+                "a rollback is no longer possible, because the removal of blue has started",
+            )
+            .steps(obstacles(None, run, beginning.observed))
+            .run("To finish the upgrade", beginning.command("resume")))
         }
-        ColourGoal::Abort if has_votes(beginning, colours) => Err(Refusal::new(
-            "green has votes: removing it now would take them from the cluster",
-        )
-        .hint(format!(
-            "to give them back to blue first: baoctl upgrade rollback {on}"
-        ))),
+        ColourGoal::Abort if has_votes(beginning, colours) => {
+            let why = "green's promotion has started, so removing it now could lose quorum";
+            Err(Refusal::new(why).run(
+                "To promote blue again and then remove green",
+                beginning.command("upgrade rollback"),
+            ))
+        }
         ColourGoal::Abort | ColourGoal::Rollback => Ok(RunChoice::resumed(turned_back(run, None))),
     }
 }
 
 /// What such a cluster has in its place.
 fn of_a_chart(goal: &ColourGoal, stored: Option<&RunRecord>, cluster: &ClusterRef) -> Refusal {
-    let on = format!("{} -n {}", cluster.name, cluster.namespace);
     // Forward may be through the door that somebody wants to go back from.
     let unfinished = stored.filter(|_| matches!(goal, ColourGoal::Abort | ColourGoal::Rollback));
-    let why = format!(
-        "{cluster} is a cluster of the Helm chart, and blue/green needs the operator's resource"
-    );
-    Refusal::new(why).hint(unfinished.map_or_else(
-        || format!("to bring its pods to their template: baoctl upgrade rolling {on}"),
-        |run| another_target::back(run, &on, &run.resume_line(cluster), ""),
-    ))
+    let why = format!("{cluster} uses the Helm chart, and this command requires the operator");
+    let refusal = Refusal::new(why);
+    match unfinished {
+        Some(run) => refusal.steps([another_target::back(run, cluster, "")]),
+        None => refusal.run(
+            "To upgrade the pods to their template",
+            Command::baoctl("upgrade rolling", cluster),
+        ),
+    }
 }
 
 /// There is no record. A run that was killed before it wrote one may have left
 /// its lock.
-pub(super) fn none_under_way(cluster: &Cluster, on: &str) -> Refusal {
-    let error = Refusal::new("no upgrade is unfinished on this cluster");
-    let strategy = if cluster.spec.blue_green {
-        "bluegreen"
-    } else {
-        "rolling"
-    };
+pub(super) fn none_under_way(cluster: &Cluster) -> Refusal {
+    let error = Refusal::new("this cluster has no unfinished upgrade");
+    let reference = &cluster.reference;
+    let start = Command::baoctl(upgrade_subcommand(cluster), reference).words("--to VERSION");
     let lock = cluster.status.operation_lock.as_ref();
-    match lock.filter(|lock| lock.is_baoctl()) {
-        None => error.hint(format!(
-            "to begin one: baoctl upgrade {strategy} {on} --to VERSION"
-        )),
-        Some(lock) => error
-            .hint(format!(
-                "{} holds the operation lock and has recorded no run; where it is not at work any more, to go on: baoctl upgrade {strategy} {on} --to VERSION",
-                lock.holder
-            ))
-            .hint(format!(
-                "to give it up: kubectl -n {} patch openbaocluster {} --subresource status --type merge -p '{{\"status\":{{\"operationLock\":null}}}}'",
-                cluster.reference.namespace, cluster.reference.name
-            )),
-    }
+    let Some(lock) = lock.filter(|lock| lock.is_baoctl()) else {
+        return error.run("To start one", start);
+    };
+    let release = Command::kubectl(&reference.namespace, "patch openbaocluster")
+        .arg(&reference.name)
+        .words("--subresource status")
+        .merge_patch(&json!({ "status": { "operationLock": null } }));
+    let holder = &lock.holder;
+    error
+        .run(format!("{holder} holds the operation lock, but recorded no run. If that process has exited, start again"), start)
+        .run("Or release the lock", release)
 }
 
 /// Whether the removal of blue has begun.
@@ -195,7 +190,6 @@ fn is_going(beginning: &Beginning<'_>, colours: &BlueGreenRun) -> bool {
 fn behind_the_gate(
     goal: &ColourGoal,
     (beginning, colours): (&Beginning<'_>, &BlueGreenRun),
-    on: &str,
 ) -> Option<Refusal> {
     let until = match goal {
         ColourGoal::Promote { until } => Some(*until),
@@ -203,12 +197,12 @@ fn behind_the_gate(
         ColourGoal::Abort | ColourGoal::Rollback => None,
     };
     (until == Some(Until::Ready) && is_promoting(beginning)).then(|| {
-        let why = "green was to be given votes already: the run cannot stop before that any more";
-        let refusal = Refusal::new(why).hint(format!("to go on: baoctl resume {on}"));
+        let why = "green's promotion has already started, so the run cannot stop before it";
+        let refusal = Refusal::new(why).run("To continue", beginning.command("resume"));
         if is_going(beginning, colours) {
             return refusal;
         }
-        refusal.hint(format!("to go back: baoctl upgrade rollback {on}"))
+        refusal.run("To roll back", beginning.command("upgrade rollback"))
     })
 }
 
@@ -254,10 +248,10 @@ fn begun(
         return Err(refused(
             "spec.upgrade.strategy is not BlueGreen, and baoctl does not change it".to_owned(),
         )
-        .hint(format!(
-            "for this cluster: baoctl upgrade rolling {} -n {} --to {version}",
-            cluster.reference.name, cluster.reference.namespace
-        )));
+        .run(
+            "To upgrade this cluster",
+            Command::baoctl("upgrade rolling", &cluster.reference).flag("--to", version),
+        ));
     }
     let Some(from) = beginning.leaves(version, image)? else {
         return Ok(RunChoice::there_already(&cluster.reference, version));
@@ -267,7 +261,7 @@ fn begun(
     let colours = planned(green, options, cluster)?;
     if colours.green == colours.blue {
         return Err(refused(format!(
-            "green would have blue's own name ({}): version, image and replicas are the same",
+            "green would have the same name as blue ({}), because the version, image and replicas are unchanged",
             colours.blue
         )));
     }
@@ -286,7 +280,7 @@ pub(super) fn planned(
     cluster: &Cluster,
 ) -> Result<BlueGreenRun, Refusal> {
     let blue = cluster.status.blue_revision().cloned().ok_or_else(|| {
-        Refusal::new("which StatefulSet serves is not known: status.blueGreen does not say it, and there is not exactly one")
+        Refusal::new("the serving StatefulSet is unknown: status.blueGreen does not name it, and the cluster does not have exactly one")
     })?;
     let spec = &cluster.spec.blue_green_spec;
     let min_sync = match &spec.min_sync_duration {

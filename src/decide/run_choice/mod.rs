@@ -27,7 +27,7 @@ pub use self::{
     refusal::Refusal,
 };
 
-pub(crate) use self::colours::has_votes as green_has_votes;
+pub(crate) use self::{colours::has_votes as green_has_votes, new_run::upgrade_subcommand};
 
 use crate::{
     decide::storage_type,
@@ -59,12 +59,11 @@ pub(crate) fn choose_with(
     let stored = match &cluster.run {
         Fact::Known(stored) => stored.as_ref(),
         Fact::Unknown(why) => {
-            let why = format!("the run record on the resource cannot be read: {why}");
-            let remove = stale_record::remove(cluster);
-            let hint = format!(
-                "if a newer baoctl started the run, resume with that version; to discard the record: {remove}"
+            return Err(
+                Refusal::new(format!("the run record cannot be read: {why}"))
+                    .hint("If a newer baoctl started the run, resume it with that version")
+                    .run("To discard the record", stale_record::remove(cluster)),
             );
-            return Err(Refusal::new(why).hint(hint));
         }
     };
     if let Some(refusal) = stored.and_then(|run| stale_record::refusal(run, beginning)) {
@@ -75,7 +74,7 @@ pub(crate) fn choose_with(
             "--take-over needs an operator, and {} uses the Helm chart",
             cluster.reference
         );
-        return Err(Refusal::usage(why).hint("run the command again without --take-over"));
+        return Err(Refusal::usage(why).hint("Run the command again without --take-over"));
     }
     match take_over::stage(cluster, beginning.observed) {
         Some(_) if driver_change.takes_over() => {
@@ -85,13 +84,13 @@ pub(crate) fn choose_with(
         }
         Some(_) => match goal {
             Goal::Colours(ColourGoal::Promote { .. }) if cluster.spec.blue_green => {
-                Err(take_over::required(cluster, "upgrade promote"))
+                Err(take_over::required(beginning, "upgrade promote"))
             }
             Goal::Colours(ColourGoal::Abort) if cluster.spec.blue_green => {
-                Err(take_over::required(cluster, "upgrade abort"))
+                Err(take_over::required(beginning, "upgrade abort"))
             }
             Goal::Colours(ColourGoal::Abort | ColourGoal::Rollback) => {
-                Err(take_over::required(cluster, "upgrade rollback"))
+                Err(take_over::required(beginning, "upgrade rollback"))
             }
             _ => for_goal(goal, None, beginning),
         },

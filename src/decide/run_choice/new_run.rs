@@ -6,6 +6,7 @@ use crate::{
     decide::at_rest::at_rest_with,
     model::{
         cluster::Cluster,
+        command::Command,
         intent::Order,
         observation::Observation,
         record::{PinnedTarget, RunRecord},
@@ -36,10 +37,16 @@ pub struct Beginning<'a> {
 }
 
 impl Beginning<'_> {
+    /// A command for the unfinished upgrade, with `--take-over` if it has no run record.
+    pub(crate) fn command(&self, subcommand: &'static str) -> Command {
+        let take_over = take_over::stage(self.cluster, self.observed).map(|_| "--take-over");
+        Command::baoctl(subcommand, &self.cluster.reference).args(take_over)
+    }
+
     pub(super) fn current_version(&self) -> Result<Version, Refusal> {
         let current = self.cluster.status.current_version.as_deref();
         let current = current.ok_or_else(|| {
-            Refusal::new("status.currentVersion is empty: the version it runs is not known")
+            Refusal::new("status.currentVersion is empty, so the running version is unknown")
         })?;
         parse("status.currentVersion", current)
     }
@@ -145,5 +152,14 @@ impl Beginning<'_> {
             services: Vec::new(),
             blue_green: None,
         }
+    }
+}
+
+/// The subcommand that upgrades a cluster of this strategy.
+pub(crate) const fn upgrade_subcommand(cluster: &Cluster) -> &'static str {
+    if cluster.spec.blue_green {
+        "upgrade bluegreen"
+    } else {
+        "upgrade rolling"
     }
 }

@@ -1,6 +1,6 @@
 //! A pause that is all there is to resume.
 
-use crate::model::{cluster::Cluster, pause::PauseRequest};
+use crate::model::{cluster::Cluster, command::Command, pause::PauseRequest};
 
 use super::refusal::Refusal;
 
@@ -17,22 +17,30 @@ pub fn pause_to_end(
     let Some(request) = &cluster.pause_requested else {
         return Ok(None);
     };
-    let refused = |text: String, hint: &str| {
-        Err(Refusal::new(text).hint(format!("{hint}; --end-pause ends the pause all the same")))
+    let command = |subcommand| Command::baoctl(subcommand, &cluster.reference);
+    let anyway = |refusal: Refusal| {
+        refusal.run(
+            "To end the pause anyway",
+            command("resume").arg("--end-pause"),
+        )
     };
     if !request.is_for(user, by_name) {
-        return refused(format!("paused by {request}"), "it is theirs to resume");
+        let refusal = Refusal::new(format!("the cluster was paused by {request}"));
+        return Err(anyway(refusal.hint("Ask that user to end the pause")));
     }
     let lock = cluster.status.operation_lock.as_ref();
     match lock.filter(|lock| !lock.is_operators() && !by_name) {
         None => Ok(Some(request.clone())),
-        Some(lock) => refused(
-            format!(
-                "{} holds the operation lock for {}: with the pause over, the operator would \
-                 change the cluster beside it",
+        Some(lock) => Err(anyway(
+            Refusal::new(format!(
+                "{} holds the operation lock for {}. If the pause ended, the operator would change \
+                 the cluster at the same time",
                 lock.holder, lock.operation
+            ))
+            .run(
+                "Wait until that operation has finished. For details",
+                command("status"),
             ),
-            "wait until it is done, or look who it is: baoctl status",
-        ),
+        )),
     }
 }

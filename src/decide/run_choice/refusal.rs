@@ -1,6 +1,12 @@
 //! Why there is nothing that a command may do.
 
-use crate::model::{names::ClusterRef, record::RunRecord, version::Version};
+use crate::model::{
+    command::Command,
+    names::ClusterRef,
+    next_step::{self, NextStep},
+    record::RunRecord,
+    version::Version,
+};
 
 /// What stands in the way, and what to do about it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -9,6 +15,8 @@ pub struct Refusal {
     pub message: String,
     /// What to type next.
     pub hints: Vec<String>,
+    /// The same hints as steps.
+    pub next_steps: Vec<NextStep>,
     /// It is what was typed that says too little.
     pub is_usage: bool,
 }
@@ -18,6 +26,7 @@ impl Refusal {
         Self {
             message: message.into(),
             hints: Vec::new(),
+            next_steps: Vec::new(),
             is_usage: false,
         }
     }
@@ -30,8 +39,19 @@ impl Refusal {
     }
 
     #[must_use]
-    pub(super) fn hint(mut self, hint: impl Into<String>) -> Self {
-        self.hints.push(hint.into());
+    pub(super) fn hint(self, hint: impl Into<String>) -> Self {
+        self.steps([NextStep::note(hint)])
+    }
+
+    #[must_use]
+    pub(super) fn run(self, description: impl Into<String>, command: Command) -> Self {
+        self.steps([NextStep::run(description, command)])
+    }
+
+    #[must_use]
+    pub(super) fn steps(mut self, steps: impl IntoIterator<Item = NextStep>) -> Self {
+        self.next_steps.extend(steps);
+        self.hints = next_step::lines(&self.next_steps);
         self
     }
 }
@@ -58,10 +78,8 @@ pub(super) fn unfinished_run(run: &RunRecord, cluster: &ClusterRef) -> Refusal {
     } else {
         format!(" from {} to {}", run.from, run.target.version)
     };
-    Refusal::new(format!("run {}{what} is unfinished", run.id)).hint(format!(
-        "to finish it: baoctl resume {} -n {}",
-        cluster.name, cluster.namespace
-    ))
+    Refusal::new(format!("run {}{what} is unfinished", run.id))
+        .run("To finish it", run.resume_command(cluster))
 }
 
 /// A version that somebody else has written.

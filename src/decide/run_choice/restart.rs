@@ -2,6 +2,7 @@
 
 use crate::model::{
     cluster::Cluster,
+    command::Command,
     intent::DriverChange,
     names::Pool,
     node::NodeView,
@@ -33,27 +34,26 @@ pub(super) fn chosen(
             Err(unfinished_run(run, reference))
         } else if has_become_an_upgrade(run, observed) {
             let why = format!(
-                "the template of {reference} has changed since the restart was begun: to finish it \
-                 would bring the pods more than a new process"
+                "the template of {reference} has changed since the restart started, so finishing it \
+                 would also apply that change"
             );
-            Err(Refusal::new(why).hint(format!(
-                "to bring them to the template as it is now: baoctl resume {} -n {}",
-                reference.name, reference.namespace
-            )))
+            Err(Refusal::new(why).run(
+                "To apply the current template",
+                Command::baoctl("resume", reference),
+            ))
         } else {
             unfinished::chosen(DriverChange::None, false, stored, beginning)
         };
     }
     if let Some(why) = not_at_rest(cluster, observed) {
-        let on = format!("{} -n {}", reference.name, reference.namespace);
-        let first = if cluster.chart.is_some() {
-            format!(
-                "to bring the pods to their template, which restarts them: baoctl upgrade rolling {on}"
-            )
-        } else {
-            format!("to see how far the operator is with it: baoctl status {on}")
+        let (description, subcommand) = match cluster.chart {
+            Some(_) => (
+                "To apply the template, which also restarts the pods",
+                "upgrade rolling",
+            ),
+            None => ("To see the operator's progress", "status"),
         };
-        return Err(Refusal::new(why).hint(first));
+        return Err(Refusal::new(why).run(description, Command::baoctl(subcommand, reference)));
     }
     let voters = observed.workload(Pool::Voters).ok_or_else(|| {
         let why = observed.voters.unknown().unwrap_or_default();
@@ -68,7 +68,7 @@ pub(super) fn chosen(
     let version = match (running.parse::<Version>(), told) {
         (Err(_), Some(told)) => told.clone(),
         (Ok(_), Some(told)) if cluster.chart.is_some() => told.clone(),
-        _ => parse("the version that runs", running)?,
+        _ => parse("the running version", running)?,
     };
     let image = cluster.spec.image.clone().or_else(|| voters.image.clone());
     let mut run = beginning.run(version.clone(), version, image.unwrap_or_default());
@@ -122,7 +122,7 @@ fn not_at_rest(cluster: &Cluster, observed: &Observation) -> Option<String> {
     };
     let (workload, pod) = pods(observed).find(behind)?;
     Some(format!(
-        "{} is behind the template of StatefulSet {}: a restart would bring it more than a new process",
+        "{} does not match the template of StatefulSet {}, so a restart would also apply that change",
         pod.pod.name, workload.name
     ))
 }

@@ -1,8 +1,6 @@
 //! Which rolling upgrade this is: a new one, or the unfinished one.
 
-use crate::model::{
-    fact::Fact, node::NodeView, record::RunRecord, version::Version, waiver::Waiver,
-};
+use crate::model::{node::NodeView, record::RunRecord, version::Version, waiver::Waiver};
 
 use super::{
     choice::RunChoice,
@@ -98,24 +96,12 @@ fn retarget(
             .retain(|waiver| *waiver != Waiver::AcceptOneWay);
         return Ok(RunChoice::resumed(changed));
     }
-    let take_over = if cluster.run == Fact::Known(None) {
-        " --take-over"
-    } else {
-        ""
-    };
-    let on = format!(
-        "{} -n {}{take_over}",
-        cluster.reference.name, cluster.reference.namespace
-    );
     Err(Refusal::new(format!(
         "the upgrade from {} to {} is unfinished, and its target cannot be changed to {version} \
          any more",
         run.leaves(),
         run.target.version
     ))
-    .hint(format!("to finish it: baoctl resume {on}"))
-    .hint(format!(
-        "to go back: baoctl upgrade rolling {on} --to {}",
-        run.from
-    )))
+    .run("To finish it", beginning.command("resume"))
+    .run("To roll back", beginning.command("upgrade rollback")))
 }

@@ -4,6 +4,7 @@
 use crate::{
     decide::template::has_set_its_image,
     model::{
+        command::Command,
         names::ClusterRef,
         record::{RunRecord, TemplateImage},
         version::Version,
@@ -29,19 +30,18 @@ pub(super) fn chosen(
     let cluster = beginning.cluster;
     let reference = &cluster.reference;
     let Some(chart) = &cluster.chart else {
-        let why = "--set-image is for clusters of the Helm chart";
+        let why = "--set-image applies to Helm chart clusters only";
         return Err(Refusal::usage(why)
-            .hint("leave it out: here the image always follows from --to and --image"));
+            .hint("Omit the flag. On operator clusters, --to and --image always set the image"));
     };
     if let Some(run) = stored.filter(|run| run.is_restart()) {
         return Err(unfinished_run(run, reference));
     }
     if let Some(owner) = chart.owner.as_ref().filter(|owner| owner.reverts()) {
         let why = format!(
-            "{owner} writes the template of {reference}, and would put its own image back meanwhile"
+            "{owner} manages the template of {reference} and would revert the image during the upgrade"
         );
-        let to = format!("to that of {version}");
-        return Err(Refusal::new(why).hint(template::where_to(&to, beginning)));
+        return Err(Refusal::new(why).steps([template::change_to(version, beginning)]));
     }
     let voters = template::voters(beginning)?;
     if let Some(run) = stored.filter(|run| has_set_its_image(run, voters))
@@ -92,17 +92,20 @@ fn is_overruled(run: &RunRecord, voters: &Workload) -> bool {
 
 fn overruled(run: &RunRecord, voters: &Workload, on: &ClusterRef) -> Refusal {
     let ClusterRef { namespace, name } = on;
-    let who = voters.template_by.as_deref().unwrap_or("somebody");
+    let who = voters.template_by.as_deref().unwrap_or("another client");
     let image = voters.image.as_deref().unwrap_or("nothing");
     Refusal::new(format!(
-        "{who} has put {image} into the template since run {} was left unfinished",
+        "{who} has set the template's image to {image} since run {} stopped",
         run.id
     ))
-    .hint(format!(
-        "to go on with the template as it is: baoctl resume {name} -n {namespace}"
-    ))
-    .hint(format!(
-        "to overrule it: kubectl -n {namespace} set image statefulset/{name} openbao={}, then the same again",
-        run.target.image
-    ))
+    .run(
+        "To continue with the current template",
+        Command::baoctl("resume", on),
+    )
+    .run(
+        "To restore the run's image, run this and then repeat your command",
+        Command::kubectl(namespace, "set image")
+            .arg(format!("statefulset/{name}"))
+            .arg(format!("openbao={}", run.target.image)),
+    )
 }

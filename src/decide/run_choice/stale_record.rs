@@ -1,6 +1,6 @@
 //! A run record that has outlived its cluster: `helm uninstall` leaves baoctl's lease behind.
 
-use crate::model::{cluster::Cluster, record::RunRecord};
+use crate::model::{cluster::Cluster, command::Command, record::RunRecord};
 
 use super::{Beginning, Refusal};
 
@@ -19,27 +19,24 @@ pub(super) fn refusal(run: &RunRecord, beginning: &Beginning<'_>) -> Option<Refu
         return None;
     }
     let why = format!(
-        "the unfinished run {} is of cluster {pinned}, and the nodes of {} belong to {}",
+        "the unfinished run {} belongs to the OpenBao cluster {pinned}, but the servers of {} belong to {}",
         run.id,
         cluster.reference,
         ids.next()?
     );
-    let remove = remove(cluster);
-    Some(Refusal::new(why).hint(format!(
-        "if it was installed anew on purpose, give that run up: {remove}"
-    )))
+    Some(Refusal::new(why).run(
+        "If you reinstalled the cluster on purpose, discard that run",
+        remove(cluster),
+    ))
 }
 
 /// The command that removes the record.
-pub(super) fn remove(cluster: &Cluster) -> String {
+pub(super) fn remove(cluster: &Cluster) -> Command {
     let name = &cluster.reference.name;
-    let object = match cluster.chart {
-        Some(_) => format!("lease baoctl-{name}"),
-        None => format!("openbaocluster {name}"),
+    let annotate = Command::kubectl(&cluster.reference.namespace, "annotate");
+    let command = match cluster.chart {
+        Some(_) => annotate.arg("lease").arg(format!("baoctl-{name}")),
+        None => annotate.arg("openbaocluster").arg(name),
     };
-    format!(
-        "kubectl -n {} annotate {object} {}-",
-        cluster.reference.namespace,
-        RunRecord::ANNOTATION
-    )
+    command.arg(format!("{}-", RunRecord::ANNOTATION))
 }

@@ -8,6 +8,7 @@ use crate::{
         blue_green::BlueGreenPhase,
         blue_green_run::{BlueGreenRun, Until},
         cluster::Cluster,
+        command::Command,
         fact::Fact,
         node::NodeView,
         observation::Observation,
@@ -181,19 +182,20 @@ fn aim_at_green(run: &mut RunRecord, green: &Revision, beginning: &Beginning<'_>
 }
 
 /// The refusal of a command that would change the operator's upgrade without `--take-over`.
-pub(super) fn required(cluster: &Cluster, command: &str) -> Refusal {
-    let on = format!(
-        "{} -n {}",
-        cluster.reference.name, cluster.reference.namespace
-    );
+pub(super) fn required(beginning: &Beginning<'_>, subcommand: &'static str) -> Refusal {
+    let cluster = beginning.cluster;
     let from = cluster.status.current_version.as_deref();
     let to = cluster.operator_upgrade().unwrap_or(&cluster.spec.version);
     Refusal::new(format!(
         "the unfinished upgrade from {} to {to} is the operator's; nothing was changed",
         from.unwrap_or("an unknown version")
     ))
-    .hint(format!(
-        "to pause the operator and take over: baoctl {command} {on} --take-over"
-    ))
-    .hint(format!("to see why it is stuck: baoctl status {on}"))
+    .run(
+        "To pause the operator and take over",
+        beginning.command(subcommand),
+    )
+    .run(
+        "To see why it is stuck",
+        Command::baoctl("status", &cluster.reference),
+    )
 }

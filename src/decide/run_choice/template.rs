@@ -6,7 +6,9 @@ use std::collections::BTreeSet;
 use crate::{
     decide::{another_target, image_version, one_way_door, template::has_set_its_image},
     model::{
+        command::Command,
         fact::Fact,
+        next_step::NextStep,
         record::{PinnedTarget, RunRecord, TemplateImage},
         version::Version,
         workload::{Pod, Workload},
@@ -26,12 +28,13 @@ pub(super) fn chosen(
     let reference = &beginning.cluster.reference;
     let voters = voters(beginning)?;
     if let Some(image) = image {
-        let why =
-            format!("{reference} is a cluster of the Helm chart: its template is not baoctl's");
-        let refusal = Refusal::new(why).hint(where_to(&format!("to {image}"), beginning));
+        let why = format!(
+            "{reference} uses the Helm chart, so the StatefulSet's template sets the image"
+        );
+        let refusal = Refusal::new(why).steps([change_to(image, beginning)]);
         let chart = beginning.cluster.chart.as_ref();
         return Err(if chart.is_some_and(|chart| chart.owner.is_none()) {
-            refusal.hint("or have baoctl put it there: the same with --set-image")
+            refusal.hint("Or add --set-image to let baoctl change the template")
         } else {
             refusal
         });
@@ -84,11 +87,11 @@ pub(super) fn voters<'a>(beginning: &Beginning<'a>) -> Result<&'a Workload, Refu
         return Ok(voters);
     }
     let why = format!(
-        "the StatefulSet controller has not seen the template of {} yet: which pods are behind it is not known",
+        "the StatefulSet controller has not processed the template of {} yet, so the outdated pods are unknown",
         voters.name
     );
     Err(Refusal::new(why)
-        .hint("see whether kube-controller-manager is at work, then type the same again"))
+        .hint("Check that kube-controller-manager is running, then run the command again"))
 }
 
 /// What is aimed at from the template as it is now.
@@ -147,20 +150,23 @@ fn version(
     let known = known.map(Version::without_vendor_suffix);
     let known = known.or_else(|| image_version::by_tag(image, observed));
     let known = known.or_else(|| image_version::by_server(image, observed).cloned());
-    match (asked.and_then(|asked| Some((asked, contradiction(asked)?))), known) {
+    match (
+        asked.and_then(|asked| Some((asked, contradiction(asked)?))),
+        known,
+    ) {
         (Some((asked, tag)), _) => Err(Refusal::new(format!(
-            "the template of StatefulSet {} asks for {tag}, not for {asked}",
+            "the template of StatefulSet {} has version {tag}, not {asked}",
             voters.name
         ))
-        .hint(where_to(&format!("to that of {asked}"), beginning))),
+        .steps([change_to(asked, beginning)])),
         (None, Some(version)) => Ok(version),
         (None, None) => Err(Refusal::new(format!(
-            "the template's image {image} does not say which version it carries"
+            "the OpenBao version of the template's image {image} cannot be determined from its tag"
         ))
-        .hint(format!(
-            "say it: baoctl upgrade rolling {} -n {} --to VERSION; each node's own answer is checked when it comes up",
-            beginning.cluster.reference.name, beginning.cluster.reference.namespace
-        ))),
+        .run(
+            "Specify the version. baoctl verifies it when each server starts",
+            Command::baoctl("upgrade rolling", &beginning.cluster.reference).words("--to VERSION"),
+        )),
     }
 }
 
@@ -177,13 +183,13 @@ fn said_before<'a>(run: &'a RunRecord, image: Option<&str>) -> Option<&'a Versio
 }
 
 /// Who has to change the template, and how.
-pub(super) fn where_to(image: &str, beginning: &Beginning<'_>) -> String {
+pub(super) fn change_to(target: impl std::fmt::Display, beginning: &Beginning<'_>) -> NextStep {
     let chart = beginning.cluster.chart.as_ref();
     let owner = chart.and_then(|chart| chart.owner.as_ref());
-    let owner = owner.map_or_else(|| "nobody owns it".to_owned(), ToString::to_string);
-    format!(
-        "change the image {image} where it is written ({owner}), then: baoctl upgrade rolling {} -n {}",
-        beginning.cluster.reference.name, beginning.cluster.reference.namespace
+    let owner = owner.map_or_else(|| "the StatefulSet".to_owned(), ToString::to_string);
+    NextStep::run(
+        format!("Change the image to {target} in {owner}, then run"),
+        Command::baoctl("upgrade rolling", &beginning.cluster.reference),
     )
 }
 
@@ -202,9 +208,10 @@ pub(super) fn leaves<'a>(
         let version = image_version::of_pod(pod, beginning.observed);
         let version = version.ok_or_else(|| {
             let name = &pod.pod.name;
-            Refusal::new(format!("which version {name} runs is not known")).hint(
-                "its node does not answer, and its image does not say it: see what `baoctl status` tells of it",
-            )
+            Refusal::new(format!(
+                "the version of {name} is unknown: its server does not respond, and its image tag is not a version"
+            ))
+            .run("To see the pod's state", Command::baoctl("status", &beginning.cluster.reference))
         })?;
         Ok((version, pod.image.clone()))
     };
@@ -234,15 +241,18 @@ pub(super) fn aimed_at(
     let mut changed = run.clone();
     if !another_target::is_on_the_way(run, &target.version) {
         let refusal = Refusal::new(format!(
-            "run {} from {} to {newest} is unfinished, and the template asks for {} now: pods may run {newest} already",
+            "run {} from {} to {newest} is unfinished, but the template now has {}, and pods may already run {newest}",
             run.id, run.from, target.version
         ))
-        .hint(where_to(&format!("to that of {newest}"), beginning));
+        .steps([change_to(newest, beginning)]);
         let is_shut = one_way_door::shut_by(&run.from, run, beginning.observed).is_some();
         return Err(if is_shut {
             refusal
         } else {
-            refusal.hint(format!("to go back: the same with that of {}", run.from))
+            refusal.hint(format!(
+                "To roll back, change the image to {} instead",
+                run.from
+            ))
         });
     }
     changed.abandoned = (target.version < *newest).then(|| newest.clone());

@@ -33,9 +33,8 @@ pub(super) fn chosen(
         if driver_change == DriverChange::None {
             return template::chosen(None, None, Some(run), beginning);
         }
-        let why = "no operator looks after this cluster: there is nobody to share the upgrade with";
-        let line = run.resume_line(&cluster.reference);
-        return Err(Refusal::new(why).hint(format!("to finish it: {line}")));
+        let why = "this cluster has no operator to take the upgrade from or hand it to";
+        return Err(Refusal::new(why).run("To finish it", run.resume_command(&cluster.reference)));
     }
     if let Some(run) = stored {
         let mut run = run.clone();
@@ -49,7 +48,7 @@ pub(super) fn chosen(
             }
             DriverChange::ToOperator => hand_over::refused(&run, cluster),
             _ if asked && !run.cr_only => Some(
-                "this upgrade has begun with writes to the StatefulSets: --cr-only is for the operator's own",
+                "this upgrade has already written to the StatefulSets; --cr-only applies only to the operator's own upgrade",
             ),
             _ if run.cr_only && !is_under_way(&run, cluster) => {
                 cr_only::refused(cluster, beginning.observed)
@@ -61,26 +60,22 @@ pub(super) fn chosen(
         };
         run.cr_only = false;
         let line = if is_recorded {
-            run.resume_line(&cluster.reference)
+            run.resume_command(&cluster.reference)
         } else {
-            run.begin_line(&cluster.reference, None)
+            run.begin_command(&cluster.reference, None)
         };
-        return Err(Refusal::new(why).hint(format!("to finish it from here: {line}")));
+        return Err(Refusal::new(why).run("To finish it with baoctl", line));
     }
     let is_started = take_over::stage(cluster, beginning.observed) == Some(Stage::Started);
     // When the pause ends, the operator continues its own upgrade.
     match pause_to_end(cluster, beginning.user, end_pause)? {
         Some(request) => Ok(RunChoice::EndPause(request)),
         None if is_started && driver_change == DriverChange::ToOperator => Ok(RunChoice::Nothing(
-            "the unfinished upgrade is the operator's already".to_owned(),
+            "the operator already owns the unfinished upgrade".to_owned(),
         )),
-        None if is_started => Err(take_over::required(cluster, "resume")),
+        None if is_started => Err(take_over::required(beginning, "resume")),
         // Killed before it had recorded itself.
-        None if is_locked_by_baoctl(cluster) => {
-            let on = &cluster.reference;
-            let on = format!("{} -n {}", on.name, on.namespace);
-            Err(colours::none_under_way(cluster, &on))
-        }
+        None if is_locked_by_baoctl(cluster) => Err(colours::none_under_way(cluster)),
         None => Ok(RunChoice::Nothing(
             "there is no unfinished upgrade and no pause to end".to_owned(),
         )),
