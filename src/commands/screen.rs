@@ -67,6 +67,8 @@ fn look(terminal: bool, columns: Columns, arguments: &OutputArgs) -> Look {
         columns: if terminal { columns } else { Columns::Endless },
         detail: if arguments.output == Format::Wide {
             Detail::Wide
+        } else if arguments.verbose > 0 {
+            Detail::Verbose
         } else {
             Detail::Usual
         },

@@ -12,11 +12,11 @@ pub fn why(name: &PodName, observed: &Observation) -> Option<String> {
         return unavailable(health).map(|state| format!("is {state}"));
     }
     let Some(pod) = observed.pod(name) else {
-        return Some("is not there".to_owned());
+        return Some("does not exist".to_owned());
     };
     Some(if pod.ready && !pod.terminating {
         let why = health.and_then(|health| health.unknown());
-        format!("does not answer: {}", why.unwrap_or("it was not asked"))
+        format!("is not responding: {}", why.unwrap_or("it was not queried"))
     } else {
         format!("is {}", of_kubernetes(pod))
     })
@@ -30,8 +30,8 @@ pub fn in_short(name: &PodName, observed: &Observation) -> String {
         return state.to_owned();
     }
     match observed.pod(name) {
-        None => "not there".to_owned(),
-        Some(pod) if pod.ready && !pod.terminating => "no answer".to_owned(),
+        None => "missing".to_owned(),
+        Some(pod) if pod.ready && !pod.terminating => "not responding".to_owned(),
         Some(pod) => of_kubernetes(pod),
     }
 }

@@ -94,7 +94,7 @@ pub fn nodes_unseen(observed: &Observation) -> Option<String> {
     let is_up = |pod: &&Pod| pod.ready && !pod.terminating;
     let ready = voters.pods.iter().filter(is_up).count();
     why.filter(|_| ready >= quorum(voters.replicas as usize))
-        .map(|why| format!("no node answers: {why}"))
+        .map(|why| format!("no server responds: {why}"))
 }
 
 /// Whether an observation shows how the cluster stands.
@@ -172,9 +172,12 @@ mod tests {
             assert_eq!(last.leader, seen.1.leader);
             assert_eq!(last.last_seen, Some(seen.0));
             let text = last.to_string();
-            assert!(text.starts_with("cannot be seen ("), "{text}");
             assert!(
-                text.contains("last seen at") && text.contains("3 of 3"),
+                text.starts_with("the cluster cannot be observed ("),
+                "{text}"
+            );
+            assert!(
+                text.contains("last observed at") && text.contains("3 of 3"),
                 "{text}"
             );
         }

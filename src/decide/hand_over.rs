@@ -26,14 +26,14 @@ use super::{
 #[must_use]
 pub fn refused(run: &RunRecord, cluster: &Cluster) -> Option<&'static str> {
     if run.blue_green.is_some() {
-        Some("an operator may undo the phases of a blue/green upgrade that it did not begin")
+        Some("the operator might undo the phases of a blue/green upgrade that it did not start")
     } else if run.is_restart() {
-        Some("to an operator a restart is nothing that is unfinished")
+        Some("the operator does not recognize a restart as unfinished work")
     } else if !acknowledged(cluster) {
-        Some("no operator has acknowledged the pause: nobody would go on with the upgrade")
+        Some("no operator has acknowledged the pause, so nothing would continue the upgrade")
     } else if cluster.status.accepted_strategy.is_none() {
         // `docs/facts/operator.md` P28; the field came with the releases that end one.
-        Some("the operator is of a release whose own rolling upgrades get stuck at the last pod")
+        Some("this operator release gets stuck at the last pod of its own rolling upgrades")
     } else {
         None
     }
@@ -48,21 +48,21 @@ pub fn plan(plan: Plan, driver_change: DriverChange) -> Plan {
     let resource = format!("openbaocluster/{}", plan.cluster.name);
     let steps = [
         (
-            "hold the pods that are old with the partition",
+            "hold the outdated pods with the StatefulSet partition",
             "the StatefulSets' spec.updateStrategy".to_owned(),
         ),
         (
-            "leave the upgrade to the operator as far as it is",
+            "hand the upgrade over to the operator with its current progress",
             format!("{resource} status.upgrade, status.operationLock"),
         ),
         (
-            "give the resource back to the operator, which goes on",
+            "return control to the operator, which continues the upgrade",
             format!("{resource} metadata.managedFields, spec.paused"),
         ),
     ];
-    let steps = steps.map(|(text, writes)| PlanStep::writing(text, writes));
+    let [hold, hand_over, relinquish] = steps.map(|(text, writes)| PlanStep::writing(text, writes));
     Plan {
-        steps: steps.into(),
+        steps: vec![hold.internal(), hand_over, relinquish],
         leader_moves: 0,
         point_of_no_return: None,
         ..plan

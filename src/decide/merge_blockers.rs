@@ -18,7 +18,7 @@ pub fn joined(mut blockers: Vec<Blocker>, world: &World<'_>) -> Vec<Blocker> {
     if let Some(why) = cluster_health::nodes_unseen(world.observed) {
         // No answer to be had says nothing about any single node.
         return vec![Blocker::Unseen {
-            what: "its nodes".to_owned(),
+            what: "the OpenBao servers".to_owned(),
             why,
         }];
     }

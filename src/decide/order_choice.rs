@@ -18,32 +18,33 @@ use super::leadership;
 #[must_use]
 pub fn choose(choice: OrderChoice, run: &RunRecord, survey: &Survey) -> (Order, String) {
     if run.follows_template() {
-        let why = "its StatefulSet lets pods go by eviction alone";
+        let why = "the pods of this StatefulSet are replaced only by eviction";
         return (Order::LeaderLast, why.to_owned());
     }
     if run.is_restart() {
-        let why = "a restart lets pods go by eviction alone";
+        let why = "a restart replaces pods only by eviction";
         return (Order::LeaderLast, why.to_owned());
     }
     let leader = leadership::leader(&survey.observed)
         .ok()
         .map(|leader| leader.pod.ordinal);
     match choice {
-        OrderChoice::ReverseOrdinal => (Order::ReverseOrdinal, "asked for".to_owned()),
-        OrderChoice::LeaderLast => (Order::LeaderLast, "asked for".to_owned()),
-        OrderChoice::Auto if leader == Some(0) => {
-            (Order::ReverseOrdinal, "ordinal 0 leads already".to_owned())
-        }
+        OrderChoice::ReverseOrdinal => (Order::ReverseOrdinal, "requested with --order".to_owned()),
+        OrderChoice::LeaderLast => (Order::LeaderLast, "requested with --order".to_owned()),
+        OrderChoice::Auto if leader == Some(0) => (
+            Order::ReverseOrdinal,
+            "ordinal 0 is already the leader".to_owned(),
+        ),
         OrderChoice::Auto => match leader_last_denied(survey) {
             None => (
                 Order::LeaderLast,
                 match leader {
                     Some(ordinal) => {
                         format!(
-                            "ordinal {ordinal} leads, and OpenBao cannot choose the next leader"
+                            "ordinal {ordinal} is the leader, and OpenBao cannot choose the next leader"
                         )
                     }
-                    None => "no leader is agreed on yet".to_owned(),
+                    None => "there is no leader that the servers agree on yet".to_owned(),
                 },
             ),
             Some(why) => (
@@ -138,7 +139,7 @@ mod tests {
         assert_eq!(auto(&led_by(0)).0, Order::ReverseOrdinal);
         let (order, why) = auto(&led_by(2));
         assert_eq!(order, Order::LeaderLast);
-        assert!(why.contains("ordinal 2 leads"), "{why}");
+        assert!(why.contains("ordinal 2 is the leader"), "{why}");
         let mut nobody = Example::three("2.6.2");
         nobody.claims(0, false);
         let (order, why) = auto(&survey(&nobody.observed));

@@ -166,7 +166,7 @@ impl Draft<'_> {
         let (run, resource) = (self.run, self.resource.clone());
         if !is_locked(run, self.observed) {
             self.write(
-                "take the operation lock",
+                "acquire the operation lock",
                 format!("{resource} status.operationLock"),
             );
         }
@@ -180,24 +180,25 @@ impl Draft<'_> {
             );
         }
         if self.leads_first() {
-            self.say("bring leadership to ordinal 0, by up to 4 step-downs 12 s apart".to_owned());
+            self.say(
+                "move leadership to ordinal 0, using up to 4 step-downs 12 s apart".to_owned(),
+            );
         }
         if !run.cr_only {
             self.snapshot();
         }
         for (kind, name) in held {
-            self.write(
-                &format!(
-                    "hold the {kind} with the partition: un-pausing the operator then moves no pod"
-                ),
-                format!("statefulset/{name} spec.updateStrategy"),
+            let text = format!(
+                "hold the {kind} with the partition, so that unpausing the operator does not replace any pod"
             );
+            let writes = format!("statefulset/{name} spec.updateStrategy");
+            self.steps.push(PlanStep::writing(&text, writes).internal());
         }
         let is_asked_for = seen(self.observed, |cluster| is_declared(run, cluster));
         if !is_asked_for && !run.is_restart() {
             self.write(
                 &format!(
-                    "declare version {} and image {}",
+                    "set spec.version to {} and spec.image to {}",
                     run.target.version, run.target.image
                 ),
                 format!("{resource} spec.version, spec.image, status.upgrade, status.conditions"),
@@ -208,7 +209,7 @@ impl Draft<'_> {
     fn snapshot(&mut self) {
         let file = self.run.snapshot_wanted.as_ref();
         if let Some(file) = file.filter(|_| self.run.snapshot.is_none()) {
-            self.say(format!("take a raft snapshot to {file} and verify it"));
+            self.say(format!("save a Raft snapshot to {file} and verify it"));
         }
     }
 
@@ -272,7 +273,9 @@ impl Draft<'_> {
             };
             if self.run.cr_only {
                 self.write(
-                    &format!("clear the operator's failure: it replaces {pod} itself then"),
+                    &format!(
+                        "clear the operator's failure status so that the operator replaces {pod}"
+                    ),
                     format!("{} status.upgrade", self.resource),
                 );
                 continue;
@@ -293,12 +296,13 @@ impl Draft<'_> {
                 } else if run.follows_template() || run.is_restart() {
                     format!("pod/{pod} eviction")
                 } else if evicted {
-                    format!("pod/{pod} eviction, {statefulset} OnDelete until it is back")
+                    format!("pod/{pod} eviction, {statefulset} OnDelete until the pod is recreated")
                 } else {
                     format!("{statefulset} partition {ordinal}")
                 }),
                 pod: Some(pod),
                 pool: Some(kind),
+                internal: false,
             });
         }
     }
@@ -337,33 +341,35 @@ impl Draft<'_> {
         }
         if !alone {
             let forward = if one_way {
-                "; from here on only forward"
+                "; this step is irreversible"
             } else {
                 ""
             };
             let members = self.observed.membership.known();
             self.say(if members.is_some_and(|members| members.assumed) {
-                format!("see another node take over as {pod} ends{forward}")
+                format!("wait for another server to become leader when {pod} terminates{forward}")
             } else {
-                format!("step {pod} down, see another node active, wait 12 s{forward}")
+                format!("step down {pod}, wait for a new leader, then wait 12 s{forward}")
             });
         }
     }
 
     fn finish(&mut self) {
         let resource = self.resource.clone();
-        let text = if self.run.is_restart() {
-            "write the status at rest"
+        let strategy = if self.run.is_restart() {
+            ""
         } else {
-            "back to RollingUpdate, partition 0; write the status at rest"
+            "; the StatefulSets' spec.updateStrategy back to RollingUpdate, partition 0"
         };
         self.write(
-            text,
-            format!("{resource} status.currentVersion, status.upgrade, status.operationLock"),
+            "write the final status",
+            format!(
+                "{resource} status.currentVersion, status.upgrade, status.operationLock{strategy}"
+            ),
         );
         let paused = self.run.paused_before.unwrap_or(false);
         self.write(
-            "give the resource back to the operator",
+            "return control to the operator",
             format!("{resource} metadata.managedFields, spec.paused={paused}"),
         );
     }

@@ -95,7 +95,7 @@ impl Draft<'_> {
         }
         let resource = format!("openbaocluster/{}", self.cluster);
         self.write(
-            "take the operation lock, record the run, pause the operator",
+            "acquire the operation lock, record the run and pause the operator",
             format!("{resource} status.operationLock, metadata.annotations, spec.paused"),
         );
     }
@@ -110,12 +110,12 @@ impl Draft<'_> {
             .as_ref()
             .filter(|_| run.snapshot.is_none())
         {
-            self.say(format!("take a raft snapshot to {file} and verify it"));
+            self.say(format!("save a Raft snapshot to {file} and verify it"));
         }
         if !seen(self.observed, |cluster| is_declared(run, cluster)) {
             self.write(
                 &format!(
-                    "declare version {} and image {}",
+                    "set spec.version to {} and spec.image to {}",
                     run.target.version, run.target.image
                 ),
                 format!("{resource} spec.version, spec.image, status.blueGreen"),
@@ -123,11 +123,11 @@ impl Draft<'_> {
         }
         if !self.is_made(&green) {
             self.write(
-                "empty the self-init content: green must found no cluster",
+                "clear the self-init configuration, so that green does not initialize a new cluster",
                 format!("configmap/{}-config-init config.hcl", self.cluster),
             );
             self.write(
-                &format!("make green, {} pods without votes", run.target.replicas),
+                &format!("create green with {} non-voter pods", run.target.replicas),
                 format!(
                     "configmap/{}, statefulset/{green}",
                     colours.green.config_map(self.cluster)
@@ -136,22 +136,22 @@ impl Draft<'_> {
         }
         let sync = match colours.min_sync_s {
             0 => String::new(),
-            seconds => format!(", and stays so for {seconds} s"),
+            seconds => format!(" for {seconds} s"),
         };
         if !self.led {
             self.say(format!(
-                "wait until green is in the leader's list and in step{sync}; until here nothing that serves is touched"
+                "wait until green has joined Raft and is in sync{sync}; the blue servers are unchanged up to this point"
             ));
         }
         if let Some(hook) = self.hook.filter(|_| colours.hook_passed_at.is_none()) {
             let (image, limit) = (&hook.image, hook.timeout.as_secs());
             self.write(
-                &format!("run the pre-promotion hook {image}, for {limit} s at most"),
+                &format!("run the pre-promotion hook {image} (timeout {limit} s)"),
                 format!("job/{}", HookJob::name_of(self.cluster)),
             );
         }
         if colours.until == Until::Ready {
-            self.say("stop here with exit code 7; `baoctl upgrade promote` goes on".to_owned());
+            self.say("stop here with exit code 7; continue with `upgrade promote`".to_owned());
             return;
         }
         self.replicas("upgrade");
@@ -159,14 +159,20 @@ impl Draft<'_> {
             self.cut_over();
         }
         self.write(
-            "send the clients to green, take the last vote of blue",
+            "switch client traffic to green and demote the last blue voter",
             format!("service/{}-public spec.selector", self.cluster),
         );
         if colours.soak_s > 0 {
-            self.say(format!("watch green serve for {} s", colours.soak_s));
+            self.say(format!(
+                "monitor green for {} s (soak time)",
+                colours.soak_s
+            ));
         }
         if colours.until == Until::Cutover {
-            self.say("stop here with exit code 7; blue runs on without votes".to_owned());
+            self.say(
+                "stop here with exit code 7; the blue servers keep running as non-voters"
+                    .to_owned(),
+            );
             return;
         }
         let mut sets = self.observed.workloads();
@@ -177,12 +183,12 @@ impl Draft<'_> {
             );
         }
         let volumes = if colours.delete_blue_volumes {
-            ", its volumes"
+            " and delete its volumes"
         } else {
-            "; its volumes stay"
+            "; keep its volumes"
         };
         self.write(
-            &format!("remove blue: its members, its pods{volumes}"),
+            &format!("remove blue from Raft, delete its pods{volumes}"),
             format!(
                 "statefulset/{blue}, configmap/{}",
                 colours.blue.config_map(self.cluster)
@@ -200,12 +206,12 @@ impl Draft<'_> {
 
     fn cut_over(&mut self) {
         self.say(
-            "give green the votes, see each; take those of blue's standbys, see each".to_owned(),
+            "promote the green servers to voters, then demote the blue standbys, confirming each change".to_owned(),
         );
         if is_one_way(&self.run.from, &self.run.target.version) {
             self.point_of_no_return = Some(self.steps.len());
         }
-        self.say("step blue's leader down: only green can take over".to_owned());
+        self.say("step down the blue leader; only a green server can take over".to_owned());
     }
 
     /// The StatefulSet of this name is there with its pods.
@@ -218,20 +224,20 @@ impl Draft<'_> {
         let colours = self.colours;
         let green = colours.green.statefulset(self.cluster);
         self.say(
-            "where green has votes: give them back to blue, see each; step green's leader down"
+            "if green has voters, make blue the voters again, confirming each change, and step down the green leader"
                 .to_owned(),
         );
         self.write(
-            "send the clients to blue, where they are not",
+            "switch client traffic back to blue, if necessary",
             format!("service/{}-public spec.selector", self.cluster),
         );
-        self.replicas("put back");
+        self.replicas("roll back");
         self.write(
-            &format!("declare version {} again", self.run.target.version),
+            &format!("set spec.version back to {}", self.run.target.version),
             format!("openbaocluster/{} spec.version, spec.image", self.cluster),
         );
         self.write(
-            "remove green: its members, its pods, its volumes",
+            "remove green from Raft, delete its pods and delete its volumes",
             format!(
                 "statefulset/{green}, configmap/{}, persistentvolumeclaims",
                 colours.green.config_map(self.cluster)
@@ -257,7 +263,7 @@ impl Draft<'_> {
         let resource = format!("openbaocluster/{}", self.cluster);
         let paused = self.run.paused_before.unwrap_or(false);
         self.write(
-            "write the status at rest, give the resource back to the operator",
+            "write the final status and return control to the operator",
             format!("{resource} status, metadata.managedFields, spec.paused={paused}"),
         );
     }

@@ -57,9 +57,9 @@ fn in_short(state: &ContainerState) -> Cow<'_, str> {
     match state {
         ContainerState::Absent => "no container yet".into(),
         ContainerState::Waiting { reason, .. } => reason.as_str().into(),
-        ContainerState::Running { .. } => "running, probe not passed yet".into(),
+        ContainerState::Running { .. } => "running, readiness probe not passed yet".into(),
         ContainerState::Terminated { exit_code, reason } => format!(
-            "exited with {exit_code}{}",
+            "exited with code {exit_code}{}",
             reason
                 .as_ref()
                 .map(|reason| format!(" ({reason})"))
@@ -92,7 +92,7 @@ fn words(state: &ContainerState) -> Option<String> {
             None => reason.clone(),
         }),
         ContainerState::Terminated { exit_code, reason } => Some(format!(
-            "the process exited with {exit_code}{}",
+            "the process exited with code {exit_code}{}",
             reason
                 .as_ref()
                 .map(|reason| format!(" ({reason})"))
@@ -106,7 +106,7 @@ fn words(state: &ContainerState) -> Option<String> {
 #[must_use]
 pub fn kept_by(pod: &Pod) -> Option<String> {
     let finalizers = (!pod.finalizers.is_empty())
-        .then(|| format!("kept by the finalizer {}", pod.finalizers.join(", ")));
+        .then(|| format!("blocked by the finalizer {}", pod.finalizers.join(", ")));
     // An eviction explains nothing: it has only to be carried out.
     let lost = pod
         .disruption
@@ -163,7 +163,7 @@ mod tests {
         };
         assert_eq!(
             detail(&not_ready(exited)).as_deref(),
-            Some("the process exited with 1 (Error)")
+            Some("the process exited with code 1 (Error)")
         );
         assert_eq!(
             detail(&not_ready(waiting("ErrImagePull"))).as_deref(),
@@ -195,12 +195,12 @@ mod tests {
         pod.other_containers = vec![other(ContainerKind::Sidecar, "mesh-proxy", running)];
         assert_eq!(
             state(&pod),
-            "sidecar mesh-proxy: running, probe not passed yet"
+            "sidecar mesh-proxy: running, readiness probe not passed yet"
         );
         let trouble = |pod: &Pod| super::not_ready(pod).trouble().map(str::to_owned);
         assert_eq!(trouble(&pod).as_deref(), Some("Sidecar"));
         pod.container_ready = false;
-        assert_eq!(state(&pod), "running, probe not passed yet");
+        assert_eq!(state(&pod), "running, readiness probe not passed yet");
         assert_eq!(trouble(&pod), None);
     }
 
@@ -208,7 +208,7 @@ mod tests {
     fn a_gate_counts_once_the_containers_are_ready() {
         let mut pod = not_ready(ContainerState::Running { since: None });
         pod.unmet_gates = vec!["target-health.example.com/prod".to_owned()];
-        assert_eq!(state(&pod), "running, probe not passed yet");
+        assert_eq!(state(&pod), "running, readiness probe not passed yet");
         pod.container_ready = true;
         assert_eq!(
             state(&pod),
@@ -227,7 +227,7 @@ mod tests {
         }];
         assert_eq!(state(&pod), "FailedMount: secret \"prod-tls\" not found");
         pod.container = ContainerState::Running { since: None };
-        assert_eq!(state(&pod), "running, probe not passed yet");
+        assert_eq!(state(&pod), "running, readiness probe not passed yet");
     }
 
     #[test]
@@ -247,7 +247,7 @@ mod tests {
         assert_eq!(
             kept_by(&pod).as_deref(),
             Some(
-                "kept by the finalizer example.com/drain; \
+                "blocked by the finalizer example.com/drain; \
                  DeletionByTaintManager: Taint manager: deleting"
             )
         );

@@ -152,7 +152,7 @@ pub(crate) fn add_to_plan(plan: &mut Plan, run: &RunRecord) {
     let when = if run.abandoned.is_some() {
         "at the end"
     } else {
-        "first, after each pod, before each irreversible step and at the end"
+        "at the start, after each pod, before each irreversible step and at the end"
     };
     let text = format!("run the --verify command {when}; halt if it fails");
     plan.steps.insert(0, PlanStep::says(text));

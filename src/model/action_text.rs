@@ -7,26 +7,28 @@ use super::action::{Action, Hold, ReleaseBy};
 impl fmt::Display for Action {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::TakeLock { displaced: None } => f.write_str("take the operation lock"),
+            Self::TakeLock { displaced: None } => f.write_str("acquire the operation lock"),
             Self::TakeLock {
                 displaced: Some(holder),
-            } => write!(f, "take the operation lock over from {holder}"),
+            } => write!(f, "take over the operation lock from {holder}"),
             Self::Begin { record } if record.follows_template() => {
                 write!(f, "record run {}", record.id)
             }
             Self::Begin { record } => {
                 write!(f, "record run {} and pause the operator", record.id)
             }
-            Self::TakeSnapshot { node, file } => write!(f, "snapshot {node} to {file}"),
-            Self::Record { .. } => f.write_str("record what the run has learned"),
+            Self::TakeSnapshot { node, file } => write!(f, "save a snapshot from {node} to {file}"),
+            Self::Record { .. } => f.write_str("update the run record"),
             Self::Declare { version, image } => {
-                write!(f, "declare version {version}, image {image}")
+                write!(f, "set spec.version to {version} and spec.image to {image}")
             }
             Self::Publish {
                 current_partition, ..
             } => write!(f, "publish progress, partition {current_partition}"),
-            Self::PublishHalt { halt, .. } => write!(f, "write the halt {}", halt.reason.code()),
-            Self::CommitEntry { node } => write!(f, "have {node} commit an entry"),
+            Self::PublishHalt { halt, .. } => {
+                write!(f, "record the halt reason {}", halt.reason.code())
+            }
+            Self::CommitEntry { node } => write!(f, "commit a Raft entry on {node}"),
             Self::Hold { pool, hold } => match hold {
                 Hold::Partition(partition) => {
                     write!(f, "hold the {pool} with partition {partition}")
@@ -36,20 +38,20 @@ impl fmt::Display for Action {
             Self::SetImage { pool, image } => {
                 write!(f, "set the image of the {pool} to {image}")
             }
-            Self::DisownTemplate => f.write_str("leave the template to whoever writes it"),
-            Self::StepDown { node } => write!(f, "step {node} down"),
+            Self::DisownTemplate => f.write_str("release ownership of the pod template"),
+            Self::StepDown { node } => write!(f, "step down {node}"),
             Self::Release { pod, by, .. } => match by {
                 ReleaseBy::Partition(partition) => {
-                    write!(f, "release {pod} with partition {partition}")
+                    write!(f, "replace {pod} by setting partition {partition}")
                 }
-                ReleaseBy::Eviction => write!(f, "release {pod} by eviction"),
+                ReleaseBy::Eviction => write!(f, "evict {pod}"),
                 ReleaseBy::Deletion => write!(f, "delete pod {pod}"),
             },
             Self::WritePhase { status } => match &status.phase {
-                Some(phase) => write!(f, "write phase {phase}"),
+                Some(phase) => write!(f, "set the phase to {phase}"),
                 None => f.write_str("write the phase"),
             },
-            Self::EmptySelfInit => f.write_str("empty the self-init content"),
+            Self::EmptySelfInit => f.write_str("clear the self-init configuration"),
             Self::CreateConfig { revision } => write!(f, "create the ConfigMap of {revision}"),
             Self::WriteVoterConfig { revision } => {
                 write!(f, "write the voter configuration of {revision}")
@@ -60,7 +62,7 @@ impl fmt::Display for Action {
             Self::RunHook { image } => write!(f, "run the pre-promotion hook {image}"),
             Self::DeleteHook { job, .. } => write!(f, "delete the Job {job}"),
             Self::ChangeMember { member, change, .. } => write!(f, "{change} {member}"),
-            Self::MoveService { revision } => write!(f, "move the Service to {revision}"),
+            Self::MoveService { revision } => write!(f, "switch the Service to {revision}"),
             Self::RetainVolumes { revision } => {
                 write!(f, "set the claim retention policy of {revision} to Retain")
             }
@@ -69,18 +71,21 @@ impl fmt::Display for Action {
                 "scale the StatefulSet of {revision} back to {replicas} replicas"
             ),
             Self::ScaleToNone { revision } => {
-                write!(f, "scale the StatefulSet of {revision} to none")
+                write!(f, "scale the StatefulSet of {revision} to 0 replicas")
             }
             Self::DeletePart { revision, part } => write!(f, "delete the {part} of {revision}"),
             Self::Unhold { pool } => {
                 write!(f, "set the {pool} back to RollingUpdate, partition 0")
             }
-            Self::Complete => f.write_str("write the status at rest"),
+            Self::Complete => f.write_str("write the final status"),
             Self::ClearFailure { pod } => {
-                write!(f, "clear the operator's failure, so that it releases {pod}")
+                write!(
+                    f,
+                    "clear the operator's failure status so that it replaces {pod}"
+                )
             }
-            Self::HandOver { .. } => f.write_str("leave the upgrade to the operator"),
-            Self::Relinquish => f.write_str("give the resource back to the operator"),
+            Self::HandOver { .. } => f.write_str("hand the upgrade over to the operator"),
+            Self::Relinquish => f.write_str("return control to the operator"),
             Self::RemoveRecord => f.write_str("remove the run record"),
         }
     }

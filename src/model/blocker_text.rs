@@ -20,6 +20,28 @@ fn names(pods: &[PodName]) -> String {
         .join(", ")
 }
 
+impl Blocker {
+    /// The command that ends this wait, after its description. `Display` omits it, because a
+    /// command must not be wrapped.
+    pub(crate) fn remedy(&self) -> Option<(String, &str)> {
+        match self {
+            Self::NodeSealed {
+                pod,
+                unseal: Some(command),
+                ..
+            } => Some((
+                format!("To unseal {pod}, run this once for each key"),
+                command.as_str(),
+            )),
+            Self::NeedsWrite => Some((
+                "Run this with any token until the upgrade finishes".to_owned(),
+                WRITE_LOOP,
+            )),
+            _ => None,
+        }
+    }
+}
+
 impl fmt::Display for Blocker {
     #[expect(clippy::too_many_lines, reason = "a sentence for each")]
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -33,7 +55,7 @@ impl fmt::Display for Blocker {
                 needed_ms,
             } => write!(
                 f,
-                "OpenBaoCluster and StatefulSet have not changed for {} of {}",
+                "the OpenBaoCluster and StatefulSet have been unchanged for {} of the required {}",
                 seconds(*still_ms),
                 seconds(*needed_ms)
             ),
@@ -44,11 +66,11 @@ impl fmt::Display for Blocker {
                 f,
                 "the StatefulSet controller has not acted on the latest spec of the {pool} yet"
             ),
-            Self::NoLeader => f.write_str("no pod says that it is the leader"),
+            Self::NoLeader => f.write_str("no server reports being the leader"),
             Self::TwoLeaders { claims } => {
                 write!(
                     f,
-                    "more than one pod says that it is the leader: {}",
+                    "more than one server reports being the leader: {}",
                     names(claims)
                 )
             }
@@ -58,17 +80,18 @@ impl fmt::Display for Blocker {
                 needed,
                 others,
             } => {
-                write!(f, "{leader} says that it is the leader")?;
+                write!(f, "{leader} reports being the leader")?;
                 if agree < needed {
-                    write!(
-                        f,
-                        ", confirmed by {agree} of {needed} voters that are needed"
-                    )?;
+                    write!(f, ", confirmed by {agree} of the required {needed} voters")?;
                 }
                 if others.is_empty() {
                     Ok(())
                 } else {
-                    write!(f, "; {} still named another", names(others))
+                    write!(
+                        f,
+                        "; a different leader is still reported by {}",
+                        names(others)
+                    )
                 }
             }
             Self::LeaderUnsettled {
@@ -77,14 +100,14 @@ impl fmt::Display for Blocker {
                 needed_ms,
             } => write!(
                 f,
-                "{leader} has been the leader for {} of {}",
+                "{leader} has been the leader for {} of the required {}",
                 seconds(*active_ms),
                 seconds(*needed_ms)
             ),
             Self::SteppingDown { node } => {
                 write!(
                     f,
-                    "{node} accepted the step-down, leadership has not moved yet"
+                    "{node} accepted the step-down, but leadership has not moved yet"
                 )
             }
             Self::PodMissing { pod, why: None } => {
@@ -96,7 +119,7 @@ impl fmt::Display for Blocker {
             Self::PodMissing {
                 pod,
                 why: Some(why),
-            } => write!(f, "{pod} cannot be made: {why}"),
+            } => write!(f, "{pod} cannot be created: {why}"),
             Self::PodTerminating { pod, why: None } => write!(f, "{pod} is terminating"),
             Self::PodTerminating {
                 pod,
@@ -108,26 +131,33 @@ impl fmt::Display for Blocker {
                 needed_ms,
             } => write!(
                 f,
-                "{pod} has been Ready for {} of {} (minReadySeconds)",
+                "{pod} has been Ready for {} of the required {} (minReadySeconds)",
                 seconds(*ready_ms),
                 seconds(*needed_ms)
             ),
             Self::AwaitingReplacement { pod } => {
-                write!(f, "{pod} is released, its replacement has not begun")
+                write!(
+                    f,
+                    "the replacement of {pod} was requested but has not started yet"
+                )
             }
             Self::PodNotReady { pod, state, .. } => write!(f, "{pod} is not Ready: {state}"),
             Self::WrongRevision {
                 pod,
                 revision,
                 wanted,
-            } => write!(f, "{pod} is of revision {revision}, not {wanted}"),
-            Self::NodeSilent { pod, why } => write!(f, "{pod} does not answer: {why}"),
-            Self::NodeSealed { pod, keys, unseal } => {
+            } => write!(f, "{pod} has revision {revision}, not {wanted}"),
+            Self::NodeSilent { pod, why } => write!(f, "{pod} is not responding: {why}"),
+            Self::NodeSealed { pod, keys, .. } => {
                 write!(f, "{pod} is sealed")?;
                 if let Some(keys) = keys {
-                    write!(f, ", {} of {} keys given", keys.given, keys.needed)?;
+                    write!(
+                        f,
+                        ", {} of {} unseal keys provided",
+                        keys.given, keys.needed
+                    )?;
                 }
-                unseal.iter().try_for_each(|line| write!(f, ": {line}"))
+                Ok(())
             }
             Self::NodeEmpty { pod } => {
                 write!(
@@ -145,7 +175,7 @@ impl fmt::Display for Blocker {
                 label,
             } => write!(
                 f,
-                "{pod} lacks the label {label}, by which Service {service} selected the old pods"
+                "{pod} lacks the label {label}, which Service {service} used to select the old pods"
             ),
             Self::LeaderUnreached { leader, services } => write!(
                 f,
@@ -158,12 +188,12 @@ impl fmt::Display for Blocker {
                 wanted,
             } => write!(f, "{pod} runs {version}, not {wanted}"),
             Self::WrongCluster { pod } => {
-                write!(f, "{pod} answers with another cluster_id")
+                write!(f, "{pod} reports a different cluster_id")
             }
-            Self::NotVoter { pod } => write!(f, "{pod} is no voter in the leader's list"),
+            Self::NotVoter { pod } => write!(f, "{pod} is not a voter in the Raft configuration"),
             Self::VotersAreNoPods { ids } => write!(
                 f,
-                "the leader lists voters that are no pods: {}",
+                "these Raft voters have no matching pod: {}",
                 ids.join(", ")
             ),
             Self::NoQuorumMargin {
@@ -172,7 +202,7 @@ impl fmt::Display for Blocker {
                 needed,
             } => write!(
                 f,
-                "{alive} of {voters} voters are alive, {needed} are needed: none may be missing"
+                "{alive} of {voters} voters are up and quorum requires {needed}, so no voter can be taken down"
             ),
             Self::NotCaughtUp {
                 pod,
@@ -184,7 +214,7 @@ impl fmt::Display for Blocker {
                 if applied >= wanted {
                     return write!(
                         f,
-                        "{pod} has applied {applied}, all the leader had committed; check {readings} of 2 passed"
+                        "{pod} has caught up with the leader at index {applied}; check {readings} of 2 passed"
                     );
                 }
                 write!(
@@ -192,26 +222,29 @@ impl fmt::Display for Blocker {
                     "{pod} is catching up: applied {applied}, leader committed {wanted}, check {readings} of 2 passed"
                 )?;
                 match left_s {
-                    Some(left) => write!(f, ", about {left} s more at this rate"),
+                    Some(left) => write!(f, ", about {left} s left at this rate"),
                     None => Ok(()),
                 }
             }
-            Self::NotAsked { pod } => write!(f, "whether {pod} could lead was not asked yet"),
+            Self::NotAsked { pod } => write!(
+                f,
+                "baoctl has not checked yet whether {pod} can become leader"
+            ),
             Self::CannotLead { pod } => write!(
                 f,
-                "{pod} could not lead: its own setup failed, so it only forwards requests"
+                "{pod} cannot become leader: its setup failed, so it only forwards requests"
             ),
             Self::NotMember { pod } => {
-                write!(f, "{pod} is not among the members the leader lists")
+                write!(f, "{pod} is not in the Raft configuration")
             }
-            Self::VotePending { pod, vote: true } => write!(f, "{pod} has no vote yet"),
-            Self::VotePending { pod, vote: false } => write!(f, "{pod} still has its vote"),
+            Self::VotePending { pod, vote: true } => write!(f, "{pod} is not a voter yet"),
+            Self::VotePending { pod, vote: false } => write!(f, "{pod} is still a voter"),
             Self::Syncing {
                 synced_ms,
                 needed_ms,
             } => write!(
                 f,
-                "green has been in step for {} of {}",
+                "green has been in sync for {} of the required {}",
                 seconds(*synced_ms),
                 seconds(*needed_ms)
             ),
@@ -220,7 +253,7 @@ impl fmt::Display for Blocker {
                 limit_ms,
             } => write!(
                 f,
-                "the pre-promotion hook has run for {} of {} at most",
+                "the pre-promotion hook has been running for {} (timeout {})",
                 seconds(*running_ms),
                 seconds(*limit_ms)
             ),
@@ -231,9 +264,13 @@ impl fmt::Display for Blocker {
                     verification::describe(*phase, pod.as_ref())
                 )
             }
-            Self::HookGoing { job } => write!(f, "the deleted Job {job} is still there"),
+            Self::HookGoing { job } => write!(f, "Job {job} is still being deleted"),
             Self::VolumesGoing { volumes } => {
-                write!(f, "deleted volumes are still there: {}", volumes.join(", "))
+                write!(
+                    f,
+                    "these volumes are still being deleted: {}",
+                    volumes.join(", ")
+                )
             }
             Self::VolumesOwned {
                 statefulset,
@@ -245,24 +282,27 @@ impl fmt::Display for Blocker {
             ),
             Self::EndpointsLag { pods } => {
                 let pods = names(pods);
-                write!(f, "the Service's endpoints have not followed yet: {pods}")
+                write!(
+                    f,
+                    "the Service's endpoints are not updated yet for these pods: {pods}"
+                )
             }
             Self::Soaking {
                 soaked_ms,
                 needed_ms,
             } => write!(
                 f,
-                "green has served for {} of {}",
+                "green has served traffic for {} of the {} soak time",
                 seconds(*soaked_ms),
                 seconds(*needed_ms)
             ),
             Self::NeedsWrite => write!(
                 f,
-                "no client writes, and without a token baoctl cannot make the write that shows that the standbys follow the leader. Run this with any token until the upgrade ends: {WRITE_LOOP}"
+                "a write is required to confirm that the standbys follow the leader, but no client is writing and baoctl has no token"
             ),
             Self::BudgetStatus { budget } => budget.fmt(f),
             Self::BudgetExhausted => {
-                f.write_str("the disruption budget allows no eviction at the moment")
+                f.write_str("the disruption budget does not currently allow an eviction")
             }
             Self::EvictionRefused { pod, why } => {
                 write!(f, "the eviction of {pod} was refused: {why}")

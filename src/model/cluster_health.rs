@@ -67,17 +67,17 @@ impl ClusterHealth {
         if self.unseen.is_some() {
             None
         } else if self.serving < self.quorum {
-            Some("too few voters serve to elect a leader: no client is served")
+            Some("too few voters are up to elect a leader, so the cluster cannot serve requests")
         } else if self.leader.is_none() {
-            Some("nobody leads: no client is served")
+            Some("there is no leader, so the cluster cannot serve requests")
         } else if self.serving == self.quorum && missing > 1 {
-            Some("one more loss would stop it")
+            Some("the cluster loses quorum if one more voter fails")
         } else if !self.empty.is_empty() {
             Some("an empty server cannot vote until it gets its data back or rejoins")
         } else if self.sealed.is_empty() {
             None
         } else {
-            Some("a sealed node cannot vote until somebody unseals it")
+            Some("a sealed server cannot vote until it is unsealed")
         }
     }
 }
@@ -90,8 +90,8 @@ impl ClusterHealth {
         let mut lines = Vec::new();
         if let Some(why) = &self.unseen {
             let seen = self.last_seen.map(|at| at.strftime("%H:%M:%SZ"));
-            let seen = seen.map_or_else(String::new, |at| format!("; last seen at {at}:"));
-            lines.push(format!("cannot be seen ({why}){seen}"));
+            let seen = seen.map_or_else(String::new, |at| format!("; last observed at {at}:"));
+            lines.push(format!("the cluster cannot be observed ({why}){seen}"));
             if self.last_seen.is_none() {
                 return lines;
             }
@@ -101,12 +101,12 @@ impl ClusterHealth {
             None => "no leader".to_owned(),
         };
         let spare = if self.serving == self.quorum && self.voters > 1 {
-            ", none to spare"
+            ", failure tolerance 0"
         } else {
             ""
         };
         lines.push(format!(
-            "{leader}, {} of {} voters serving (quorum {}{spare})",
+            "{leader}, {} of {} voters up (quorum {}{spare})",
             self.serving, self.voters, self.quorum
         ));
         let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
@@ -121,7 +121,7 @@ impl ClusterHealth {
         lines.extend(groups.map(|(how, pods)| format!("{}: {how}", pods.join(", "))));
         if !self.strangers.is_empty() {
             let ids = self.strangers.join(", ");
-            lines.push(format!("{ids}: voter in the leader's list and no pod"));
+            lines.push(format!("{ids}: Raft voter with no matching pod"));
         }
         lines
     }
@@ -129,11 +129,11 @@ impl ClusterHealth {
     fn how(&self, pod: &PodName, version: Option<&str>) -> String {
         let away = self.away.get(pod).map(String::as_str);
         // Recordings from release 001a41e give no reason for a missing version.
-        let away = away.or(version.is_none().then_some("no answer"));
+        let away = away.or(version.is_none().then_some("not responding"));
         let known: Vec<&str> = version.into_iter().chain(away).collect();
         let mut how = known.join(", ");
         if self.without_vote.contains(pod) {
-            how.push_str(", no vote");
+            how.push_str(", non-voter");
         }
         how
     }

@@ -48,7 +48,9 @@ impl FromStr for JsonTemplate {
 
     fn from_str(template: &str) -> Result<Self, String> {
         if template.trim().is_empty() {
-            return Err("it is empty; for example jsonpath='{.outcome}'".to_owned());
+            return Err(
+                "the template is empty; specify one such as jsonpath='{.outcome}'".to_owned(),
+            );
         }
         // A path alone needs no braces.
         if !template.contains('{') {
@@ -62,7 +64,7 @@ impl FromStr for JsonTemplate {
             if !before.is_empty() {
                 parts.push(Part::Text(before.to_owned()));
             }
-            let end = closing(after).ok_or("a brace is never closed")?;
+            let end = closing(after).ok_or("the template has an unclosed brace")?;
             let inside = after[..end].trim();
             parts.push(if inside.starts_with('"') {
                 Part::Text(serde_json::from_str(inside).map_err(|error| error.to_string())?)
@@ -99,7 +101,9 @@ fn closing(text: &str) -> Option<usize> {
 fn path(text: &str) -> Result<Part, String> {
     let text = text.trim();
     if matches!(text.split_whitespace().next(), Some("range" | "end")) {
-        return Err("`range` is not known here: `[*]` names all of a list".to_owned());
+        return Err(
+            "`range` is not supported; use `[*]` to select every item of a list".to_owned(),
+        );
     }
     let query = match text.chars().next() {
         Some('$') => text.to_owned(),
@@ -109,7 +113,7 @@ fn path(text: &str) -> Result<Part, String> {
     };
     match parse_json_path(&query) {
         Ok(_) => Ok(Part::Path(query)),
-        Err(_) => Err(format!("{text:?} is no path")),
+        Err(_) => Err(format!("{text:?} is not a valid JSONPath expression")),
     }
 }
 

@@ -85,6 +85,9 @@ pub struct PlanStep {
     /// The pool of that pod.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pool: Option<Pool>,
+    /// Whether the step only changes the update strategy; text output shows it only with `-v`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub internal: bool,
 }
 
 impl PlanStep {
@@ -96,6 +99,7 @@ impl PlanStep {
             writes: None,
             pod: None,
             pool: None,
+            internal: false,
         }
     }
 
@@ -106,5 +110,12 @@ impl PlanStep {
             writes: Some(object),
             ..Self::says(text.to_owned())
         }
+    }
+
+    /// Marks the step as one that text output shows only with `-v`.
+    #[must_use]
+    pub const fn internal(mut self) -> Self {
+        self.internal = true;
+        self
     }
 }

@@ -8,44 +8,48 @@ pub(super) const fn is_long(action: &Action) -> bool {
 }
 
 /// An act that has begun.
-pub(super) fn begun(action: &Action) -> String {
+pub(super) fn begun(action: &Action, verbose: bool) -> String {
     match action {
         Action::StepDown { node } => format!("asking {node} to step down"),
         Action::Release { pod, by, .. } => match by {
-            ReleaseBy::Partition(partition) => {
-                format!("releasing {pod}, partition {partition}")
+            ReleaseBy::Partition(partition) if verbose => {
+                format!("replacing {pod} by setting partition {partition}")
             }
-            ReleaseBy::Eviction => format!("releasing {pod} by eviction"),
+            ReleaseBy::Partition(_) => format!("replacing {pod}"),
+            ReleaseBy::Eviction => format!("replacing {pod} by eviction"),
             ReleaseBy::Deletion => format!("deleting pod {pod} (--allow-downtime)"),
         },
         Action::ClearFailure { pod } => {
-            format!("clearing the operator's failure: it replaces {pod} itself then")
+            format!("clearing the operator's failure status so that the operator replaces {pod}")
         }
         Action::TakeSnapshot { node, file } => {
             format!("taking a snapshot from {node} to {file}")
         }
         Action::ChangeMember { member, change, .. } => match change {
-            MemberChange::Promote => format!("asking for a vote for {member}"),
-            MemberChange::Demote => format!("asking to take {member}'s vote"),
-            MemberChange::Remove => format!("removing member {member}"),
+            MemberChange::Promote => format!("promoting {member} to voter"),
+            MemberChange::Demote => format!("demoting {member} to non-voter"),
+            MemberChange::Remove => format!("removing {member} from the Raft configuration"),
         },
-        Action::Relinquish => "resuming the operator: spec.paused as it was before".to_owned(),
+        Action::Relinquish => {
+            "returning control to the operator and restoring spec.paused".to_owned()
+        }
         Action::RemoveRecord => "removing the run record".to_owned(),
         other => other.to_string(),
     }
 }
 
 /// What an act came to; nothing for bookkeeping that follows every pod.
-pub(super) fn done(action: &Action) -> Option<String> {
+pub(super) fn done(action: &Action, verbose: bool) -> Option<String> {
     Some(match action {
-        Action::TakeLock { displaced: None } => "operation lock taken".to_owned(),
+        Action::Hold { .. } | Action::Unhold { .. } if !verbose => return None,
+        Action::TakeLock { displaced: None } => "operation lock acquired".to_owned(),
         Action::TakeLock {
             displaced: Some(holder),
         } => format!("operation lock taken over from {holder}"),
         Action::Begin { record } if record.follows_template() => "run recorded".to_owned(),
         Action::Begin { .. } => "operator paused (spec.paused=true), run recorded".to_owned(),
         Action::Declare { version, image } => {
-            format!("spec.version is {version}, spec.image {image}")
+            format!("spec.version set to {version}, spec.image set to {image}")
         }
         Action::Hold {
             pool,
@@ -62,35 +66,37 @@ pub(super) fn done(action: &Action) -> Option<String> {
         Action::SetImage { pool, image } => {
             format!("StatefulSet of the {pool} set to image {image}")
         }
-        Action::DisownTemplate => "template left to whoever writes it".to_owned(),
+        Action::DisownTemplate => "ownership of the pod template released".to_owned(),
         Action::Unhold { pool } => {
-            format!("StatefulSet of the {pool} back at RollingUpdate, partition 0")
+            format!("StatefulSet of the {pool} reset to RollingUpdate, partition 0")
         }
         Action::WritePhase { status } => {
             let phase = status.phase.as_ref().map_or("none", |phase| phase.as_str());
-            format!("phase {phase} written")
+            format!("phase set to {phase}")
         }
-        Action::EmptySelfInit => "self-init content emptied".to_owned(),
-        Action::CreateConfig { revision } => format!("ConfigMap of {revision} made"),
+        Action::EmptySelfInit => "self-init configuration cleared".to_owned(),
+        Action::CreateConfig { revision } => format!("ConfigMap of {revision} created"),
         Action::WriteVoterConfig { revision } => {
             format!("ConfigMap of {revision} updated: servers now join as voters")
         }
-        Action::CreateStatefulSet { revision, .. } => format!("StatefulSet of {revision} made"),
+        Action::CreateStatefulSet { revision, .. } => format!("StatefulSet of {revision} created"),
         Action::RunHook { image } => format!("pre-promotion hook {image} started"),
         Action::DeleteHook { job, .. } => format!("Job {job} deleted"),
-        Action::MoveService { revision } => format!("Service moved to {revision}"),
+        Action::MoveService { revision } => format!("Service switched to {revision}"),
         Action::RetainVolumes { revision } => {
             format!("claim retention policy of {revision} set to Retain")
         }
         Action::ScaleUp { revision, replicas } => format!(
             "green ({revision}) was scaled down outside this run; scaled it back to {replicas} replicas"
         ),
-        Action::ScaleToNone { revision } => format!("{revision} scaled to none"),
+        Action::ScaleToNone { revision } => format!("{revision} scaled to 0 replicas"),
         Action::DeletePart { revision, part } => format!("{part} of {revision} deleted"),
-        Action::Complete => "status written: the upgrade is complete".to_owned(),
-        Action::ClearFailure { .. } => "failure of the operator's own upgrade cleared".to_owned(),
-        Action::HandOver { .. } => "status written: the upgrade is the operator's".to_owned(),
-        Action::Relinquish => "resource given back to the operator".to_owned(),
+        Action::Complete => "final status written to the OpenBaoCluster".to_owned(),
+        Action::ClearFailure { .. } => {
+            "failure status of the operator's upgrade cleared".to_owned()
+        }
+        Action::HandOver { .. } => "upgrade handed over to the operator".to_owned(),
+        Action::Relinquish => "control returned to the operator".to_owned(),
         Action::RemoveRecord => "run record removed".to_owned(),
         Action::Record { .. }
         | Action::Publish { .. }
@@ -101,4 +107,20 @@ pub(super) fn done(action: &Action) -> Option<String> {
         | Action::CommitEntry { .. }
         | Action::TakeSnapshot { .. } => return None,
     })
+}
+
+/// The action as an imperative; it names partitions and `OnDelete` only if `verbose`.
+pub(super) fn label(action: &Action, verbose: bool) -> String {
+    match action {
+        _ if verbose => action.to_string(),
+        Action::Publish { .. } => "publish progress".to_owned(),
+        Action::Hold { pool, .. } => format!("hold the rollout of the {pool}"),
+        Action::Unhold { pool } => format!("restore the update strategy of the {pool}"),
+        Action::Release {
+            pod,
+            by: ReleaseBy::Partition(_),
+            ..
+        } => format!("replace {pod}"),
+        _ => action.to_string(),
+    }
 }

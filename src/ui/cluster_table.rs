@@ -14,7 +14,7 @@ use super::{
 /// When the output cannot be written to.
 pub fn write(out: &mut dyn Write, look: Look, list: &ClusterList) -> io::Result<()> {
     if list.clusters.is_empty() {
-        return writeln!(out, "no OpenBaoCluster in any namespace");
+        return writeln!(out, "no OpenBaoCluster found in any namespace");
     }
     let head = [
         "NAMESPACE",
@@ -38,7 +38,8 @@ pub fn write(out: &mut dyn Write, look: Look, list: &ClusterList) -> io::Result<
 
 fn row(one: &ClusterSummary) -> [String; 6] {
     let begun = one.unfinished.as_ref();
-    let upgrade = begun.map(|begun| format!("to {}, unfinished, by {}", begun.to, begun.by));
+    let upgrade =
+        begun.map(|begun| format!("to {}, unfinished, started by {}", begun.to, begun.by));
     let operator = if one.paused { "paused" } else { "-" };
     [
         one.cluster.namespace.clone(),

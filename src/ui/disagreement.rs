@@ -8,14 +8,12 @@ pub(super) fn told(status: &UpgradeStatus) -> Option<String> {
     let degraded = status.degraded.is_some();
     if let Some(risk) = health.risk() {
         let phase = status.phase.as_deref().filter(|_| !degraded)?;
-        return Some(format!(
-            "calls it {phase} and not Degraded; its servers do not: {risk}"
-        ));
+        return Some(format!("reports {phase} and not Degraded, but {risk}"));
     }
     // A halt's word stays until the run goes on.
     let serves = health.unseen.is_none() && health.serving == health.voters;
     (degraded && serves && status.run.is_none())
-        .then(|| "calls it Degraded; its servers serve, all of them".to_owned())
+        .then(|| "reports Degraded, but all voters are up".to_owned())
 }
 
 #[cfg(test)]
@@ -42,7 +40,7 @@ mod tests {
         health.leader = None;
         let text = told(&status).expect("nobody leads");
         assert!(
-            text.starts_with("calls it Running") && text.contains("nobody leads"),
+            text.starts_with("reports Running") && text.contains("no leader"),
             "{text}"
         );
         status.degraded = Some(Condition {

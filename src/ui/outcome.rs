@@ -52,7 +52,7 @@ pub fn failure(out: &mut dyn Write, look: Look, result: &Document) -> io::Result
     if let Some(halt) = &run.halt {
         let title = format!("halted, {}: {}", halt.reason.code(), halt.message);
         writeln!(out, "\n{}", look.line("", Tone::Bad, &title))?;
-        section(out, look, "Seen", Tone::Normal, &halt.evidence)?;
+        section(out, look, "Evidence", Tone::Normal, &halt.evidence)?;
     } else {
         if let Some(body) = &run.error {
             writeln!(out)?;
@@ -77,9 +77,9 @@ pub fn failure(out: &mut dyn Write, look: Look, result: &Document) -> io::Result
             .into_iter()
             .collect();
         lines.extend(health.lines());
-        section(out, look, "The cluster now", tone, &lines)?;
+        section(out, look, "Cluster state", tone, &lines)?;
     }
-    section(out, look, "So far", Tone::Normal, &so_far(run))?;
+    section(out, look, "Progress", Tone::Normal, &so_far(run))?;
     if let Some(rehearsal) = &run.rehearsal {
         rehearsal_table::verdict(out, look, rehearsal)?;
     }
@@ -128,20 +128,20 @@ fn upgraded(out: &mut dyn Write, look: Look, result: &UpgradeResult) -> io::Resu
         let done = format!(
             "{pods} in {} s, {}",
             result.seconds,
-            count(u64::from(result.leader_moves), "leader move"),
+            count(u64::from(result.leader_moves), "leader change"),
         );
         let before = if from == to {
-            "as before".to_owned()
+            "version unchanged".to_owned()
         } else {
-            format!("{from} before")
+            format!("previously {from}")
         };
         let title = match result.begun_before() {
             // What an earlier command did is not this one's.
             Some((at, seconds)) => format!(
-                "{cluster} runs {to}, {before}: begun at {}, {seconds} s ago; by this command: {done}",
+                "{cluster} runs {to} ({before}): the run started at {}, {seconds} s ago; this command: {done}",
                 moment(at)
             ),
-            None => format!("{cluster} runs {to}, {before}: {done}"),
+            None => format!("{cluster} runs {to} ({before}): {done}"),
         };
         writeln!(out, "{}", look.line("", Tone::Good, &title))?;
     }
@@ -175,9 +175,9 @@ fn so_far(run: &UpgradeResult) -> Vec<String> {
     }
     if let Some(id) = &run.run {
         lines.push(if run.recorded {
-            format!("run {id}, recorded on the cluster")
+            format!("run {id} is recorded in the cluster")
         } else {
-            format!("run {id}: nothing of it is left on the cluster, and nothing to resume")
+            format!("run {id} left no record in the cluster, so there is nothing to resume")
         });
     }
     let halted_for = run.halt.as_ref().and_then(|halt| halt.pod.as_ref());
@@ -193,17 +193,17 @@ fn so_far(run: &UpgradeResult) -> Vec<String> {
         .map(PodName::as_str)
         .collect();
     if !done.is_empty() {
-        lines.push(format!("done: {}", done.join(", ")));
+        lines.push(format!("completed pods: {}", done.join(", ")));
     }
     if let Some(point) = &run.point_of_no_return {
         lines.push(format!(
-            "{} has led with {}: the way on is forward",
+            "{} became leader on {}, so the upgrade is irreversible and must be completed",
             point.node, point.version
         ));
     }
     if let Some(snapshot) = &run.snapshot {
         lines.push(format!(
-            "snapshot in {}, index {}",
+            "snapshot saved to {}, index {}",
             snapshot.file, snapshot.index
         ));
     }
@@ -253,7 +253,7 @@ mod tests {
         result.health = Some(ClusterHealth {
             leader: Some(PodName("prod-0".into())),
             versions: vec![(PodName("prod-2".into()), None)],
-            away: [(PodName("prod-2".into()), "no answer".to_owned())].into(),
+            away: [(PodName("prod-2".into()), "not responding".to_owned())].into(),
             serving: 2,
             voters: 3,
             quorum: 2,
@@ -265,10 +265,10 @@ mod tests {
         assert_eq!(
             String::from_utf8(out).expect("UTF-8"),
             "\nhalted, CrashLoop: prod-2 exits with code 1, 4 times\n\
-             \nSeen:\n  BackOff: restarting failed container\n\
-             \nThe cluster now:\n  leader prod-0, 2 of 3 voters serving (quorum 2, none to spare)\n  \
-             prod-2: no answer\n\
-             \nSo far:\n  run r1, recorded on the cluster\n\
+             \nEvidence:\n  BackOff: restarting failed container\n\
+             \nCluster state:\n  leader prod-0, 2 of 3 voters up (quorum 2, failure tolerance 0)\n  \
+             prod-2: not responding\n\
+             \nProgress:\n  run r1 is recorded in the cluster\n\
              \nNext:\n  baoctl resume prod -n vault\n"
         );
     }
@@ -311,22 +311,21 @@ mod tests {
                 ..PodTimings::default()
             },
         };
-        let begun = "vault/prod runs 2.7.2, 2.6.2 before: begun at 1970-01-01 00:16:40Z, 325 s ago; \
-                     by this command:";
+        let begun = "vault/prod runs 2.7.2 (previously 2.6.2): the run started at 1970-01-01 00:16:40Z, 325 s ago; this command:";
         result.pods = vec![pod(0), pod(5000), pod(0)];
         assert_eq!(
             title(&result),
-            format!("{begun} 1 of 3 pods replaced in 25 s, 0 leader moves")
+            format!("{begun} 1 of 3 pods replaced in 25 s, 0 leader changes")
         );
         result.pods = vec![pod(0)];
         assert_eq!(
             title(&result),
-            format!("{begun} 1 pod verified in 25 s, 0 leader moves")
+            format!("{begun} 1 pod verified in 25 s, 0 leader changes")
         );
         result.resumed = false;
         assert_eq!(
             title(&result),
-            "vault/prod runs 2.7.2, 2.6.2 before: 1 pod in 25 s, 0 leader moves"
+            "vault/prod runs 2.7.2 (previously 2.6.2): 1 pod in 25 s, 0 leader changes"
         );
     }
 }

@@ -75,7 +75,7 @@ impl<W: Write> Plain<W> {
         let mut new = false;
         for blocker in blockers
             .iter()
-            .filter(|blocker| blocker.trouble().is_some())
+            .filter(|blocker| blocker.trouble().is_some() || blocker.remedy().is_some())
         {
             new |= self.troubles.insert(blocker.to_string());
         }
@@ -113,7 +113,13 @@ impl<W: Write> Plain<W> {
         let worth = self.worth.as_mut();
         let told = worth.is_none_or(|worth| worth.is_told(&event.event));
         if let Some((tone, text)) = wording::event(&event.event, look).filter(|_| told) {
-            writeln!(lines, "{}", look.line(&self.stamp(event.at), tone, &text))?;
+            let stamp = self.stamp(event.at);
+            if matches!(event.event, EventKind::Typed { .. }) {
+                // A command is never wrapped.
+                writeln!(lines, "{stamp}{}", look.paint(tone, &text))?;
+            } else {
+                writeln!(lines, "{}", look.line(&stamp, tone, &text))?;
+            }
         }
         match &event.event {
             EventKind::PreflightDone { findings } => {
@@ -134,6 +140,7 @@ impl<W: Write> Plain<W> {
                 if trouble {
                     let line = look.line(&self.stamp(event.at), Tone::Notice, &text);
                     writeln!(lines, "{line}")?;
+                    write_remedies(&mut lines, look, blockers)?;
                 } else if another && !self.live && !blockers.is_empty() {
                     // As late as it is told: lines stand in the order of their times.
                     let told_at = self.stamp(event.at + SHORT);
@@ -148,16 +155,27 @@ impl<W: Write> Plain<W> {
             } if !self.live => {
                 let text = format!(
                     "still waiting after {waiting_s} s{}: {}",
-                    left_s.map_or_else(String::new, |left| format!(", {left} s more at most")),
+                    left_s.map_or_else(String::new, |left| format!(", timeout in {left} s")),
                     wording::blockers(blockers)
                 );
                 let line = look.line(&self.stamp(event.at), Tone::Faint, &text);
                 writeln!(lines, "{line}")?;
+                write_remedies(&mut lines, look, blockers)?;
             }
             _ => {}
         }
         Ok(lines)
     }
+}
+
+/// Writes each command that ends a wait on its own line, without wrapping.
+fn write_remedies(out: &mut dyn Write, look: Look, blockers: &[Blocker]) -> io::Result<()> {
+    for (description, command) in blockers.iter().filter_map(Blocker::remedy) {
+        let description = format!("{description}:");
+        writeln!(out, "{}", look.line("  ", Tone::Normal, &description))?;
+        writeln!(out, "    {}", look.paint(Tone::Strong, command))?;
+    }
+    Ok(())
 }
 
 impl<W: Write> Renderer for Plain<W> {
@@ -227,7 +245,7 @@ mod tests {
         let pod = PodName("prod-2".into());
         assert_eq!(
             shown(vec![EventKind::PodReady { pod }]),
-            "1970-01-01 12:30:02Z prod-2 Ready\n"
+            "1970-01-01 12:30:02Z prod-2 is Ready\n"
         );
     }
 
@@ -256,7 +274,32 @@ mod tests {
         );
         assert!(lines[1].starts_with("1970-01-01 12:30:08Z waiting: the disruption budget"));
         assert!(lines[2].starts_with(
-            "1970-01-01 12:30:08Z still waiting after 30 s, 570 s more at most: the disruption"
+            "1970-01-01 12:30:08Z still waiting after 30 s, timeout in 570 s: the disruption"
         ));
+    }
+
+    #[test]
+    fn the_unseal_command_is_printed_unwrapped_on_its_own_line() {
+        let command = "kubectl -n vault exec -it prod-2 -- bao operator unseal";
+        let look = Look {
+            columns: crate::ui::columns::Columns::Exactly(30),
+            ..Look::default()
+        };
+        let blockers = vec![Blocker::NodeSealed {
+            pod: PodName("prod-2".into()),
+            keys: None,
+            unseal: Some(command.to_owned()),
+        }];
+        let event = Event {
+            seq: 1,
+            at: Timestamp::UNIX_EPOCH,
+            event: EventKind::Waiting { blockers },
+        };
+        let mut out = Vec::new();
+        Plain::new(&mut out, look, false, false)
+            .event(&event)
+            .expect("written");
+        let text = String::from_utf8(out).expect("UTF-8");
+        assert!(text.lines().any(|line| line.trim() == command), "{text}");
     }
 }

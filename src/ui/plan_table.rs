@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use crate::model::plan::Plan;
 
 use super::{
-    style::{Detail, Look, Tone},
+    style::{Look, Tone},
     wording::{count, way},
 };
 
@@ -20,19 +20,19 @@ pub fn write(out: &mut dyn Write, look: Look, plan: &Plan) -> io::Result<()> {
     let leader = plan
         .leader
         .as_ref()
-        .map_or("none is known", |leader| leader.as_str());
-    let moves = count(u64::from(plan.leader_moves), "leader move");
+        .map_or("unknown", |leader| leader.as_str());
+    let moves = count(u64::from(plan.leader_moves), "leader change");
     let mut time = format!(
-        "about {} min where pods start within seconds",
+        "about {} min if pods start within seconds",
         plan.expected_minutes()
     );
     if plan.leader_moves > 0 {
-        time.push_str("; writes pause for about a second at each leader move");
+        time.push_str("; writes pause for about a second at each leader change");
     }
     let (name, how) = match &plan.colours {
         None => ("order", format!("{}: {}", plan.order, plan.order_reason)),
         Some(colours) => (
-            "colours",
+            "revision",
             format!("blue {} {arrow} green {}", colours.blue, colours.green),
         ),
     };
@@ -63,20 +63,22 @@ pub fn write(out: &mut dyn Write, look: Look, plan: &Plan) -> io::Result<()> {
         writeln!(out, "{}", look.line("  waived   ", Tone::Notice, &text))?;
     }
     writeln!(out)?;
-    for (index, step) in plan.steps.iter().enumerate() {
-        let front = format!("  {:>2}. ", index + 1);
+    let steps = plan.steps.iter().enumerate();
+    let shown = steps.filter(|(_, step)| look.is_verbose() || !step.internal);
+    for (number, (index, step)) in (1_usize..).zip(shown) {
+        let front = format!("  {number:>2}. ");
         let tone = if step.pod.is_some() {
             Tone::Strong
         } else {
             Tone::Normal
         };
         writeln!(out, "{}", look.line(&front, tone, &step.text))?;
-        if let Some(writes) = step.writes.as_ref().filter(|_| look.detail == Detail::Wide) {
+        if let Some(writes) = step.writes.as_ref().filter(|_| look.is_verbose()) {
             writeln!(out, "{}", look.line("      writes ", Tone::Faint, writes))?;
         }
         if plan.point_of_no_return == Some(index) {
             let text = format!(
-                "point of no return: from here on {} cannot lead again",
+                "point of no return: after the step above, a {} server cannot become leader again",
                 plan.from
             );
             writeln!(out, "{}", look.line("  --- ", Tone::Notice, &text))?;
@@ -95,6 +97,8 @@ mod tests {
         waiver::Waiver,
     };
 
+    use crate::ui::style::Detail;
+
     use super::*;
 
     #[test]
@@ -104,8 +108,9 @@ mod tests {
             writes: writes.map(str::to_owned),
             pod: pod.map(|pod| PodName(pod.into())),
             pool: pod.map(|_| Pool::Voters),
+            internal: false,
         };
-        let plan = Plan {
+        let mut plan = Plan {
             cluster: ClusterRef {
                 namespace: "vault".into(),
                 name: "prod".into(),
@@ -144,16 +149,29 @@ mod tests {
             "\nvault/prod, 2.6.2 -> 2.7.2\n\
              \x20 image    openbao:2.7.2\n\
              \x20 order    leader-last: prod-1 leads\n\
-             \x20 leader   prod-1 now, 1 leader move expected\n\
-             \x20 time     about 1 min where pods start within seconds; writes pause for about a second at each leader move\n\
+             \x20 leader   prod-1 now, 1 leader change expected\n\
+             \x20 time     about 1 min if pods start within seconds; writes pause for about a second at each leader change\n\
              \x20 waived   --accept-one-way\n\
              \n\
              \x20  1. replace prod-2\n\
              \x20     writes pods/prod-2 eviction\n\
              \x20  2. step prod-1 down\n\
              \x20     writes sys/step-down\n\
-             \x20 --- point of no return: from here on 2.6.2 cannot lead again\n\
+             \x20 --- point of no return: after the step above, a 2.6.2 server cannot become leader again\n\
              \x20  3. verify\n\n"
         );
+
+        plan.steps
+            .insert(0, step("set the partition", None, None).internal());
+        plan.point_of_no_return = Some(2);
+        let shown = |detail| {
+            let mut out = Vec::new();
+            write(&mut out, Look { detail, ..look }, &plan).expect("written");
+            String::from_utf8(out).expect("UTF-8")
+        };
+        let usual = shown(Detail::Usual);
+        assert!(!usual.contains("partition"), "{usual}");
+        assert!(usual.contains("2. step prod-1 down\n  --- "), "{usual}");
+        assert!(shown(Detail::Verbose).contains("1. set the partition"));
     }
 }

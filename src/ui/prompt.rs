@@ -17,10 +17,10 @@ pub enum Consent {
 #[derive(Debug, thiserror::Error)]
 pub enum PromptError {
     /// There is no terminal to ask on.
-    #[error("consent is needed and there is no terminal to ask on")]
+    #[error("confirmation is required, but there is no terminal to prompt on")]
     NeedsTerminal,
     /// The terminal failed.
-    #[error("the terminal cannot be asked on")]
+    #[error("cannot prompt on the terminal")]
     Io(#[from] io::Error),
 }
 

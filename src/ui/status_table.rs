@@ -64,7 +64,7 @@ fn facts(look: Look, status: &UpgradeStatus) -> Vec<(&'static str, Tone, String)
         status.run.as_ref().map(|run| unfinished(run, look)),
     );
     if let Some(colours) = &status.colours {
-        fact("colours", Tone::Notice, Some(coloured(colours, look)));
+        fact("blue/green", Tone::Notice, Some(coloured(colours, look)));
         fact("gate", Tone::Notice, gate(colours));
     }
     if let Some(template) = &status.template {
@@ -77,17 +77,17 @@ fn facts(look: Look, status: &UpgradeStatus) -> Vec<(&'static str, Tone, String)
         status
             .run_unreadable
             .as_ref()
-            .map(|why| format!("the record cannot be read: {why}")),
+            .map(|why| format!("cannot read the run record: {why}")),
     );
     fact(
-        "driver",
+        "run by",
         Tone::Notice,
         status
             .lease_holder
             .as_ref()
-            .map(|holder| format!("{holder} is at work now")),
+            .map(|holder| format!("{holder} (running)")),
     );
-    fact("driver", Tone::Bad, status.silent_driver.as_ref().map(gone));
+    fact("run by", Tone::Bad, status.silent_driver.as_ref().map(gone));
     fact(
         "operator",
         Tone::Notice,
@@ -108,7 +108,7 @@ fn facts(look: Look, status: &UpgradeStatus) -> Vec<(&'static str, Tone, String)
         status.pause_requested.as_ref().map(|pause| {
             let reason = pause.reason.as_deref().unwrap_or("no reason given");
             format!(
-                "asked for by {} at {}: {reason}; `baoctl resume --end-pause` ends it",
+                "requested by {} at {}: {reason}; to end the pause, pass --end-pause to resume",
                 pause.by,
                 moment(pause.at)
             )
@@ -120,7 +120,7 @@ fn facts(look: Look, status: &UpgradeStatus) -> Vec<(&'static str, Tone, String)
         status
             .operation_lock
             .as_ref()
-            .map(|lock| format!("{} by {}", lock.operation, lock.holder)),
+            .map(|lock| format!("{}, held by {}", lock.operation, lock.holder)),
     );
     fact(
         "degraded",
@@ -154,7 +154,7 @@ fn unfinished(run: &RunRecord, look: Look) -> String {
         Some(_) => "blue/green".to_owned(),
     };
     format!(
-        "{} of {}, unfinished: {}, {how}, begun {}",
+        "{} by {}, unfinished: {}, {how}, started {}",
         run.id,
         run.user,
         way(run.leaves(), &run.target.version, look),
@@ -186,17 +186,20 @@ fn followed(template: &TemplateStatus) -> (Tone, String) {
         return (Tone::Notice, text);
     }
     if behind.is_empty() {
-        return (Tone::Normal, format!("every pod is made from that of {of}"));
+        return (
+            Tone::Normal,
+            format!("every pod matches the pod template of {of}"),
+        );
     }
     let what = if template.rolls_by_itself {
-        "Kubernetes replaces them by itself, the leader like any other"
+        "Kubernetes replaces these pods automatically, without stepping the leader down first"
     } else {
-        "nobody replaces them, and whatever restarts one upgrades it"
+        "these pods are not replaced automatically, but any restart upgrades them"
     };
     let behind = behind.join(", ");
     (
         Tone::Notice,
-        format!("{of} has a newer one than {behind}: {what}"),
+        format!("{of} has a newer pod template than {behind}: {what}"),
     )
 }
 
@@ -207,14 +210,10 @@ fn coloured(colours: &ColoursStatus, look: Look) -> String {
         .as_ref()
         .map_or("no phase", |phase| phase.as_str());
     let serves = match colours.serves {
-        Some(colour) => format!("clients are sent to {colour}"),
-        None => "where clients are sent is not known".to_owned(),
+        Some(colour) => format!("client traffic goes to {colour}"),
+        None => "the destination of client traffic is unknown".to_owned(),
     };
-    let way = if colours.back {
-        ", on the way back"
-    } else {
-        ""
-    };
+    let way = if colours.back { ", rolling back" } else { "" };
     format!(
         "blue {} {} green {}, {phase}{way}; {serves}",
         colours.blue,
@@ -226,11 +225,11 @@ fn coloured(colours: &ColoursStatus, look: Look) -> String {
 /// Where the run stops by itself, and what opens it.
 fn gate(colours: &ColoursStatus) -> Option<String> {
     match (colours.back, colours.until) {
-        (false, Until::Ready) => {
-            Some("it stops before green gets votes; `baoctl upgrade promote` goes on".to_owned())
-        }
+        (false, Until::Ready) => Some(
+            "the run stops before green is promoted; continue with `upgrade promote`".to_owned(),
+        ),
         (false, Until::Cutover) => {
-            Some("it stops before blue is removed; `baoctl upgrade promote` goes on".to_owned())
+            Some("the run stops before blue is removed; continue with `upgrade promote`".to_owned())
         }
         _ => None,
     }
@@ -251,7 +250,7 @@ fn raft(health: &ClusterHealth) -> (Tone, String) {
 /// Who was at work, and when that was last heard.
 fn gone(driver: &SilentDriver) -> String {
     format!(
-        "nobody; {} was last at work {} s ago, at {}",
+        "no active process; {} was last active {} s ago, at {}",
         driver.holder,
         driver.ago_s,
         moment(driver.renewed_at)
@@ -264,7 +263,7 @@ fn paused(status: &UpgradeStatus) -> Option<(Tone, String)> {
         return Some((Tone::Notice, unpausing(status)));
     }
     status.run.as_ref().map(|_| {
-        let text = "no: somebody un-paused the operator while the run is unfinished";
+        let text = "no: the operator was unpaused while the run is unfinished";
         (Tone::Bad, text.to_owned())
     })
 }
@@ -280,23 +279,23 @@ fn unpausing(status: &UpgradeStatus) -> String {
     match (&status.run, pods.is_empty()) {
         (None, _) => "spec.paused is true".to_owned(),
         (Some(run), _) if run.blue_green.is_some() => {
-            "spec.paused is true; un-pausing moves no pod while the operation lock is held"
+            "spec.paused is true; unpausing does not replace any pod while the operation lock is held"
                 .to_owned()
         }
         (Some(_), true) => {
-            "spec.paused is true; un-pausing moves no pod: the partition holds them".to_owned()
+            "spec.paused is true; unpausing does not replace any pod, because the rollout is on hold".to_owned()
         }
         (Some(_), false) => {
             let health = status.health.as_ref();
             let leader = health.and_then(|health| health.leader.as_ref());
             let leads = leader.is_some_and(|leader| pods.contains(&leader.as_str()));
             let leader = if leads {
-                ", the leader among them and without a step-down"
+                ", including the leader, without a step-down"
             } else {
                 ""
             };
             format!(
-                "spec.paused is true; do not un-pause: Kubernetes would replace {} at once{leader}",
+                "spec.paused is true; do not unpause: Kubernetes would replace {} at once{leader}",
                 pods.join(", ")
             )
         }
@@ -354,7 +353,7 @@ mod tests {
             String::from_utf8(out).expect("UTF-8"),
             "-\n\
              \x20 version    2.6.2 -> 2.7.2\n\
-             \x20 driver     nobody; alice/x was last at work 40 s ago, at 2026-11-28 11:59:20Z\n\
+             \x20 run by     no active process; alice/x was last active 40 s ago, at 2026-11-28 11:59:20Z\n\
              \x20 operator   has an unfinished upgrade to 2.7.2\n\
              \n\
              \x20 POD     ROLE     VERSION  IMAGE          STATE             LAG\n\

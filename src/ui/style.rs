@@ -32,6 +32,8 @@ pub enum Detail {
     /// What most people need.
     #[default]
     Usual,
+    /// Also shows internal IDs and update strategy changes (`-v`).
+    Verbose,
     /// All there is.
     Wide,
 }
@@ -54,6 +56,12 @@ pub enum Tone {
 }
 
 impl Look {
+    /// Whether internal details are shown: true with `-v` or `-o wide`.
+    #[must_use]
+    pub(crate) const fn is_verbose(self) -> bool {
+        matches!(self.detail, Detail::Verbose | Detail::Wide)
+    }
+
     /// The text in its tone, free of whatever could steer a terminal.
     #[must_use]
     pub fn paint(self, tone: Tone, text: &str) -> String {
@@ -182,10 +190,13 @@ mod tests {
             ),
             "12:30:02 prod-2 is not Ready:\n         ContainerCreating"
         );
-        let command = "to go on: baoctl resume prod -n vault";
         assert_eq!(
-            look.line("  ", Tone::Normal, command),
-            format!("  {command}")
+            look.line(
+                "  ",
+                Tone::Normal,
+                "a mention of baoctl resume is wrapped too"
+            ),
+            "  a mention of baoctl resume\n  is wrapped too"
         );
         let endless = Look::default().line("  ", Tone::Normal, &"word ".repeat(90));
         assert_eq!(endless.lines().count(), 1);

@@ -2,6 +2,8 @@
 
 use std::fmt::Write;
 
+use crate::model::next_step::NextStep;
+
 use super::{
     document::Document,
     report::{Case, End},
@@ -34,7 +36,7 @@ pub fn text(cases: &[Case], document: &Document) -> String {
     if !rows.is_empty() {
         let _ = writeln!(
             text,
-            "\n| Check or pod | Result | Seen |\n| --- | --- | --- |"
+            "\n| Check or pod | Result | Details |\n| --- | --- | --- |"
         );
     }
     for case in rows {
@@ -101,13 +103,29 @@ fn title(document: &Document) -> String {
 
 fn next(document: &Document) -> Vec<String> {
     match document {
-        Document::UpgradePlan(plan) => plan.next.clone(),
+        Document::UpgradePlan(plan) => step_lines(&plan.next_steps, &plan.next),
         Document::UpgradeResult(result) => {
-            let halt = result.halt.iter().flat_map(|halt| &halt.next);
-            halt.chain(&result.next).cloned().collect()
+            let halt = result.halt.iter();
+            let mut lines: Vec<String> = halt
+                .flat_map(|halt| step_lines(&halt.next_steps, &halt.next))
+                .collect();
+            lines.extend(step_lines(&result.next_steps, &result.next));
+            lines
         }
         _ => Vec::new(),
     }
+}
+
+/// Each description, with its command on the next line; `text` if the steps are not structured.
+fn step_lines(steps: &[NextStep], text: &[String]) -> Vec<String> {
+    if steps.is_empty() {
+        return text.to_vec();
+    }
+    let lines = |step: &NextStep| match &step.command {
+        Some(command) => vec![format!("{}:", step.description), format!("  {command}")],
+        None => vec![step.description.clone()],
+    };
+    steps.iter().flat_map(lines).collect()
 }
 
 const fn word(end: &End) -> &'static str {

@@ -15,15 +15,15 @@ pub fn write(out: &mut dyn Write, look: Look, list: &TargetList) -> io::Result<(
     let title = format!("{} runs {}", list.cluster, list.from);
     writeln!(out, "{}", look.paint(Tone::Strong, &title))?;
     if list.targets.is_empty() {
-        writeln!(out, "  no newer version is known to this baoctl")?;
+        writeln!(out, "  this baoctl release knows of no newer version")?;
     }
     for target in &list.targets {
         let (tone, verdict) = if target.refused {
             (Tone::Bad, "refused")
         } else if target.known.is_empty() {
-            (Tone::Good, "nothing known against it")
+            (Tone::Good, "no known issues")
         } else {
-            (Tone::Notice, "possible; to be known:")
+            (Tone::Notice, "allowed, with these notes:")
         };
         let front = format!("  {:<7} ", target.version.to_string());
         writeln!(out, "{}", look.line(&front, tone, verdict))?;

@@ -20,7 +20,7 @@ pub fn write(out: &mut dyn Write, look: Look, info: &VersionInfo) -> io::Result<
         ("target", std::slice::from_ref(&info.target)),
         ("tested with OpenBao", &tested.openbao),
         ("tested with Kubernetes", &tested.kubernetes),
-        ("tested with the operator's commit", &tested.operator),
+        ("tested with operator commit", &tested.operator),
     ] {
         if !values.is_empty() {
             let line = format!("  {name} {}", values.join(", "));

@@ -7,7 +7,7 @@ use crate::{
 
 pub use super::amounts::{bytes, seconds};
 use super::{
-    act_wording::{begun, done, is_long},
+    act_wording::{begun, done, is_long, label},
     preflight_table,
     style::{Look, Tone},
 };
@@ -20,6 +20,7 @@ use super::{
 )]
 pub fn event(event: &EventKind, look: Look) -> Option<(Tone, String)> {
     let arrow = look.arrow();
+    let verbose = look.is_verbose();
     Some(match event {
         EventKind::PreflightDone { findings } => (
             Tone::Normal,
@@ -37,16 +38,23 @@ pub fn event(event: &EventKind, look: Look) -> Option<(Tone, String)> {
             Tone::Strong,
             format!(
                 "run {run} {}: {}, image {image}",
-                if *resumed { "goes on" } else { "begins" },
+                if *resumed { "resumed" } else { "started" },
                 way(from, to, look)
             ),
         ),
-        EventKind::LeaseAcquired => (Tone::Normal, "lease taken".to_owned()),
-        EventKind::ActionStarted { action } if is_long(action) => (Tone::Normal, begun(action)),
-        EventKind::ActionDone { action, .. } if !is_long(action) => (Tone::Normal, done(action)?),
+        EventKind::LeaseAcquired => (Tone::Normal, "Lease acquired".to_owned()),
+        EventKind::ActionStarted { action } if is_long(action) => {
+            (Tone::Normal, begun(action, verbose))
+        }
+        EventKind::ActionDone { action, .. } if !is_long(action) => {
+            (Tone::Normal, done(action, verbose)?)
+        }
         EventKind::ActionFailed { action, error } => (
             Tone::Notice,
-            format!("could not {action}: {error}; looking again"),
+            format!(
+                "could not {}: {error}; checking the cluster again",
+                label(action, verbose)
+            ),
         ),
         EventKind::OperatorQuiet { acknowledged: true } => (
             Tone::Normal,
@@ -56,7 +64,8 @@ pub fn event(event: &EventKind, look: Look) -> Option<(Tone, String)> {
             acknowledged: false,
         } => (
             Tone::Normal,
-            "no operator acknowledged the pause; nothing has been changed since".to_owned(),
+            "the operator did not acknowledge the pause, but nothing has changed since the pause"
+                .to_owned(),
         ),
         EventKind::LeaderChanged {
             from,
@@ -84,38 +93,41 @@ pub fn event(event: &EventKind, look: Look) -> Option<(Tone, String)> {
         }
         EventKind::LeaderLost { from } => (
             Tone::Notice,
-            format!("no leader: {from} is not the leader any more"),
+            format!("no leader: {from} is no longer the leader"),
         ),
         EventKind::PointOfNoReturn {
             node,
             version,
             older_voters,
         } => {
-            let mut text =
-                format!("point of no return: {node} leads with {version}, no older node can again");
+            let mut text = format!(
+                "point of no return: {node} is the leader on {version}, so an older server cannot become leader again"
+            );
             if !older_voters.is_empty() {
-                text = format!("{text}; older voters left: {}", names(older_voters));
+                text = format!("{text}; voters on the old version: {}", names(older_voters));
             }
             (Tone::Notice, text)
         }
         EventKind::PodTerminating { pod, ours: true } => {
-            (Tone::Normal, format!("{pod} terminating"))
+            (Tone::Normal, format!("{pod} is terminating"))
         }
         EventKind::PodTerminating { pod, ours: false } => (
             Tone::Notice,
-            format!("{pod} terminating, not released by this run"),
+            format!("{pod} is terminating, but this run did not cause it"),
         ),
-        EventKind::PodCreated { pod, revision } => {
-            (Tone::Normal, format!("{pod} made, revision {revision}"))
+        EventKind::PodCreated { pod, revision } if verbose => {
+            (Tone::Normal, format!("{pod} created, revision {revision}"))
         }
-        EventKind::PodReplaced { pod, revision } => {
+        EventKind::PodCreated { pod, .. } => (Tone::Normal, format!("{pod} created")),
+        EventKind::PodReplaced { pod, revision } if verbose => {
             (Tone::Normal, format!("{pod} replaced, revision {revision}"))
         }
+        EventKind::PodReplaced { pod, .. } => (Tone::Normal, format!("{pod} replaced")),
         EventKind::PodStarted { pod, node } => (
             Tone::Normal,
             match node {
-                Some(node) => format!("{pod} runs on {node}"),
-                None => format!("{pod} runs"),
+                Some(node) => format!("{pod} is running on node {node}"),
+                None => format!("{pod} is running"),
             },
         ),
         EventKind::NodeUnsealed { pod, version } => (
@@ -125,8 +137,8 @@ pub fn event(event: &EventKind, look: Look) -> Option<(Tone, String)> {
                 None => format!("{pod} unsealed"),
             },
         ),
-        EventKind::PodReady { pod } => (Tone::Normal, format!("{pod} Ready")),
-        EventKind::PodUnready { pod } => (Tone::Notice, format!("{pod} no longer Ready")),
+        EventKind::PodReady { pod } => (Tone::Normal, format!("{pod} is Ready")),
+        EventKind::PodUnready { pod } => (Tone::Notice, format!("{pod} is no longer Ready")),
         EventKind::NodeCaughtUp { pod, applied } => {
             (Tone::Normal, format!("{pod} caught up at index {applied}"))
         }
@@ -153,13 +165,13 @@ pub fn event(event: &EventKind, look: Look) -> Option<(Tone, String)> {
             (Tone::Good, format!("{what} passed in {}", seconds(*ms)))
         }
         EventKind::Warning { message } => (Tone::Notice, format!("warning: {message}")),
-        EventKind::Typed { command } => (Tone::Strong, format!("typed: {command}")),
+        EventKind::Typed { command } => (Tone::Strong, format!("command: {command}")),
         EventKind::FaultStruck {
             message, missed, ..
         } => (
             Tone::Notice,
             match missed {
-                Some(why) => format!("fault: {message}; nothing came of it: {why}"),
+                Some(why) => format!("fault: {message}; it had no effect: {why}"),
                 None => format!("fault: {message}"),
             },
         ),
@@ -169,11 +181,11 @@ pub fn event(event: &EventKind, look: Look) -> Option<(Tone, String)> {
         } => {
             let mut text = format!("{why}: stopping at the next safe point");
             if !until.is_empty() {
-                text = format!("{text}; until then: {}", blockers(until));
+                text = format!("{text}; waiting: {}", blockers(until));
             }
             (
                 Tone::Notice,
-                text + "; Ctrl-C, twice if need be, exits at once",
+                text + "; to exit immediately, press Ctrl-C (twice if necessary)",
             )
         }
         EventKind::Halted { halt, .. } => (
@@ -207,7 +219,7 @@ pub fn status(event: &EventKind) -> Option<String> {
             left_s,
             blockers: waits,
         } => Some(going_on(*waiting_s, *left_s, waits)),
-        EventKind::ActionStarted { action } => Some(action.to_string()),
+        EventKind::ActionStarted { action } => Some(label(action, false)),
         EventKind::SnapshotProgress { bytes: size } => Some(format!("snapshot, {}", bytes(*size))),
         EventKind::Stopping { .. } => Some("stopping at the next safe point".to_owned()),
         _ => None,
@@ -218,7 +230,7 @@ pub fn status(event: &EventKind) -> Option<String> {
 fn going_on(waiting_s: u64, left_s: Option<u64>, waits: &[Blocker]) -> String {
     let waits = blockers(waits);
     match left_s {
-        Some(left) => format!("{waits} (for {waiting_s} s, {left} s more at most)"),
+        Some(left) => format!("{waits} (for {waiting_s} s, timeout in {left} s)"),
         None => format!("{waits} (for {waiting_s} s)"),
     }
 }
@@ -242,7 +254,7 @@ pub fn spent(timings: &PodTimings) -> String {
         ("terminate", timings.terminate_ms),
         ("start", timings.start_ms),
         ("catch up", timings.catch_up_ms),
-        ("own", timings.own_ms),
+        ("baoctl", timings.own_ms),
     ];
     let parts: Vec<String> = parts
         .iter()

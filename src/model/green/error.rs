@@ -5,10 +5,10 @@
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum GreenError {
     /// The configuration has no storage stanza for raft, or several.
-    #[error("the configuration has not exactly one storage \"raft\" stanza")]
+    #[error("the configuration must have exactly one storage \"raft\" stanza")]
     Storage,
     /// A line of that stanza is none the operator writes.
-    #[error("line {line} of the configuration is not in the operator's form")]
+    #[error("line {line} of the configuration is not in the format that the operator generates")]
     Line {
         /// Its number, from 1.
         line: usize,
@@ -17,9 +17,9 @@ pub enum GreenError {
     #[error("the configuration already has {0}")]
     Present(&'static str),
     /// No node is joined by the cluster's label alone.
-    #[error("the configuration joins no nodes by the label of the cluster alone")]
+    #[error("the configuration has no auto_join that selects servers by the cluster label alone")]
     Join,
     /// The StatefulSet lacks a part, or has another there.
-    #[error("the statefulset has not what is expected at {0}")]
+    #[error("the StatefulSet has a missing or unexpected value at {0}")]
     Set(&'static str),
 }

@@ -129,63 +129,63 @@ const SETS: &str = "statefulsets";
 const ACCOUNTS: &str = "serviceaccounts";
 const TOKENS: &str = "serviceaccounts/token";
 const CLAIMS: &str = "persistentvolumeclaims";
-const MAKE_COLOUR: &str = "to make and remove a colour";
-const HOOK_JOB: &str = "the pre-promotion hook";
-const EXPLAIN: &str = "to explain a pod that fails";
-const CLIENTS: &str = "where clients are sent";
-const ONE_DRIVER: &str = "one driver at a time";
+const MAKE_COLOUR: &str = "to create and delete the blue and green resources";
+const HOOK_JOB: &str = "to run the pre-promotion hook";
+const EXPLAIN: &str = "to diagnose a failing pod";
+const CLIENTS: &str = "to check where client traffic goes";
+const ONE_DRIVER: &str = "to allow only one baoctl process at a time";
 
 /// All of them, in the order in which they are shown.
 #[rustfmt::skip] // One row a line.
 pub const NEEDS: &[Need] = &[
-    any(OPENBAO, CLUSTERS, &["get"], ALL, "the resource").of(Object::Cluster),
-    any(OPENBAO, CLUSTERS, &["patch"], CHANGES, "the resource").of(Object::Cluster).only(&[Operated]),
-    any(OPENBAO, STATUS, &["patch"], UPGRADES, "the checkpoint").of(Object::Cluster).only(&[Operated]),
-    any(OPENBAO, CLUSTERS, &["list", "watch"], UPGRADES, "to see changes").only(&[Operated]),
-    any("apps", SETS, &["get", "list"], LOOKS, "to see the workload"),
-    any("apps", SETS, &["watch"], UPGRADES, "to see the workload"),
-    any("apps", SETS, &["patch"], UPGRADES, "partition and template")
+    any(OPENBAO, CLUSTERS, &["get"], ALL, "to read the OpenBaoCluster").of(Object::Cluster),
+    any(OPENBAO, CLUSTERS, &["patch"], CHANGES, "to update the OpenBaoCluster").of(Object::Cluster).only(&[Operated]),
+    any(OPENBAO, STATUS, &["patch"], UPGRADES, "to save progress in the status").of(Object::Cluster).only(&[Operated]),
+    any(OPENBAO, CLUSTERS, &["list", "watch"], UPGRADES, "to watch for changes").only(&[Operated]),
+    any("apps", SETS, &["get", "list"], LOOKS, "to read the StatefulSets"),
+    any("apps", SETS, &["watch"], UPGRADES, "to read the StatefulSets"),
+    any("apps", SETS, &["patch"], UPGRADES, "to set the update strategy and the pod template")
         .only(&[Operated, OwnWrites, Releases]),
     any("apps", SETS, &["patch"], UPGRADES, "for --set-image").only(&[SetsImage]),
     any("apps", SETS, &["create", "delete"], COLOURS, MAKE_COLOUR).only(&[OwnWrites]),
-    any("apps", "statefulsets/scale", &["patch"], COLOURS, "to stop a colour"),
-    any("", "pods", &["get", "list"], LOOKS, "to see the pods"),
-    any("", "pods", &["watch"], UPGRADES, "to see the pods"),
+    any("apps", "statefulsets/scale", &["patch"], COLOURS, "to scale the blue or green StatefulSet"),
+    any("", "pods", &["get", "list"], LOOKS, "to read the pods"),
+    any("", "pods", &["watch"], UPGRADES, "to read the pods"),
     any("", "pods/log", &["get"], LOOKS, EXPLAIN),
     any("", "events", &["list"], LOOKS, EXPLAIN),
-    any("", "pods/eviction", &["create"], UPGRADES, "to release a pod").only(&[Releases]),
+    any("", "pods/eviction", &["create"], UPGRADES, "to evict a pod").only(&[Releases]),
     any("", "pods", &["delete"], UPGRADES, "for --allow-downtime with one or two replicas").only(&[DeletesPods]),
     // WebSocket streams begin with GET; newer servers ask for create too
     // (kubernetes#134577).
-    any("", "pods/portforward", &["get", "create"], LOOKS, "to reach the nodes")
+    any("", "pods/portforward", &["get", "create"], LOOKS, "to connect to the OpenBao servers")
         .only(&[PortForward]),
-    any("policy", "poddisruptionbudgets", &["list"], LOOKS, "the disruption budget"),
-    any("policy", "poddisruptionbudgets", &["watch"], UPGRADES, "the disruption budget"),
-    any("batch", "jobs", &["list"], LOOKS, "the operator's Jobs"),
-    any("batch", "jobs", &["watch"], UPGRADES, "the operator's Jobs"),
+    any("policy", "poddisruptionbudgets", &["list"], LOOKS, "to check the disruption budget"),
+    any("policy", "poddisruptionbudgets", &["watch"], UPGRADES, "to check the disruption budget"),
+    any("batch", "jobs", &["list"], LOOKS, "to check for running operator Jobs"),
+    any("batch", "jobs", &["watch"], UPGRADES, "to check for running operator Jobs"),
     any("batch", "jobs", &["get"], COLOURS, HOOK_JOB).only(&[Hook]),
     any("batch", "jobs", &["create", "delete"], COLOURS, HOOK_JOB).only(&[Hook, OwnWrites]),
-    any("batch", "jobs", &["get", "create", "delete"], UPGRADES, "the executor Job")
+    any("batch", "jobs", &["get", "create", "delete"], UPGRADES, "to run the executor Job")
         .only(&[StepDownJob, OwnWrites]),
-    any("", "configmaps", &["get"], UPGRADES, "seal and storage").of(Object::Config),
-    any("", "configmaps", &["get"], &[Status], "seal and storage").of(Object::Config).only(&[OnTheLease]),
-    any("", "configmaps", &["get"], COLOURS, "a colour's configuration"),
+    any("", "configmaps", &["get"], UPGRADES, "to read the seal and storage configuration").of(Object::Config),
+    any("", "configmaps", &["get"], &[Status], "to read the seal and storage configuration").of(Object::Config).only(&[OnTheLease]),
+    any("", "configmaps", &["get"], COLOURS, "to read the blue and green configuration"),
     any("", "configmaps", &["create", "patch", "delete"], COLOURS, MAKE_COLOUR).only(&[OwnWrites]),
-    any("", "secrets", &["get"], LOOKS, "the nodes' CA").of(Object::TlsCa).only(&[CaFromSecret]),
-    any("", ACCOUNTS, &["get"], LOOKS, "the login's account").only(&[Login]),
-    any("", ACCOUNTS, &["create"], UPGRADES, "the login's account").only(&[Login]),
-    any("", TOKENS, &["create"], LOOKS, "the login").of(Object::UpgradeAccount).only(&[Login]),
+    any("", "secrets", &["get"], LOOKS, "to read the CA certificate of the servers").of(Object::TlsCa).only(&[CaFromSecret]),
+    any("", ACCOUNTS, &["get"], LOOKS, "to read the ServiceAccount used to log in").only(&[Login]),
+    any("", ACCOUNTS, &["create"], UPGRADES, "to create the ServiceAccount used to log in").only(&[Login]),
+    any("", TOKENS, &["create"], LOOKS, "to request a token for the login").of(Object::UpgradeAccount).only(&[Login]),
     any("", "services", &["get"], FRONT, CLIENTS),
-    any("", "services", &["patch"], COLOURS, "to move the clients").only(&[OwnWrites]),
+    any("", "services", &["patch"], COLOURS, "to switch client traffic").only(&[OwnWrites]),
     any("discovery.k8s.io", "endpointslices", &["list"], FRONT, CLIENTS),
     any("", "services", &["list"], UPGRADES, CLIENTS),
     any("discovery.k8s.io", "endpointslices", &["list"], UPGRADES, CLIENTS),
-    any("", CLAIMS, &["list"], UPGRADES, "to see that no volume goes with its pod"),
-    any("", CLAIMS, &["delete"], COLOURS, "the volumes of a colour"),
-    any("", "resourcequotas", &["list"], COLOURS, "room for green"),
+    any("", CLAIMS, &["list"], UPGRADES, "to check that no volume is deleted with its pod"),
+    any("", CLAIMS, &["delete"], COLOURS, "to delete the blue or green volumes"),
+    any("", "resourcequotas", &["list"], COLOURS, "to check the quota for green"),
     any("coordination.k8s.io", "leases", &["get"], ALL, ONE_DRIVER),
     any("coordination.k8s.io", "leases", &["create", "update"], UPGRADES, ONE_DRIVER),
-    any("coordination.k8s.io", "leases", &["create", "update"], PAUSES, "the pause").only(&[OnTheLease]),
-    any("apps", SETS, &["get"], PAUSES, "to see the workload").only(&[OnTheLease]),
-    any("", "pods", &["list"], PAUSES, "to see the pods").only(&[OnTheLease]),
+    any("coordination.k8s.io", "leases", &["create", "update"], PAUSES, "to request a pause").only(&[OnTheLease]),
+    any("apps", SETS, &["get"], PAUSES, "to read the StatefulSets").only(&[OnTheLease]),
+    any("", "pods", &["list"], PAUSES, "to read the pods").only(&[OnTheLease]),
 ];

@@ -38,12 +38,12 @@ const fn need(
 #[rustfmt::skip] // One row a line.
 pub const PATHS: &[PathNeed] = &[
     need("sys/step-down", &["update", "sudo"], UPGRADES, "to make the leader step down"),
-    need("sys/storage/raft/autopilot/state", &["read"], LOOKS, "who votes, and who is behind"),
-    need("sys/storage/raft/configuration", &["read"], COLOURS, "who votes, of each colour"),
+    need("sys/storage/raft/autopilot/state", &["read"], LOOKS, "to read the voters and their replication lag"),
+    need("sys/storage/raft/configuration", &["read"], COLOURS, "to read the blue and green voters"),
     need("sys/storage/raft/snapshot", &["read"], UPGRADES, "for --snapshot"),
-    need("sys/storage/raft/promote", &["update"], COLOURS, "to give green its votes"),
-    need("sys/storage/raft/demote", &["update"], COLOURS, "to take blue's votes"),
-    need("sys/storage/raft/remove-peer", &["update"], COLOURS, "to remove a colour"),
+    need("sys/storage/raft/promote", &["update"], COLOURS, "to promote servers to voters"),
+    need("sys/storage/raft/demote", &["update"], COLOURS, "to demote servers to non-voters"),
+    need("sys/storage/raft/remove-peer", &["update"], COLOURS, "to remove blue or green from the Raft configuration"),
 ];
 
 /// The reads that find mounts which the target version cannot serve. Preflight warns
@@ -54,19 +54,19 @@ pub(crate) const MOUNT_READS: &[PathNeed] = &[
     need("sys/mounts", &["read"], UPGRADES, "to find secrets engines that the new version lacks"),
     need("sys/plugins/catalog", &["read"], UPGRADES, "to find plugins that replace them"),
     need("sys/namespaces", &["list"], UPGRADES, "to repeat these checks in each namespace"),
-    need("+/sys/auth", &["read"], UPGRADES, "the auth methods of a namespace"),
-    need("+/sys/mounts", &["read"], UPGRADES, "the secrets engines of a namespace"),
+    need("+/sys/auth", &["read"], UPGRADES, "to list the auth methods of a namespace"),
+    need("+/sys/mounts", &["read"], UPGRADES, "to list the secrets engines of a namespace"),
     need("+/sys/namespaces", &["list"], UPGRADES, "to detect nested namespaces"),
 ];
 
 /// What OpenBao's policy `default` grants too, which a role may go without.
 #[rustfmt::skip] // One row a line.
 pub const BY_DEFAULT: &[PathNeed] = &[
-    need("auth/token/lookup-self", &["read"], LOOKS, "how long the token lasts"),
-    need("auth/token/renew-self", &["update"], LOOKS, "to keep the token"),
-    need("auth/token/revoke-self", &["update"], LOOKS, "to leave no token behind"),
-    need("sys/capabilities-self", &["update"], LOOKS, "what the token may do"),
-    need("sys/wrapping/wrap", &["update"], UPGRADES, "an entry that changes nothing"),
+    need("auth/token/lookup-self", &["read"], LOOKS, "to read the token's TTL"),
+    need("auth/token/renew-self", &["update"], LOOKS, "to renew the token"),
+    need("auth/token/revoke-self", &["update"], LOOKS, "to revoke the token on exit"),
+    need("sys/capabilities-self", &["update"], LOOKS, "to check the token's capabilities"),
+    need("sys/wrapping/wrap", &["update"], UPGRADES, "to commit a Raft entry that changes no data"),
 ];
 
 /// The line of a policy that grants what is needed on a path.

@@ -116,13 +116,13 @@ impl Role {
                 Some(namespace.to_owned()),
                 "serviceaccounts",
                 vec![name.to_owned()],
-                "to send what the admission lock guards as the operator",
+                "to impersonate the operator for writes that its admission policy restricts",
             ),
             role(
                 None,
                 "groups",
                 operator_groups(namespace).into(),
-                "the groups of the operator's account, named beside it",
+                "to impersonate the groups of the operator's ServiceAccount",
             ),
         ]
     }

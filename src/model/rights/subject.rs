@@ -26,7 +26,7 @@ impl FromStr for Subject {
     /// `user:NAME`, `group:NAME`, `serviceaccount:NAME` or, as kubectl has it,
     /// `serviceaccount:NAMESPACE:NAME`.
     fn from_str(text: &str) -> Result<Self, String> {
-        const FORMS: &str = "write user:NAME, group:NAME or serviceaccount:[NAMESPACE:]NAME";
+        const FORMS: &str = "expected user:NAME, group:NAME or serviceaccount:[NAMESPACE:]NAME";
         let (kind, name) = text.split_once(':').ok_or(FORMS)?;
         if name.is_empty() {
             return Err(FORMS.to_owned());

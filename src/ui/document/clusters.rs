@@ -105,7 +105,9 @@ impl ClusterSummary {
                 let upgrade = cluster.operator_upgrade();
                 summary.unfinished = upgrade.and_then(|to| begun(to.to_owned(), "operator"));
             }
-            Fact::Unknown(why) => summary.unreadable = Some(format!("baoctl's record: {why}")),
+            Fact::Unknown(why) => {
+                summary.unreadable = Some(format!("cannot read the run record: {why}"))
+            }
         }
         summary
     }

@@ -149,6 +149,6 @@ fn state(pod: &Pod, health: Option<&Health>) -> String {
         ContainerState::Absent => "pending".to_owned(),
         ContainerState::Waiting { reason, .. } => reason.clone(),
         ContainerState::Running { .. } => "running, not Ready".to_owned(),
-        ContainerState::Terminated { exit_code, .. } => format!("exited with {exit_code}"),
+        ContainerState::Terminated { exit_code, .. } => format!("exited with code {exit_code}"),
     }
 }

@@ -236,11 +236,11 @@ impl UpgradeStatus {
                     view.operator_upgrade = cluster.operator_upgrade().map(str::to_owned);
                 }
             }
-            Fact::Unknown(why) => view.unseen("the resource", why),
+            Fact::Unknown(why) => view.unseen("the cluster resource", why),
         }
         match lease_holder {
             Fact::Known(holder) => view.lease_holder.clone_from(holder),
-            Fact::Unknown(why) => view.unseen("the lease", why),
+            Fact::Unknown(why) => view.unseen("the Lease", why),
         }
         if let Fact::Unknown(why) = &observed.voters {
             view.unseen("the voters' StatefulSet", why);
@@ -252,8 +252,8 @@ impl UpgradeStatus {
         view.template = template(observed);
         if !observed.knows_the_template() {
             view.unseen(
-                "which pods are behind the template",
-                "it was changed just now",
+                "which pods are outdated",
+                "the pod template has just changed",
             );
         }
         view.pods = pods(observed);

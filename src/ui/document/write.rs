@@ -81,6 +81,7 @@ mod tests {
             leader: Some(PodName("1.0".into())),
             leader_moves: 1,
             steps: vec![PlanStep {
+                internal: false,
                 text: "replace".into(),
                 writes: None,
                 pod: Some(PodName("prod-2".into())),

@@ -75,7 +75,7 @@ impl LiveView {
         } else if self.waits.for_s >= LONG {
             "waiting"
         } else {
-            "on course"
+            "on track"
         }
     }
 
@@ -123,10 +123,10 @@ impl LiveView {
     fn cluster_line(&self) -> String {
         let health = self.health.as_ref().map(ClusterHealth::lines);
         let health = health.and_then(|lines| lines.into_iter().next());
-        let health = health.unwrap_or_else(|| "not seen yet".to_owned());
+        let health = health.unwrap_or_else(|| "cluster not observed yet".to_owned());
         match self.no_return {
             NoReturn::Never => health,
-            NoReturn::Ahead => format!("{health}; can go back"),
+            NoReturn::Ahead => format!("{health}; rollback is possible"),
             NoReturn::Passed => format!("{health}; past the point of no return"),
         }
     }
@@ -138,7 +138,7 @@ impl LiveView {
         match (waits.for_s, waits.left_s) {
             (0, _) => what.into_owned(),
             (spent, None) => format!("for {spent} s: {what}"),
-            (spent, Some(left)) => format!("for {spent} s, {left} s more at most: {what}"),
+            (spent, Some(left)) => format!("for {spent} s, timeout in {left} s: {what}"),
         }
     }
 }

@@ -102,7 +102,7 @@ impl LiveView {
                     _ => {}
                 }
                 self.waits = Waits {
-                    what: action.to_string(),
+                    what: super::act_wording::label(action, false),
                     ..Waits::default()
                 };
             }
@@ -186,7 +186,7 @@ fn of_pod(blocker: &Blocker) -> Option<String> {
         Blocker::NotCaughtUp {
             applied, wanted, ..
         } if applied < wanted => Some(format!("{} entries behind", wanted - applied)),
-        Blocker::NotCaughtUp { readings, .. } => Some(format!("in step, check {readings} of 2")),
+        Blocker::NotCaughtUp { readings, .. } => Some(format!("in sync, check {readings} of 2")),
         Blocker::NodeSealed { .. } => Some("sealed".to_owned()),
         Blocker::NodeEmpty { .. } => Some("empty".to_owned()),
         _ => None,

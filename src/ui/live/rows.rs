@@ -81,7 +81,7 @@ impl LiveView {
         let awaited = self.waits.pods.iter().find(|(name, _)| name == pod);
         let role = match health {
             Some(health) if health.leader.as_ref() == Some(pod) => "leader",
-            Some(health) if health.without_vote.contains(pod) => "no vote",
+            Some(health) if health.without_vote.contains(pod) => "non-voter",
             _ if version.is_some() => "standby",
             _ => "",
         };
