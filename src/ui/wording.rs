@@ -168,13 +168,18 @@ pub fn event(event: &EventKind, look: Look) -> Option<(Tone, String)> {
         EventKind::Typed { command } => (Tone::Strong, format!("command: {command}")),
         EventKind::FaultStruck {
             message, missed, ..
-        } => (
-            Tone::Notice,
-            match missed {
+        } => {
+            let message = if verbose {
+                message.as_str()
+            } else {
+                without_fault_ids(message)
+            };
+            let text = match missed {
                 Some(why) => format!("fault: {message}; it had no effect: {why}"),
                 None => format!("fault: {message}"),
-            },
-        ),
+            };
+            (Tone::Notice, text)
+        }
         EventKind::Stopping {
             why,
             blockers: until,
@@ -293,4 +298,16 @@ pub fn names(pods: &[PodName]) -> String {
         .map(PodName::as_str)
         .collect::<Vec<_>>()
         .join(", ")
+}
+
+/// The description of a fault without its leading IDs, such as `F25/F36`.
+fn without_fault_ids(message: &str) -> &str {
+    let is_id = |id: &str| {
+        id.strip_prefix('F')
+            .is_some_and(|number| number.starts_with(|c: char| c.is_ascii_digit()))
+    };
+    match message.split_once(' ') {
+        Some((ids, rest)) if ids.split('/').all(is_id) => rest,
+        _ => message,
+    }
 }
