@@ -143,7 +143,7 @@ impl From<PromptError> for Error {
         let needs_terminal = matches!(error, PromptError::NeedsTerminal);
         let error = Self::new(ExitCode::Declined, error.to_string()).because(error);
         if needs_terminal {
-            error.hint("read the plan with --dry-run, then add --yes")
+            error.hint("Review the plan with --dry-run, then pass --yes")
         } else {
             error
         }
@@ -152,7 +152,11 @@ impl From<PromptError> for Error {
 
 impl From<io::Error> for Error {
     fn from(error: io::Error) -> Self {
-        Self::new(ExitCode::Unexpected, "output or file access failed").because(error)
+        Self::new(
+            ExitCode::Unexpected,
+            "could not write the output or access a file",
+        )
+        .because(error)
     }
 }
 

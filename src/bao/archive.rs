@@ -22,31 +22,31 @@ use crate::bao::wire::{clean, parse};
 #[derive(Debug, thiserror::Error)]
 pub enum ArchiveError {
     /// The file could not be read.
-    #[error("the file cannot be read: {0}")]
+    #[error("cannot read the file: {0}")]
     File(#[source] io::Error),
     /// The gzip stream is broken or ends early.
-    #[error("not a whole gzip stream: {0}")]
+    #[error("the gzip stream is corrupt or truncated: {0}")]
     Gzip(String),
     /// There is something after the end.
-    #[error("there are bytes after its end")]
+    #[error("the archive has trailing data")]
     Trailing,
     /// The tar ends without its end marker.
-    #[error("the tar in it has no end")]
+    #[error("the tar archive has no end marker")]
     NoEnd,
     /// A tar header is broken.
-    #[error("a member's header is broken: {0}")]
+    #[error("a tar header is invalid: {0}")]
     Header(String),
     /// A member that does not belong there.
-    #[error("unexpected member {0:?}")]
+    #[error("the archive contains the unexpected entry {0:?}")]
     Unexpected(String),
     /// A member came twice.
-    #[error("member {0} is there twice")]
+    #[error("the archive contains {0} twice")]
     Repeated(Member),
     /// A member is not there.
-    #[error("member {0} is missing")]
+    #[error("the archive does not contain {0}")]
     Missing(Member),
     /// A member is longer than its kind ever is.
-    #[error("{} has {size} bytes", member.map_or("an extended header", Member::name))]
+    #[error("{} is too large ({size} bytes)", member.map_or("an extended header", Member::name))]
     TooLong {
         /// Which; `None` for a tar extended header.
         member: Option<Member>,
@@ -54,16 +54,16 @@ pub enum ArchiveError {
         size: u64,
     },
     /// `meta.json` cannot be read.
-    #[error("meta.json is {0}")]
+    #[error("cannot parse meta.json: {0}")]
     Meta(String),
     /// `SHA256SUMS` cannot be read.
     #[error("SHA256SUMS does not list exactly meta.json and state.bin")]
     Sums,
     /// A digest differs.
-    #[error("the digest of {0} is not the listed one")]
+    #[error("the checksum of {0} does not match SHA256SUMS")]
     Digest(Member),
     /// `state.bin` has another length than `meta.json` says.
-    #[error("state.bin has {found} bytes where meta.json says {expected}")]
+    #[error("state.bin has {found} bytes, but meta.json specifies {expected}")]
     Size {
         /// By `meta.json`.
         expected: u64,
@@ -387,7 +387,9 @@ impl Members {
         let header = Header::from_byte_slice(block);
         let broken = |error: io::Error| ArchiveError::Header(clean(&error.to_string()));
         if header.cksum().map_err(broken)? != checksum(block) {
-            return Err(ArchiveError::Header("its checksum is wrong".to_owned()));
+            return Err(ArchiveError::Header(
+                "its checksum does not match".to_owned(),
+            ));
         }
         let size = header.entry_size().map_err(broken)?;
         let (member, size) = match header.entry_type() {
@@ -506,10 +508,14 @@ fn pax_size(records: &[u8]) -> Result<u64, ArchiveError> {
         match (record.key(), record.value()) {
             (Ok("size"), Ok(value)) => size = value.parse().ok(),
             (Ok("mtime" | "atime" | "ctime"), _) => {}
-            _ => return Err(ArchiveError::Header("an extended header".to_owned())),
+            _ => {
+                return Err(ArchiveError::Header(
+                    "an extended header has an unsupported field".to_owned(),
+                ));
+            }
         }
     }
-    size.ok_or_else(|| ArchiveError::Header("an extended header without a size".to_owned()))
+    size.ok_or_else(|| ArchiveError::Header("an extended header has no size".to_owned()))
 }
 
 /// Bytes as lower-case hex.

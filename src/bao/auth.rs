@@ -206,9 +206,9 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
                 Ok(answer) if answer.status().is_success() => {}
                 Ok(answer) => {
                     let error = refusal(answer.status(), answer.body());
-                    tracing::debug!("token not revoked: {error}");
+                    tracing::debug!("could not revoke the token: {error}");
                 }
-                Err(error) => tracing::debug!("token not revoked: {error}"),
+                Err(error) => tracing::debug!("could not revoke the token: {error}"),
             }
         }
     }
@@ -223,7 +223,8 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
                 .await
                 .map_err(|error| match error {
                     PortError::Forbidden(_) => PortError::Forbidden(format!(
-                        "the token ({source}) is not valid, has ended, or may not look itself up"
+                        "the token ({source}) is invalid, has expired, or lacks permission to \
+                         look itself up"
                     )),
                     error => error,
                 })?,
@@ -238,7 +239,7 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         };
         if session.policies.iter().any(|policy| policy == "root") {
             return Err(PortError::Forbidden(
-                "the token is a root token, which is never used: give one with the upgrade policy"
+                "baoctl does not accept a root token; use a token with the upgrade policy"
                     .to_owned(),
             ));
         }
@@ -267,7 +268,9 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
             .filter(|auth| !auth.client_token.is_empty())
             .ok_or_else(|| {
                 PortError::Forbidden(
-                    "the login gave no token; is a second factor asked for?".into(),
+                    "the login returned no token; check whether it requires multi-factor \
+                     authentication"
+                        .into(),
                 )
             })?;
         let ttl = Duration::from_secs(auth.lease_duration);

@@ -100,8 +100,11 @@ impl Call {
             request = request.header(NO_FORWARDING, HeaderValue::from_static("1"));
         }
         if let Some(token) = token {
-            let mut value = HeaderValue::from_str(token.expose_secret())
-                .map_err(|_| PortError::Invalid("the token is no header value".to_owned()))?;
+            let mut value = HeaderValue::from_str(token.expose_secret()).map_err(|_| {
+                PortError::Invalid(
+                    "the token contains characters that are not valid in an HTTP header".to_owned(),
+                )
+            })?;
             value.set_sensitive(true);
             request = request.header(TOKEN, value);
         }
@@ -225,7 +228,7 @@ pub(super) fn refusal(status: StatusCode, body: &[u8]) -> PortError {
         _ if status.is_redirection() => not_active(),
         StatusCode::FORBIDDEN if text.is_empty() => PortError::Forbidden(described),
         StatusCode::FORBIDDEN => PortError::Forbidden(text),
-        StatusCode::NOT_FOUND => PortError::NotFound("the path".to_owned()),
+        StatusCode::NOT_FOUND => PortError::NotFound("the API path".to_owned()),
         StatusCode::TOO_MANY_REQUESTS => PortError::TooManyRequests(described),
         _ if status.is_client_error() => PortError::Invalid(described),
         _ if status.is_server_error() && says(&HALF_WAY) => PortError::NoAnswer(described),
@@ -237,7 +240,7 @@ pub(super) fn refusal(status: StatusCode, body: &[u8]) -> PortError {
 /// The node asked is not, or no longer, the active one.
 pub(super) fn not_active() -> PortError {
     PortError::Conflict {
-        what: "the active node".to_owned(),
+        what: "the active server".to_owned(),
     }
 }
 

@@ -53,7 +53,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         // Accepted, and never answered: the node shuts its own raft down (O11).
         if change == Change::Remove && leader.pod.name == *id {
             return Err(PortError::Invalid(format!(
-                "{id} leads, and would not survive its removal"
+                "cannot remove {id} because it is the leader, and the removal would shut it down"
             )));
         }
         let body = ChangeRequest {

@@ -48,10 +48,10 @@ pub struct Identity {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NoIdentity {
     /// The certificate is no PEM.
-    #[error("the certificate cannot be read")]
+    #[error("cannot parse the certificate")]
     Certificate,
     /// The key is no PEM, or of no kind that is known.
-    #[error("the key cannot be read: an unencrypted PEM key is expected")]
+    #[error("cannot parse the key: expected an unencrypted PEM key")]
     Key,
 }
 
@@ -110,9 +110,7 @@ impl Security {
             None => config.with_no_client_auth(),
             Some(Identity { chain, key }) => {
                 config.with_client_auth_cert(chain, key).map_err(|_| {
-                    PortError::Invalid(
-                        "the client certificate and its key do not belong together".to_owned(),
-                    )
+                    PortError::Invalid("the client certificate does not match its key".to_owned())
                 })?
             }
         };

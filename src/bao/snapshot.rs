@@ -63,7 +63,7 @@ impl Drop for Partial {
         let (done, removed) = mpsc::channel();
         thread::spawn(move || {
             if let Err(error) = fs::remove_file(&path) {
-                tracing::warn!("{} not removed: {error}", path.display());
+                tracing::warn!("could not remove {}: {error}", path.display());
             }
             // Nobody may be left to hear it.
             let _ = done.send(());
@@ -84,7 +84,7 @@ impl Partial {
             let path = self.path.display();
             let seconds = CHUNK.as_secs();
             return Err(PortError::Other(format!(
-                "{path}: the disk has not answered for {seconds} s"
+                "cannot write {path}: the disk has not responded for {seconds} s"
             )));
         };
         written.map_err(|error| failed(&self.path, &error))
@@ -163,7 +163,7 @@ fn lock(file: &File, path: &Path) -> Result<(), PortError> {
 
 fn in_the_way(path: &Path) -> PortError {
     PortError::Invalid(format!(
-        "{} is in the way: another download is at work on it, or it is no file",
+        "cannot use {}: another download is writing to it, or it is not a regular file",
         path.display()
     ))
 }
@@ -213,10 +213,10 @@ pub(super) async fn save(
     let verified = partial
         .verified(clock)
         .await
-        .map_err(|error| PortError::Other(format!("the snapshot is not whole: {error}")))?;
+        .map_err(|error| PortError::Other(format!("the snapshot failed verification: {error}")))?;
     if verified.index < at_least {
         return Err(PortError::Other(format!(
-            "the snapshot ends at raft index {}, before {at_least}",
+            "the snapshot ends at Raft index {}, but must reach at least {at_least}",
             verified.index
         )));
     }
@@ -283,7 +283,9 @@ async fn keep(partial: &mut Partial, clock: &impl Clock) -> Result<(), PortError
 async fn sync(file: File, clock: &impl Clock) -> io::Result<()> {
     let synced = clock.beside(move || file.sync_all());
     within_or(clock, SYNCED, async { synced.await.flatten() }, |why| {
-        Err(io::Error::other(format!("the disk does not answer: {why}")))
+        Err(io::Error::other(format!(
+            "the disk is not responding: {why}"
+        )))
     })
     .await
 }
@@ -303,7 +305,7 @@ pub(super) async fn short(mut chunks: Chunks) -> Result<Vec<u8>, PortError> {
 fn refuse_existing(file: &Path) -> Result<(), PortError> {
     match fs::symlink_metadata(file) {
         Ok(_) => Err(PortError::Invalid(format!(
-            "{} exists and is not overwritten without --force",
+            "{} already exists; pass --force to overwrite it",
             file.display()
         ))),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),

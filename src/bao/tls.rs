@@ -110,7 +110,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
     async fn connect(&self, pod: &Pod) -> Result<Connection, PortError> {
         let now = self.clock.monotonic();
         if let Some(why) = self.connections.reason_not_to_dial(&pod.pod, now) {
-            return Err(PortError::NoAnswer(format!("not dialled again yet: {why}")));
+            return Err(PortError::NoAnswer(format!("waiting to reconnect: {why}")));
         }
         let earlier = self.connections.take_dialling(&pod.pod);
         let patience = earlier.as_ref().map(|_| connections::AGAIN);
@@ -135,11 +135,14 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         match waited {
             Some(connected) => self.connected(attempt, connected),
             None if age >= connections::LONGEST => {
-                let why = format!("no connection within {} s", connections::LONGEST.as_secs());
+                let why = format!(
+                    "the connection timed out after {} s",
+                    connections::LONGEST.as_secs()
+                );
                 self.connected(attempt, Err(PortError::NoAnswer(why)))
             }
             None => Err(PortError::NoAnswer(format!(
-                "not connected yet, for {:.1} s",
+                "still connecting after {:.1} s",
                 age.as_secs_f32()
             ))),
         }
@@ -208,8 +211,11 @@ impl<D: Dial + 'static, C: Clock> Transport for TlsTransport<D, C> {
         let _asking = turn.lock().await;
         let (response, connection) = self.exchange(pod, request).await?;
         let (head, body) = response.into_parts();
-        let too_long =
-            || PortError::Other(format!("an answer of more than {LARGEST_ANSWER} bytes"));
+        let too_long = || {
+            PortError::Other(format!(
+                "the response is larger than {LARGEST_ANSWER} bytes"
+            ))
+        };
         if body.size_hint().lower() > LARGEST_ANSWER as u64 {
             return Err(too_long());
         }
@@ -245,7 +251,9 @@ impl<D: Dial + 'static, C: Clock> Transport for TlsTransport<D, C> {
         pods: &[PodName],
     ) -> Result<ServerCertificate, PortError> {
         let Some(connector) = &self.connector else {
-            return Err(PortError::Other("its listener has no TLS".to_owned()));
+            return Err(PortError::Other(
+                "the server's listener does not use TLS".to_owned(),
+            ));
         };
         // All of them are asked for by one name, which this one has.
         let pods = if connector.server_name.is_some() {
@@ -263,7 +271,7 @@ impl<D: Dial + 'static, C: Clock> Transport for TlsTransport<D, C> {
         self.connections.put(&pod.pod, connection);
         presented
             .and_then(|certificate| certificate::read(&certificate, pods, &self.names))
-            .ok_or_else(|| PortError::Other("its certificate cannot be read".to_owned()))
+            .ok_or_else(|| PortError::Other("cannot parse the server's certificate".to_owned()))
     }
 }
 
@@ -347,7 +355,7 @@ async fn over<S: Stream + 'static>(
         .map_err(|error| lost(&error))?;
     let driver = tokio::spawn(async move {
         if let Err(error) = connection.await {
-            tracing::debug!("connection ended: {}", chain(&error));
+            tracing::debug!("the connection closed: {}", chain(&error));
         }
     });
     Ok(Connection::new(sender, certificate, driver))
@@ -365,17 +373,20 @@ fn no_tls(error: &io::Error) -> PortError {
                 CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. }
             );
             let way = if of_another_name {
-                "; one that all servers share is accepted by its name: --tls-server-name NAME"
+                "; if all servers share one certificate, pass its name with --tls-server-name \
+                 NAME"
             } else {
                 ""
             };
-            let seen = clean(&format!("its certificate is not accepted: {error}"));
+            let seen = clean(&format!(
+                "the server's certificate failed verification: {error}"
+            ));
             PortError::Other(format!("{seen}{way}"))
         }
         Some(rustls::Error::InvalidMessage(_)) => {
-            PortError::Other(clean(&format!("what answers does not speak TLS: {error}")))
+            PortError::Other(clean(&format!("the server does not use TLS: {error}")))
         }
-        _ => PortError::NoAnswer(clean(&format!("tls handshake: {error}"))),
+        _ => PortError::NoAnswer(clean(&format!("the TLS handshake failed: {error}"))),
     }
 }
 
@@ -390,8 +401,8 @@ fn demands_certificate(error: &(dyn Error + 'static)) -> Option<PortError> {
         )) = demanded
         {
             return Some(PortError::Other(
-                "its listener demands a client certificate that it accepts: give one with \
-                 --client-cert FILE --client-key FILE"
+                "the server requires a client certificate that it trusts; pass --client-cert \
+                 FILE --client-key FILE"
                     .to_owned(),
             ));
         }

@@ -12,10 +12,10 @@ pub struct Trust(RootCertStore);
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NoTrust {
     /// It is not PEM, or a certificate in it is broken.
-    #[error("the ca bundle cannot be read: {0}")]
+    #[error("cannot parse the CA bundle: {0}")]
     Unreadable(String),
     /// It has no certificate.
-    #[error("the ca bundle has no certificate")]
+    #[error("the CA bundle contains no certificate")]
     Empty,
 }
 

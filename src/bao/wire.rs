@@ -45,9 +45,9 @@ pub(super) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, String> {
         let (line, column) = (error.line(), error.column());
         match error.classify() {
             serde_json::error::Category::Data => {
-                format!("not the expected answer (at {line}:{column})")
+                format!("the JSON has an unexpected structure (at {line}:{column})")
             }
-            _ => format!("not a json answer (at {line}:{column})"),
+            _ => format!("the content is not valid JSON (at {line}:{column})"),
         }
     })
 }
@@ -218,7 +218,10 @@ mod tests {
     #[test]
     fn what_an_answer_says_is_never_in_the_error_about_it() {
         let error = parse::<LookupBody>(br#"{"policies":"s.secret","ttl":1}"#).err();
-        assert_eq!(error.as_deref(), Some("not the expected answer (at 1:22)"),);
+        assert_eq!(
+            error.as_deref(),
+            Some("the JSON has an unexpected structure (at 1:22)")
+        );
     }
 
     #[test]

@@ -75,8 +75,14 @@ async fn allowed(
         },
     });
     let path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
-    let review: SelfSubjectAccessReview =
-        wire::create(client, "access review", path, &body, WriteMode::Real).await?;
+    let review: SelfSubjectAccessReview = wire::create(
+        client,
+        "SelfSubjectAccessReview",
+        path,
+        &body,
+        WriteMode::Real,
+    )
+    .await?;
     Ok(review.status.is_some_and(|status| status.allowed))
 }
 
@@ -91,7 +97,7 @@ pub(super) async fn server(
         major: String,
         minor: String,
     }
-    let what = "the server's version";
+    let what = "the API server's version";
     let request = Request::get("/version")
         .body(kube::client::Body::empty())
         .map_err(|error| port_error(what, kube::Error::HttpError(error)))?;
@@ -108,7 +114,7 @@ pub(super) async fn server(
                 .ok()
         })
         .map_or_else(
-            || Fact::Unknown("the answer has no date".to_owned()),
+            || Fact::Unknown("the response has no Date header".to_owned()),
             |date| Fact::Known(date.as_second() - now.as_second()),
         );
     let status = answer.status();
@@ -118,8 +124,11 @@ pub(super) async fn server(
         .await
         .map_err(|error| port_error(what, error))?
         .to_bytes();
-    let info: Info = serde_json::from_slice(&bytes)
-        .map_err(|_| PortError::Other(format!("{what}: status {status} without a version")))?;
+    let info: Info = serde_json::from_slice(&bytes).map_err(|_| {
+        PortError::Other(format!(
+            "{what}: the response (status {status}) contains no version"
+        ))
+    })?;
     Ok((clean(&format!("{}.{}", info.major, info.minor)), skew))
 }
 
@@ -136,7 +145,7 @@ pub async fn user(client: &Client) -> Result<String, PortError> {
     });
     let path = "/apis/authentication.k8s.io/v1/selfsubjectreviews";
     let review: SelfSubjectReview =
-        wire::create(client, "self review", path, &body, WriteMode::Real).await?;
+        wire::create(client, "SelfSubjectReview", path, &body, WriteMode::Real).await?;
     let name = review
         .status
         .and_then(|status| status.user_info)
@@ -172,7 +181,7 @@ pub async fn serves_clusters(client: &Client) -> Result<bool, PortError> {
             .iter()
             .any(|kind| kind.name == resource.plural)),
         Err(kube::Error::Api(status)) if status.code == 404 => Ok(false),
-        Err(error) => Err(port_error("the kinds of openbao.org", error)),
+        Err(error) => Err(port_error("the openbao.org API group", error)),
     }
 }
 
@@ -212,7 +221,7 @@ impl<C: Clock + 'static> Kube<C> {
         // Without the parser's words, which may quote the text.
         serde_json::from_str::<Answer<'_>>(text.expose_secret())
             .map(|answer| SecretString::from(answer.status.token))
-            .map_err(|_| PortError::Other(format!("{what}: the answer has no token")))
+            .map_err(|_| PortError::Other(format!("{what}: the response contains no token")))
     }
 
     /// The cluster's CA certificates, PEM.

@@ -32,7 +32,7 @@ pub(super) fn status(status: &Value) -> Result<Option<BlueGreenStatus>, PortErro
         };
         Revision::named(text).map(Some).ok_or_else(|| {
             PortError::Other(clean(&format!(
-                "status.blueGreen.{field} {text:?} cannot be part of a name"
+                "status.blueGreen.{field} {text:?} is not valid in a resource name"
             )))
         })
     };
@@ -123,7 +123,11 @@ fn duration(text: &str) -> Fact<Duration> {
             .and_then(|duration| Duration::try_from(duration).ok()),
     };
     parsed.map_or_else(
-        || Fact::Unknown(clean(&format!("minSyncDuration {text:?} is no duration"))),
+        || {
+            Fact::Unknown(clean(&format!(
+                "minSyncDuration {text:?} is not a valid duration"
+            )))
+        },
         Fact::Known,
     )
 }

@@ -212,7 +212,7 @@ impl<C: Clock + 'static> Colours for Kube<C> {
         let owner = metadata["ownerReferences"][0]["uid"].as_str();
         let (Some(name), true) = (name, owner == Some(&cluster.uid)) else {
             return Err(PortError::Invalid(format!(
-                "the statefulset to be made is none of {}",
+                "the statefulset to create does not belong to {}",
                 self.what()
             )));
         };
@@ -363,7 +363,7 @@ impl<C: Clock + 'static> Kube<C> {
             return Ok(());
         }
         Err(PortError::Other(format!(
-            "{what} belongs to something else than {}",
+            "{what} does not belong to {}",
             self.what()
         )))
     }

@@ -98,8 +98,8 @@ mod tests {
         let error = read(Some(Path::new("/no/such/file"))).expect_err("it is not there");
         assert_eq!(
             unusable(&error).to_string(),
-            "no usable Kubernetes configuration: cannot read /no/such/file: No such file or \
-             directory (os error 2)"
+            "cannot load the Kubernetes configuration: cannot read /no/such/file: No such file \
+             or directory (os error 2)"
         );
     }
 }

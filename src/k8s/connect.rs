@@ -30,7 +30,7 @@ pub struct Target {
 #[derive(Debug, thiserror::Error)]
 pub enum ConnectError {
     /// No kubeconfig and not inside a pod, or an unusable one.
-    #[error("no usable Kubernetes configuration: {0}")]
+    #[error("cannot load the Kubernetes configuration: {0}")]
     Configuration(String),
     /// `--context` names one that the kubeconfig does not have.
     #[error("the kubeconfig has no context {wanted:?}")]
@@ -42,16 +42,18 @@ pub enum ConnectError {
     },
     /// The kubeconfig switches certificate verification off.
     #[error(
-        "the kubeconfig says insecure-skip-tls-verify for {0}, which baoctl does not follow; \
-         put the server's CA there instead"
+        "the kubeconfig sets insecure-skip-tls-verify for {0}, which baoctl does not support; \
+         add the API server's CA certificate to the kubeconfig instead"
     )]
     Insecure(String),
     /// What is sent there, tokens included, could be read and changed by anybody on
     /// the way.
-    #[error("{0} has no TLS; baoctl speaks to such an API server on this machine alone")]
+    #[error(
+        "{0} does not use TLS; baoctl allows plain HTTP only for an API server on this machine"
+    )]
     Plain(String),
     /// Groups without a user.
-    #[error("--as-group needs --as")]
+    #[error("--as-group requires --as")]
     GroupsWithoutUser,
     /// The client could not be built.
     #[error("cannot set up the connection: {0}")]

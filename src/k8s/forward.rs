@@ -44,7 +44,9 @@ impl Dial for PortForward {
             .await
             .map_err(|error| refused(&what, error))?;
         let Some(inner) = forwarder.take_stream(API_PORT) else {
-            return Err(PortError::Other(format!("{what}: no stream")));
+            return Err(PortError::Other(format!(
+                "{what}: the API server opened no stream"
+            )));
         };
         // Owned at once, so that every way out closes it.
         let stream = Forwarded { inner, forwarder };
@@ -77,8 +79,8 @@ fn refused(what: &str, error: kube::Error) -> PortError {
         _ => return port_error(what, error),
     };
     PortError::NoAnswer(format!(
-        "{what}: no WebSocket gets through to the API server ({seen}), as where a proxy before it \
-         passes none; go around that proxy, or run baoctl inside the cluster with --connect direct"
+        "{what}: cannot open a WebSocket to the API server ({seen}); if a proxy blocks \
+         WebSockets, bypass it, or run baoctl inside the cluster with --connect direct"
     ))
 }
 

@@ -12,11 +12,12 @@ pub(super) fn told(error: &(dyn Error + 'static)) -> Option<String> {
     if let Some(error) = error.downcast_ref::<AuthError>() {
         return match error {
             AuthError::AuthExecRun { out, .. } => Some(format!(
-                "the kubeconfig's login plugin failed ({}); kubectl shows what it says",
+                "the kubeconfig's login plugin failed ({}); run kubectl to see the plugin's \
+                 output",
                 out.status
             )),
             AuthError::AuthExecParse(_) | AuthError::ParseTokenKey(_) => {
-                Some("the kubeconfig's login plugin gave no credential that can be read".to_owned())
+                Some("the kubeconfig's login plugin did not return a valid credential".to_owned())
             }
             _ => None,
         };

@@ -122,7 +122,7 @@ impl<C: Clock + 'static> Kube<C> {
                 // all the same.
                 Outcome::Succeeded => {
                     if let Err(error) = self.remove_job(&what, &path, &job).await {
-                        tracing::warn!(%error, "{what} was not removed");
+                        tracing::warn!(%error, "could not delete {what}");
                     }
                     return Ok(());
                 }

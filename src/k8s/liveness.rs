@@ -30,7 +30,7 @@ pub(super) fn spares_sealed(server: Option<&Container>) -> Fact<bool> {
             tcp_socket: Some(_),
             ..
         } => Fact::Known(true),
-        _ => Fact::Unknown("its liveness probe is of a kind not known here".to_owned()),
+        _ => Fact::Unknown("its liveness probe has an unrecognized type".to_owned()),
     }
 }
 
@@ -47,7 +47,7 @@ fn by_path(path: &str) -> Fact<bool> {
         }
         "v1/sys/seal-status" => Fact::Known(true),
         _ => Fact::Unknown(format!(
-            "its liveness probe asks {}",
+            "its liveness probe requests {}",
             sanitized(path, LONGEST)
         )),
     }

@@ -50,7 +50,7 @@ impl FromStr for OperatorAccount {
                 namespace: namespace.to_owned(),
                 name: name.to_owned(),
             }),
-            _ => Err(format!("{text:?} is not of the form NAMESPACE/NAME")),
+            _ => Err(format!("{text:?} must have the form NAMESPACE/NAME")),
         }
     }
 }
@@ -109,7 +109,9 @@ pub(super) async fn executor_image(
         None => match find_operator(client).await {
             Ok(account) => account,
             Err(PortError::Forbidden(_) | PortError::NotFound(_)) => {
-                return Err(unnamed("no admission policy names the operator's account"));
+                return Err(unnamed(
+                    "no admission policy identifies the operator's ServiceAccount",
+                ));
             }
             Err(error) => return Err(error),
         },
@@ -120,7 +122,7 @@ pub(super) async fn executor_image(
         Err(error) => {
             return Err(match port_error("deployments", error) {
                 PortError::Forbidden(_) => {
-                    unnamed(&format!("the Deployments of {account} may not be listed"))
+                    unnamed(&format!("you cannot list the Deployments of {account}"))
                 }
                 error => error,
             });
@@ -137,10 +139,10 @@ pub(super) async fn executor_image(
     match images.as_slice() {
         [image] => Ok(image.clone()),
         [] => Err(unnamed(&format!(
-            "no Deployment that runs as {account} says its version"
+            "no Deployment that runs as {account} specifies its version"
         ))),
         _ => Err(unnamed(&format!(
-            "the Deployments that run as {account} differ: {}",
+            "the Deployments that run as {account} use different images: {}",
             images.join(", ")
         ))),
     }
@@ -148,8 +150,9 @@ pub(super) async fn executor_image(
 
 fn unnamed(why: &str) -> PortError {
     PortError::Invalid(format!(
-        "no executor image: the resource names none, and {why}; set spec.upgrade.image, or name the \
-         operator's account with --as-operator=NAMESPACE/NAME"
+        "cannot determine the executor image: the OpenBaoCluster does not specify one, and \
+         {why}; set spec.upgrade.image, or specify the operator's ServiceAccount with \
+         --as-operator=NAMESPACE/NAME"
     ))
 }
 

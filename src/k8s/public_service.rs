@@ -27,7 +27,7 @@ pub(super) fn parse(
     service: &Service,
     slices: &[Rc<EndpointSlice>],
 ) -> Result<PublicService, PortError> {
-    let wrong = |what: &str| PortError::Other(format!("the public service has no valid {what}"));
+    let wrong = |what: &str| PortError::Other(format!("the public Service has no valid {what}"));
     let name = service.name_any();
     // It becomes a part of URLs.
     if !is_name(&name) {

@@ -55,8 +55,9 @@ fn mounts(pod: &Pod, claim: &str) -> bool {
 }
 
 fn thousandths(quantity: &Quantity) -> Result<i64, PortError> {
-    quantity::thousandths(&quantity.0)
-        .ok_or_else(|| PortError::Other(format!("{:?} is no quantity", clean(&quantity.0))))
+    quantity::thousandths(&quantity.0).ok_or_else(|| {
+        PortError::Other(format!("{:?} is not a valid quantity", clean(&quantity.0)))
+    })
 }
 
 fn quota(found: &ResourceQuota) -> Result<Quota, PortError> {

@@ -30,7 +30,7 @@ pub struct RequestDeadline {
 
 /// There was no answer in time: the request may have been carried out.
 #[derive(Debug, thiserror::Error)]
-#[error("nothing within {} s", .0.as_secs_f64())]
+#[error("timed out after {} s", .0.as_secs_f64())]
 pub(super) struct Overdue(Duration);
 
 impl RequestDeadline {

@@ -54,7 +54,7 @@ impl Schema {
     ) -> Result<Self, PortError> {
         let crd =
             "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/openbaoclusters.openbao.org";
-        match wire::get::<Value>(client, "the CRD openbaoclusters", crd).await {
+        match wire::get::<Value>(client, "the OpenBaoCluster CRD", crd).await {
             Ok(Some(crd)) => {
                 if let Some(schema) = served_schema(&crd) {
                     return Ok(Self::of(schema));

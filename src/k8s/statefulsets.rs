@@ -84,7 +84,7 @@ pub(super) fn parse<'a>(
     // It becomes a part of URLs.
     if !is_name(&name) {
         return Err(PortError::Other(
-            "the statefulset in the answer has no valid name".to_owned(),
+            "the API server returned a statefulset with an invalid name".to_owned(),
         ));
     }
     let missing = |field: &str| PortError::Other(format!("statefulset {name} has no {field}"));
@@ -96,7 +96,8 @@ pub(super) fn parse<'a>(
         .unwrap_or(1);
     if replicas > MOST_REPLICAS {
         return Err(PortError::Other(format!(
-            "statefulset {name} has {replicas} replicas, more than {MOST_REPLICAS}"
+            "statefulset {name} has {replicas} replicas, but baoctl supports at most \
+             {MOST_REPLICAS}"
         )));
     }
     // Since Kubernetes 1.37 there is one that takes all pods at once.
@@ -104,7 +105,7 @@ pub(super) fn parse<'a>(
     let kind = kind.and_then(|strategy| strategy.type_.as_deref());
     if let Some(kind) = kind.filter(|kind| !matches!(*kind, "RollingUpdate" | "OnDelete")) {
         return Err(PortError::Other(format!(
-            "statefulset {name} has the update strategy {}, which is not known here",
+            "statefulset {name} has the unsupported update strategy {}",
             sanitized(kind, LONGEST)
         )));
     }

@@ -181,14 +181,14 @@ pub(super) async fn secret_key(
         .map_err(|error| port_error(&what, kube::Error::HttpError(error)))?;
     let text = secret_text(client, &what, request).await?;
     let object: Data<'_> = serde_json::from_str(text.expose_secret())
-        .map_err(|_| PortError::Other(format!("{what}: the answer is not a Secret")))?;
+        .map_err(|_| PortError::Other(format!("{what}: the response is not a Secret")))?;
     let encoded = object
         .data
         .get(key)
         .ok_or_else(|| PortError::NotFound(format!("key {key} of {what}")))?;
     ByteString::deserialize(BorrowedStrDeserializer::<serde_json::Error>::new(encoded))
         .map(|bytes| bytes.0)
-        .map_err(|_| PortError::Other(format!("{what}: {key} is not base64")))
+        .map_err(|_| PortError::Other(format!("{what}: {key} is not valid base64")))
 }
 
 /// The body of an answer that holds a secret, wiped when dropped.

@@ -7,7 +7,7 @@ use crate::model::survey::DryRun;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PortError {
     /// The precondition did not hold: what was decided on is outdated.
-    #[error("{what} changed meanwhile")]
+    #[error("{what} changed concurrently")]
     Conflict {
         /// What.
         what: String,
@@ -24,7 +24,7 @@ pub enum PortError {
     #[error("forbidden: {0}")]
     Forbidden(String),
     /// The credentials are not accepted: expired, or of another cluster.
-    #[error("not logged in: {0}")]
+    #[error("authentication failed: {0}")]
     Unauthenticated(String),
     /// The object is not there.
     #[error("{0} not found")]
@@ -36,7 +36,7 @@ pub enum PortError {
     #[error("rejected: {0}")]
     Invalid(String),
     /// No answer, or the connection broke. For a write: it may have happened.
-    #[error("no answer: {0}")]
+    #[error("no response: {0}")]
     NoAnswer(String),
     /// Anything else.
     #[error("{0}")]

@@ -42,7 +42,7 @@ pub fn within_or<T, C: Clock>(
         match select(call, pin!(clock.sleep(limit))).await {
             Either::Left((answer, _)) => answer,
             Either::Right(((), _)) => {
-                otherwise(format!("nothing within {} s", limit.as_secs_f64()))
+                otherwise(format!("timed out after {} s", limit.as_secs_f64()))
             }
         }
     }
