@@ -27,14 +27,15 @@ pub(super) fn decided_by(world: &World<'_>, cluster: &Cluster) -> Option<Decisio
         return Some(Decision::Done);
     }
     let what = if is_over {
-        "has been finished or given up"
+        "was finished or abandoned"
     } else {
-        "has been driven on"
+        "was continued"
     };
     Some(Decision::Halt(Halt::new(
         HaltReason::LockLost,
         format!(
-            "run {} {what} by another baoctl since this command looked: nothing was written",
+            "run {} {what} by another baoctl process after this command read it; nothing was \
+             changed",
             world.run.id
         ),
     )))

@@ -32,16 +32,20 @@ pub fn refused(cluster: &Cluster, observed: &Observation) -> Option<&'static str
         None
     } else if cluster.status.accepted_strategy.is_some() {
         Some(
-            "--cr-only is for operators that set no status.acceptedUpgradeStrategy: later ones \
-             delete every old pod at once when they are asked to try again",
+            "--cr-only requires an operator version that does not set \
+             status.acceptedUpgradeStrategy: later versions delete all old pods at once on a \
+             retry",
         )
     } else if cluster.spec.paused == Some(true) {
-        Some("--cr-only needs the operator, and it is paused")
+        Some("--cr-only requires a running operator, but the operator is paused")
     } else if voters.is_none_or(|voters| voters.replicas == 1) {
-        Some("--cr-only is for clusters with more than one server: nobody else could lead")
+        Some("--cr-only requires more than one server, so that another server can become leader")
     } else if voters.is_none_or(|voters| old(voters).len() > 1) {
         // It takes an old pod that is still Ready for the new one, and goes on (P26).
-        Some("--cr-only is for the last old pod: the operator would release several at a time")
+        Some(
+            "--cr-only requires that only one old pod remains: otherwise the operator would \
+             replace several pods at once",
+        )
     } else {
         None
     }
@@ -58,7 +62,7 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     };
     let old = old(voters);
     if !old.is_empty() && cluster.spec.paused == Some(true) {
-        let what = "the operator is paused, and was to release the last pod itself";
+        let what = "the operator is paused, so it cannot replace the last old pod";
         return Some(Decision::Halt(Halt::new(HaltReason::NotReplaced, what)));
     }
     // The record first: a snapshot goes into it, and without one nothing is written to a
@@ -79,7 +83,7 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         [] => return None,
         [pod] if voters.replicas > 1 => pod,
         _ => {
-            let what = "more than the last pod is old, or there is only one";
+            let what = "--cr-only requires exactly one old pod and more than one server";
             return Some(Decision::Halt(Halt::new(HaltReason::WorkloadChanged, what)));
         }
     };

@@ -93,7 +93,7 @@ fn node_trouble(pod: &Pod, record: &RunRecord, observed: &Observation) -> Option
         })
     };
     let Some(node) = observed.node(name) else {
-        return silent("it was not asked");
+        return silent("it was not queried");
     };
     let Some(health) = node.health.known() else {
         return silent(node.health.unknown().unwrap_or_default());
@@ -135,7 +135,7 @@ fn vote_trouble(pod: &Pod, observed: &Observation) -> Option<Blocker> {
         // Only the active node's list counts; without one that is the reason.
         None if leadership::leader(observed).is_err() => leadership::leader(observed).err(),
         None => Some(Blocker::Unseen {
-            what: "the raft membership".to_owned(),
+            what: "the Raft configuration".to_owned(),
             why: observed.membership.unknown().unwrap_or_default().to_owned(),
         }),
         Some(membership) if membership.peer(name).is_some_and(|peer| peer.voter) => None,

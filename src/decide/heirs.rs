@@ -130,13 +130,13 @@ pub(super) fn still_leads(world: &World<'_>, leader: &PodRef, tries: usize) -> H
     if step_downs.any(|step_down| step_down.node == *leader && step_down.left) {
         let halt = Halt::new(
             HaltReason::StepDownFailed,
-            format!("{name} still leads after {tries} step-downs"),
+            format!("{name} is still the leader after {tries} step-downs"),
         );
         return halt.about(suspect(HaltReason::StepDownFailed, world).unwrap_or(name));
     }
     let halt = Halt::new(
         HaltReason::StepDownIgnored,
-        format!("{name} was asked {tries} times to step down, and never did"),
+        format!("{name} did not step down after {tries} requests"),
     );
     halt.about(name)
 }
@@ -190,7 +190,7 @@ pub(super) fn unproven(world: &World<'_>, pod: &Pod) -> Option<Blocker> {
         Some(Fact::Known(true)) => None,
         Some(Fact::Known(false)) => Some(Blocker::CannotLead { pod: name.clone() }),
         Some(Fact::Unknown(why)) => Some(Blocker::Unseen {
-            what: format!("whether {name} could lead"),
+            what: format!("whether {name} can become leader"),
             why: why.clone(),
         }),
         None => Some(Blocker::NotAsked { pod: name.clone() }),

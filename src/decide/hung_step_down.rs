@@ -72,7 +72,7 @@ pub(crate) fn warning(world: &World<'_>, decision: &Decision) -> Option<String> 
     let (pod, set) = hung_leader(world).filter(|(_, set)| set.is_observed())?;
     let outcome = match decision {
         Decision::Act(action) if is_eviction(action, world.history) => {
-            "evicting the pod so that the other voters can elect one".to_owned()
+            "evicting the pod so that the other voters can elect a leader".to_owned()
         }
         Decision::Wait { .. } => format!(
             "baoctl does not evict the pod because {}. To restore service, stop the request that \

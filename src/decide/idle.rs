@@ -8,7 +8,10 @@ use super::{leadership, world::World};
 
 /// The advice to generate writes.
 pub(super) fn remedy() -> String {
-    format!("if no client writes, run this with any token until the upgrade ends: {WRITE_LOOP}")
+    format!(
+        "If the cluster is idle, generate writes with any token until the upgrade finishes: \
+         {WRITE_LOOP}"
+    )
 }
 
 /// Whether the run uses no token, and so cannot commit an entry itself.

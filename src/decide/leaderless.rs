@@ -23,8 +23,8 @@ pub(super) fn explain(mut halt: Halt, world: &World<'_>) -> Halt {
     }
     if missing.is_some() {
         halt = halt.next(
-            "to have a leader again: bring back who votes and is no pod, or tell the servers who \
-             votes, by raft/peers.json (https://openbao.org/docs/concepts/integrated-storage)",
+            "To restore quorum, bring the missing voters back online or recover with \
+             raft/peers.json (https://openbao.org/docs/concepts/integrated-storage)",
         );
     } else if halt.pod.is_none() {
         let first = down.into_iter().next().map(|(pod, _)| pod);
@@ -44,8 +44,8 @@ fn outvoted(members: &Membership, observed: &Observation) -> Option<String> {
     );
     (!strangers.is_empty() && alive < needed).then(|| {
         format!(
-            "{} of {voters} voters answer and {needed} are needed: the last leader listed {}, \
-             which is no pod",
+            "{} of {voters} voters respond, but a quorum requires {needed}; the last known Raft \
+             configuration has voters with no matching pod: {}",
             alive,
             strangers.join(", ")
         )
@@ -122,8 +122,8 @@ mod tests {
         let halt = explained(&world);
         assert_eq!(
             halt.message,
-            "no node says it is active; 1 of 2 voters answer and 2 are needed: the last leader \
-             listed prod-lost, which is no pod"
+            "no node says it is active; 1 of 2 voters respond, but a quorum requires 2; the last \
+             known Raft configuration has voters with no matching pod: prod-lost"
         );
         assert!(halt.next[0].contains("peers.json"), "{:?}", halt.next);
     }

@@ -233,7 +233,8 @@ pub(super) fn evict(world: &World<'_>, kind: Pool, pod: &Pod, healthy: bool) -> 
             Halt::new(
                 HaltReason::NotReplaced,
                 format!(
-                    "{} was replaced {REPLACEMENTS_OF_ONE_POD} times and is not on the target: {state}",
+                    "{} was replaced {REPLACEMENTS_OF_ONE_POD} times and still does not run the \
+                     target revision: {state}",
                     pod.pod.name
                 ),
             )
@@ -278,7 +279,7 @@ fn is_exhausted(wait: &Decision) -> bool {
 /// The wait for the disruption budget, where it has no room or was not seen.
 fn no_budget(world: &World<'_>, kind: Pool) -> Option<Decision> {
     match &world.observed.disruptions_allowed {
-        Fact::Unknown(why) => Some(Decision::unseen("the disruption budget", why)),
+        Fact::Unknown(why) => Some(Decision::unseen("the PodDisruptionBudget", why)),
         Fact::Known(Some(allowed)) if *allowed < 1 && kind == Pool::Voters => {
             Some(Decision::wait(Blocker::BudgetExhausted))
         }

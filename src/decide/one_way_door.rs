@@ -128,8 +128,8 @@ pub(super) fn halt(world: &World<'_>) -> Option<Halt> {
     Some(Halt::new(
         HaltReason::BeyondTheDoor,
         format!(
-            "a node of version {newest} has led, and no node of {target} can lead after that: going \
-             on would leave nobody who can"
+            "a {newest} server has been leader, so {target} servers can no longer become \
+             leader; continuing would leave the cluster without a leader"
         ),
     ))
 }

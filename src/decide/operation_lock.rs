@@ -85,12 +85,15 @@ pub(super) fn stored_run<'a>(
     match &cluster.run {
         Fact::Known(Some(other)) if other.id != run.id => Err(Halt::new(
             HaltReason::LockLost,
-            format!("run {} by {} has taken the cluster", other.id, other.user),
+            format!(
+                "run {} by {} has taken over the cluster",
+                other.id, other.user
+            ),
         )),
         Fact::Known(stored) => Ok(stored.as_ref()),
         Fact::Unknown(why) => Err(Halt::new(
             HaltReason::RecordLost,
-            format!("the run record cannot be read: {why}"),
+            format!("cannot read the run record: {why}"),
         )),
     }
 }
@@ -99,7 +102,10 @@ pub(super) fn stored_run<'a>(
 pub(super) fn record_removed() -> Halt {
     Halt::new(
         HaltReason::RecordLost,
-        format!("somebody removed the annotation {}", RunRecord::ANNOTATION),
+        format!(
+            "another user or controller removed the annotation {}",
+            RunRecord::ANNOTATION
+        ),
     )
 }
 
@@ -116,17 +122,23 @@ fn unpaused(world: &World<'_>, paused: bool) -> Option<Decision> {
             record: Box::new(world.run.clone()),
         }));
     }
-    let who = unpaused.by.as_deref().unwrap_or("somebody");
+    let who = unpaused
+        .by
+        .as_deref()
+        .unwrap_or("another user or controller");
     let set = world.observed.workload(Pool::Voters);
     let holds = match set.map(|set| set.strategy) {
         Some(UpdateStrategy::RollingUpdate { partition, .. }) if partition > 0 => {
-            format!(", and partition {partition} holds the pods below it")
+            format!(
+                ", and partition {partition} prevents pods with lower ordinals from being \
+                 replaced"
+            )
         }
         _ => String::new(),
     };
     Some(Decision::Halt(Halt::new(
         HaltReason::Unpaused,
-        format!("{who} un-paused the operator in the middle of the run; it is paused again{holds}"),
+        format!("{who} unpaused the operator during the run; baoctl paused it again{holds}"),
     )))
 }
 
@@ -171,7 +183,7 @@ pub fn lock_held(lock: &OperationLock, run: &RunRecord, cluster: &Cluster) -> St
         return held;
     }
     let why = version_changed(run, cluster).map_or_else(String::new, |why| format!(": {why}"));
-    format!("{held}, so the operator is at work itself{why}")
+    format!("{held}, so the operator is running its own operation{why}")
 }
 
 /// Whether the run is under way on the resource as it is: its record, its lock,

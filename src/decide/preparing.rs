@@ -121,8 +121,8 @@ fn lead_first(world: &World<'_>) -> Option<Decision> {
         return Some(Decision::Halt(Halt::new(
             HaltReason::LeaderNotFirst,
             format!(
-                "after {tries} step-downs {} is the leader, not ordinal 0: OpenBao cannot choose the \
-                 next leader",
+                "{} is the leader instead of ordinal 0 after {tries} step-downs: OpenBao cannot \
+                 transfer leadership to a specific server",
                 leader.pod.pod.name
             ),
         )));

@@ -32,14 +32,14 @@ pub fn decide(world: &World<'_>) -> Decision {
 fn next(world: &World<'_>) -> Decision {
     let cluster = match &world.observed.cluster {
         Fact::Known(cluster) => cluster,
-        Fact::Unknown(why) => return Decision::unseen("the resource", why),
+        Fact::Unknown(why) => return Decision::unseen("the cluster resource", why),
     };
     let follows = world.run.follows_template();
     let is_another = cluster.deleting || cluster.uid != world.run.target.cluster_uid;
     if is_another && !follows {
         return Decision::Halt(Halt::new(
             HaltReason::ClusterGone,
-            "the resource is being deleted, or another one has its name",
+            "the OpenBaoCluster is being deleted, or was replaced by another with the same name",
         ));
     }
     let first = if follows {

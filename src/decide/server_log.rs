@@ -18,7 +18,7 @@ pub struct Cause<'a> {
 const PREVIOUS: &str = "previous: ";
 /// A server prints this once its seal, storage and listeners are set up.
 const STARTED: &str = "==> OpenBao server started!";
-const STEP_DOWN_QUEUED: &str = "an earlier step-down is queued and never carried out";
+const STEP_DOWN_QUEUED: &str = "an earlier step-down is stuck in the queue";
 /// Part of the error with which an old server fails to become active.
 pub(crate) const NEWER_HAS_LED: &str = "failed to load response wrapping policy";
 
@@ -101,43 +101,43 @@ fn startup_error(line: &str) -> Option<&'static str> {
         if says("unknown wrapper") {
             "this version has no built-in seal of that type (since 2.7, the seals of cloud providers are plugins)"
         } else if says("no such file") {
-            "a file that its seal needs does not exist"
+            "a file that its seal requires does not exist"
         } else if unreachable() {
-            "the service of its seal cannot be reached"
+            "its seal service is unreachable"
         } else if says("NoCredentialProviders") {
             "its seal has no credentials"
         } else if any(&["Code: 403", "AccessDenied", "bad token"]) {
-            "the service of its seal refuses its credentials"
+            "its seal service rejects its credentials"
         } else {
-            "its seal cannot be set up"
+            "its seal cannot be configured"
         }
     } else if says("unknown storage type") {
         "this version does not support the configured storage type"
     } else if says("error initializing storage") {
         if says("invalid database") {
-            "its raft data is damaged"
+            "its Raft data is corrupt"
         } else if says("permission denied") {
-            "its user has no permission to open its storage"
+            "it does not have permission to open its storage"
         } else if says("failed to open bolt file: timeout") {
-            "its raft data is in use by another process"
+            "its Raft data is in use by another process"
         } else {
             "its storage cannot be opened"
         }
     } else if says("Error initializing listener") {
         if says("loading TLS cert") {
-            "the certificate of its listener cannot be loaded"
+            "its listener's TLS certificate cannot be loaded"
         } else if says("address already in use") {
-            "the address of its listener is in use"
+            "its listener's address is already in use"
         } else {
-            "its listener cannot be set up"
+            "its listener cannot be initialized"
         }
     } else if says("error loading configuration") {
-        "its configuration cannot be read"
+        "its configuration cannot be loaded"
     } else if says("Error creating KMS plugin catalog") {
         if says("plugin directory") && says("no such file") {
             "its plugin directory does not exist"
         } else {
-            "its KMS plugins cannot be set up"
+            "its KMS plugins cannot be initialized"
         }
     } else {
         return None;
@@ -147,11 +147,11 @@ fn startup_error(line: &str) -> Option<&'static str> {
 fn runtime_error(line: &str) -> Option<&'static str> {
     let says = |text: &str| line.contains(text);
     Some(if shows_newer_leader(line) {
-        "a newer version has led since, and this one cannot lead any more"
+        "a newer version has been leader, so this version can no longer become leader"
     } else if says("manual step-down operation already queued") {
         STEP_DOWN_QUEUED
     } else if says("failed to setup audit table") {
-        "an audit device cannot be set up"
+        "an audit device cannot be initialized"
     } else if line.trim_start().starts_with("panic: ") {
         "the server panicked"
     } else {
@@ -177,7 +177,7 @@ mod tests {
         for (line, expected) in [
             (
                 "Error configuring seal \"transit\": Put \"http://127.0.0.1:9/v1/transit/encrypt/k\": dial tcp 127.0.0.1:9: connect: connection refused",
-                "cannot be reached",
+                "unreachable",
             ),
             (
                 "Error configuring seal \"awskms\": unknown wrapper: awskms",
@@ -194,11 +194,11 @@ mod tests {
             ("unknown storage type file", "storage type"),
             (
                 "error initializing storage of type raft: failed to create fsm: failed to open bolt file: invalid database",
-                "damaged",
+                "corrupt",
             ),
             (
                 "error initializing storage of type raft: failed to create fsm: failed to open bolt file: open /bao/data/vault.db: permission denied",
-                "no permission",
+                "does not have permission",
             ),
             (
                 "error initializing storage of type raft: mkdir /proc/nope: no such file or directory",
@@ -206,7 +206,7 @@ mod tests {
             ),
             (
                 "Error initializing listener of type tcp: error loading TLS cert: open /tls/tls.crt: no such file or directory",
-                "certificate of its listener",
+                "TLS certificate",
             ),
             (
                 "Error initializing listener of type tcp: listen tcp 127.0.0.1:8200: bind: address already in use",
@@ -214,7 +214,7 @@ mod tests {
             ),
             (
                 "error loading configuration from /etc/bao/config.hcl: At 2:2: object expected closing RBRACE got: EOF",
-                "configuration cannot be read",
+                "configuration cannot be loaded",
             ),
             (
                 "Error creating KMS plugin catalog: expand plugin directory: lstat /nope: no such file or directory",
@@ -222,7 +222,7 @@ mod tests {
             ),
             (
                 "2026-11-24T10:00:00.000Z [ERROR] core: post-unseal setup failed: error=\"failed to load response wrapping policy: check-and-set parameter did not match the current version\"",
-                "a newer version has led",
+                "a newer version has been leader",
             ),
             (
                 "2026-11-27T10:00:00.000Z [ERROR] core: post-unseal setup failed: failed to setup audit table: fault=\"permission denied\"",
@@ -301,7 +301,7 @@ mod tests {
             "bye".to_owned(),
         ];
         let cause = cause(&log).expect("a cause");
-        assert_eq!(cause.what, "its configuration cannot be read");
+        assert_eq!(cause.what, "its configuration cannot be loaded");
         assert_eq!(cause.line, log[1]);
     }
 }

@@ -72,7 +72,7 @@ fn last_read(history: &History) -> Result<&[Service], Blocker> {
     let why = match &history.services {
         Some(Fact::Known(services)) => return Ok(services),
         Some(Fact::Unknown(why)) => why,
-        None => "they were not read yet",
+        None => "they have not been read yet",
     };
     Err(Blocker::Unseen {
         what: "the Services".to_owned(),

@@ -52,7 +52,7 @@ pub fn next(world: &World<'_>, kind: Pool) -> Next {
         (0, Pool::Voters) if is_completed(world) => return Next::Done,
         (0, Pool::Voters) => {
             let what = format!(
-                "somebody scaled StatefulSet {} to 0: no server runs",
+                "another user or controller scaled StatefulSet {} to 0, so no server is running",
                 workload.name
             );
             let halt = Halt::new(HaltReason::WorkloadChanged, what);
@@ -105,7 +105,7 @@ fn image(world: &World<'_>, workload: &Workload, kind: Pool) -> Decision {
         return Decision::Halt(Halt::new(
             HaltReason::WorkloadChanged,
             format!(
-                "somebody set the image of StatefulSet {} to {}",
+                "another user or controller set the image of StatefulSet {} to {}",
                 workload.name,
                 workload.image.as_deref().unwrap_or("nothing")
             ),

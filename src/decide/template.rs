@@ -31,7 +31,7 @@ pub(super) fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<De
     }
     if cluster.uid != run.target.cluster_uid {
         let name = &cluster.reference.name;
-        let what = format!("StatefulSet {name} was deleted and made anew in the middle of the run");
+        let what = format!("StatefulSet {name} was deleted and recreated during the run");
         return Some(Decision::Halt(Halt::new(HaltReason::TargetChanged, what)));
     }
     let stored = match stored_run(run, cluster) {
@@ -68,7 +68,7 @@ pub(super) fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<De
         return Some(decision);
     }
     match &world.observed.active_jobs {
-        Fact::Unknown(why) => return Some(Decision::unseen("the Jobs that take snapshots", why)),
+        Fact::Unknown(why) => return Some(Decision::unseen("the snapshot Jobs", why)),
         // It holds back every step-down for as long as it lasts (`docs/facts/openbao.md` O10).
         Fact::Known(jobs) if !jobs.is_empty() => {
             return Some(Decision::wait(Blocker::JobsRunning { jobs: jobs.clone() }));
@@ -125,7 +125,8 @@ fn replaces_by_itself(run: &RunRecord, voters: &Workload) -> Option<Halt> {
         return None;
     }
     let what = format!(
-        "StatefulSet {} is at {} and no longer at OnDelete: Kubernetes replaces its pods by itself",
+        "the update strategy of StatefulSet {} is now {} instead of OnDelete, so Kubernetes \
+         replaces its pods automatically",
         voters.name, voters.strategy
     );
     Some(Halt::new(HaltReason::WorkloadChanged, what))
@@ -141,7 +142,7 @@ fn moved(world: &World<'_>, voters: &Workload) -> Option<String> {
     let target = &world.run.target;
     if voters.replicas != target.replicas {
         return Some(format!(
-            "StatefulSet {} has {} replicas and had {} when the run began",
+            "StatefulSet {} has {} replicas, but had {} when the run started",
             voters.name, voters.replicas, target.replicas
         ));
     }
@@ -153,15 +154,18 @@ fn moved(world: &World<'_>, voters: &Workload) -> Option<String> {
     if is_same && (is_pending || target.is_image(voters.image.as_deref())) {
         return None;
     }
-    let who = voters.template_by.as_deref().unwrap_or("somebody");
+    let who = voters
+        .template_by
+        .as_deref()
+        .unwrap_or("another user or controller");
     let what = format!(
-        "{who} has changed the template of StatefulSet {} in the middle of the run",
+        "{who} changed the pod template of StatefulSet {} during the run",
         voters.name
     );
     Some(match &voters.image {
         Some(image) if target.is_image(Some(image)) => what,
-        Some(image) => format!("{what}: it asks for {image} now"),
-        None => format!("{what}: it has no image now"),
+        Some(image) => format!("{what}: the image is now {image}"),
+        None => format!("{what}: the template no longer specifies an image"),
     })
 }
 

@@ -90,7 +90,7 @@ fn overdue(blocker: &Blocker, world: &World<'_>) -> Option<Halt> {
             }
             _ if matches!(blocker, Blocker::Unseen { .. }) => {
                 format!(
-                    "cannot see the cluster: {blocker}; waited {} s",
+                    "cannot observe the cluster: {blocker}; waited {} s",
                     waited.as_secs()
                 )
             }
@@ -115,7 +115,11 @@ fn overdue(blocker: &Blocker, world: &World<'_>) -> Option<Halt> {
                 .map(PodName::as_str)
                 .collect();
             if !others.is_empty() {
-                halt.message = format!("{}; nor could {}", halt.message, others.join(", "));
+                halt.message = format!(
+                    "{}; the same applies to {}",
+                    halt.message,
+                    others.join(", ")
+                );
             }
             halt
         }

@@ -49,7 +49,10 @@ impl ActionLimits {
         (*times > TIMES).then(|| {
             Halt::new(
                 HaltReason::WorkloadChanged,
-                format!("it was done {TIMES} times and does not last: {action}"),
+                format!(
+                    "this action succeeded {TIMES} times, but its effect did not persist: \
+                     {action}"
+                ),
             )
         })
     }
@@ -83,7 +86,7 @@ impl ActionLimits {
             let minutes = limit.as_secs() / 60;
             Halt::new(
                 HaltReason::WaitedTooLong,
-                format!("for {minutes} min it came to nothing: {action}: {error}"),
+                format!("this action kept failing for {minutes} min: {action}: {error}"),
             )
         })
     }

@@ -14,7 +14,8 @@ use crate::{
 };
 
 /// Why there is no answer of a node that is not waited for.
-const STEPS_DOWN: &str = "it was asked to step down, and has not answered as fast as the others";
+const STEPS_DOWN: &str =
+    "it was asked to step down and is responding more slowly than the other servers";
 
 /// The answer of each pod's node, in their order.
 ///
@@ -51,7 +52,7 @@ async fn answer<B: BaoNodes>(nodes: &B, pod: &Pod) -> NodeView {
         return NodeView::unknown("its pod is terminating");
     }
     if !matches!(pod.container, ContainerState::Running { .. }) {
-        return NodeView::unknown("its container does not run");
+        return NodeView::unknown("its container is not running");
     }
     nodes.probe(pod).await
 }

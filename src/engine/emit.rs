@@ -35,7 +35,7 @@ impl Events {
         self.seq.set(self.seq.get() + 1);
         let seq = self.seq.get();
         if self.sender.send(Event { seq, at, event }).await.is_err() {
-            tracing::debug!(seq, "nobody listens to events any more");
+            tracing::debug!(seq, "the event receiver has closed");
         }
     }
 

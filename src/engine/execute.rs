@@ -57,7 +57,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
         mode: WriteMode,
     ) -> Result<Option<RunRecord>, PortError> {
         let Ports { kube, nodes, .. } = self.ports;
-        let cluster = known(observed.cluster.known(), "the resource")?;
+        let cluster = known(observed.cluster.known(), "the cluster resource")?;
         match action {
             Action::TakeLock { .. } => {
                 let message = format!("upgrade to {}", run.target.version);
@@ -185,7 +185,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
         let at_least = observed
             .node(&node.name)
             .and_then(NodeView::applied_index)
-            .ok_or_else(|| PortError::Other(format!("{node} does not say its applied index")))?;
+            .ok_or_else(|| PortError::Other(format!("{node} did not report its applied index")))?;
         let progress = |bytes: u64| {
             self.events
                 .offer(clock.wall(), EventKind::SnapshotProgress { bytes });
@@ -197,7 +197,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
         // The download alone: a file that is there and not recorded would be refused by
         // the next run.
         let Some(taken) = unless(download, given_up).await else {
-            let why = "given up: the run is asked to stop";
+            let why = "cancelled because the run is stopping";
             return Err(PortError::Other(why.to_owned()));
         };
         let taken = taken?;
@@ -261,7 +261,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
             .map_err(|fence| {
                 PortError::NoAnswer(match fence {
                     Fence::Lost(halt) => halt.message,
-                    Fence::Stale { why, .. } => format!("the lease could not be renewed: {why}"),
+                    Fence::Stale { why, .. } => format!("could not renew the Lease: {why}"),
                 })
             })
     }

@@ -31,18 +31,18 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
         mode: WriteMode,
     ) -> Result<Option<RunRecord>, PortError> {
         let Ports { kube, nodes, .. } = self.ports;
-        let cluster = known(observed.cluster.known(), "the resource")?;
-        let colours = known(run.blue_green.as_ref(), "the run's colours")?;
+        let cluster = known(observed.cluster.known(), "the cluster resource")?;
+        let colours = known(run.blue_green.as_ref(), "the run's blue/green state")?;
         let parts = known(
             observed.colour_parts.known().and_then(Option::as_ref),
-            "the colours' parts",
+            "the set of blue/green resources",
         )?;
         match action {
             Action::WritePhase { status } => {
                 kube.publish_colours(cluster, status, mode).await?;
             }
             Action::EmptySelfInit => {
-                let file = known(parts.self_init.as_ref(), "the self-init content")?;
+                let file = known(parts.self_init.as_ref(), "the self-init configuration")?;
                 kube.empty_self_init(file, mode).await?;
             }
             Action::CreateConfig { revision } => {
@@ -124,7 +124,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                     }
                 }
             }
-            _ => return Err(PortError::Other(format!("{action} changes no colour"))),
+            _ => {
+                return Err(PortError::Other(format!(
+                    "{action} is not a blue/green action"
+                )));
+            }
         }
         Ok(None)
     }

@@ -68,7 +68,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 Halt::new(
                     HaltReason::LeaseLost,
                     format!(
-                        "the lease could not be renewed for {} s: {why}",
+                        "could not renew the Lease for {} s: {why}",
                         failing.as_secs()
                     ),
                 )
@@ -100,13 +100,13 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let taken = |message: String| Claim::Another(Halt::new(HaltReason::LockLost, message));
         match &cluster.run {
             Fact::Known(Some(stored)) if stored.id != self.run.id => taken(format!(
-                "run {} by {} has taken the cluster",
+                "run {} by {} has taken over the cluster",
                 stored.id, stored.user
             )),
             Fact::Known(None) => Claim::Nobodys,
             Fact::Unknown(why) => Claim::Another(Halt::new(
                 HaltReason::RecordLost,
-                format!("the run record on the resource cannot be read: {why}"),
+                format!("cannot read the run record: {why}"),
             )),
             Fact::Known(Some(_)) => match &cluster.status.operation_lock {
                 Some(lock) if lock.holder != self.run.holder() => {
@@ -124,7 +124,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             .map_err(|fence| match fence {
                 Fence::Lost(halt) => Claim::Another(halt),
                 Fence::Stale { why, .. } => Claim::Unseen(PortError::NoAnswer(format!(
-                    "whether the lease is still ours: {why}"
+                    "cannot confirm that this run still holds the Lease: {why}"
                 ))),
             })
     }
@@ -159,7 +159,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 if ownership.is_long_over(clock)
                     || in_hand(ownership, clock, LAST_WORD).await.is_err()
                 {
-                    let why = "given up: the lease was not renewed in time";
+                    let why = "cancelled because the Lease was not renewed in time";
                     return Err(PortError::NoAnswer(why.to_owned()));
                 }
             }
@@ -175,7 +175,7 @@ async fn unless_lost<T>(
     match select(pin!(act), pin!(ownership.loss())).await {
         Either::Left((result, _)) => result,
         Either::Right(((), _)) => Err(PortError::NoAnswer(
-            "given up: the lease is another's".to_owned(),
+            "cancelled because another process holds the Lease".to_owned(),
         )),
     }
 }

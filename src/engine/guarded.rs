@@ -65,7 +65,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             None => {}
             Some(Fence::Stale { why, .. }) => {
                 let blocker = Blocker::Unseen {
-                    what: "whether the lease is still ours".to_owned(),
+                    what: "the holder of the Lease".to_owned(),
                     why,
                 };
                 self.tell_wait(run_state, &[blocker], None).await;
@@ -81,7 +81,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let began = clock.monotonic();
         // Whoever reads the events may have kept this run waiting.
         if ownership.fenced(clock).is_some() {
-            let error = "the lease has to be renewed first".to_owned();
+            let error = "the Lease must be renewed first".to_owned();
             self.emit(EventKind::ActionFailed { action, error }).await;
             return Ok(());
         }
@@ -103,7 +103,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             let perform = self.while_held(ownership, perform);
             let unpaused = Box::pin(self.unpaused(&action, observed));
             unless(perform, unpaused).await.unwrap_or_else(|| {
-                let why = "somebody un-paused the operator meanwhile";
+                let why = "another user or controller unpaused the operator";
                 Err(PortError::NoAnswer(why.to_owned()))
             })
         };
@@ -124,7 +124,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                     Halt::new(
                         HaltReason::WorkloadChanged,
                         format!(
-                            "{IN_A_ROW} acts in a row were done and left more to do; the last: {action}"
+                            "{IN_A_ROW} consecutive actions succeeded, but the cluster did not \
+                             reach the expected state; the last action was: {action}"
                         ),
                     )
                 });
@@ -203,7 +204,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                     return Err(Halt::new(
                         HaltReason::WorkloadChanged,
                         format!(
-                            "somebody changes what this run writes, {CONFLICTS} times in a row: {action}"
+                            "this action conflicted with another writer {CONFLICTS} times in a \
+                             row: {action}"
                         ),
                     ));
                 }

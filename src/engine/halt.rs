@@ -111,7 +111,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 Claim::Another(halt) => return Err(halt),
                 Claim::Nobodys => return Ok(()),
                 Claim::Unseen(error) => {
-                    tracing::debug!(%error, "the halt is not written yet");
+                    tracing::debug!(%error, "could not record the halt yet");
                     clock.sleep(SETTLE).await;
                     continue;
                 }
@@ -142,7 +142,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                     | PortError::Other(_),
                 ) => {}
                 Err(error) => {
-                    tracing::warn!(%error, "the halt could not be written to the resource");
+                    tracing::warn!(%error, "could not record the halt in the cluster");
                     return Ok(());
                 }
             }
@@ -163,7 +163,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 Claim::Another(halt) => return Err(halt),
                 Claim::Nobodys => return Ok(()),
                 Claim::Unseen(error) => {
-                    tracing::warn!(%error, "the resource could not be given back");
+                    tracing::warn!(%error, "could not release the cluster");
                     return Ok(());
                 }
             };
@@ -181,7 +181,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 }
                 Err(PortError::Conflict { .. }) => {}
                 Err(error) => {
-                    tracing::warn!(%error, "the resource could not be given back");
+                    tracing::warn!(%error, "could not release the cluster");
                     return Ok(());
                 }
             }

@@ -45,7 +45,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 let leads = health.leader.as_ref() == Some(&pod.pod.name);
                 if run_state.history.could_not_lead.contains(&pod.pod.uid) && !leads {
                     let away = health.away.entry(pod.pod.name.clone());
-                    away.or_insert_with(|| "cannot lead".to_owned());
+                    away.or_insert_with(|| "cannot become leader".to_owned());
                 }
             }
             let waited = clock.monotonic().saturating_sub(began);
@@ -83,7 +83,10 @@ pub(super) fn not_looked<C: Clock>(
     clock: &C,
     run_state: &RunState,
 ) -> (ClusterHealth, Observation) {
-    let last = blind(clock, "nobody waited for a last look".to_owned());
+    let last = blind(
+        clock,
+        "baoctl exited without a final observation".to_owned(),
+    );
     let members = run_state.history.members.as_ref();
     let health = last_known_health(&last, members, run_state.last_seen.as_ref());
     (health, last)

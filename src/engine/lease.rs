@@ -65,7 +65,7 @@ impl Ownership {
                 Err(error) => {
                     return Err(Halt::new(
                         HaltReason::LeaseUnavailable,
-                        format!("the lease cannot be read: {error}"),
+                        format!("cannot read the Lease: {error}"),
                     ));
                 }
             };
@@ -81,7 +81,8 @@ impl Ownership {
                         return Err(Halt::new(
                             HaltReason::LeaseLost,
                             format!(
-                                "the lease is held by {other} for {} s, longer than any baoctl holds one",
+                                "{other} holds the Lease with a duration of {} s, which is \
+                                 longer than baoctl ever sets",
                                 lease.duration.as_secs()
                             ),
                         ));
@@ -99,7 +100,8 @@ impl Ownership {
                                     clock.wall(),
                                     EventKind::Warning {
                                         message: format!(
-                                            "the lease was last held by {other}; watching for {} s whether that run is alive",
+                                            "the Lease was last held by {other}; waiting up to \
+                                             {} s to check whether that run is still active",
                                             lease.duration.max(DURATION).as_secs()
                                         ),
                                     },
@@ -142,7 +144,7 @@ impl Ownership {
                 Err(error) => {
                     return Err(Halt::new(
                         HaltReason::LeaseUnavailable,
-                        format!("the lease cannot be written: {error}"),
+                        format!("cannot write the Lease: {error}"),
                     ));
                 }
             }
@@ -152,7 +154,7 @@ impl Ownership {
     fn taken(holder: &str) -> Halt {
         Halt::new(
             HaltReason::LeaseLost,
-            format!("another run is at work: {holder}"),
+            format!("another run is in progress: {holder}"),
         )
     }
 
@@ -213,24 +215,28 @@ impl Ownership {
                     Ok(Some(lease)) if lease.holder.as_deref() == Some(self.holder.as_str()) => {
                         let mut state = self.state.borrow_mut();
                         state.lease = lease;
-                        "its renewal was refused as a conflict".clone_into(&mut state.why);
+                        "the renewal failed with a conflict".clone_into(&mut state.why);
                         state.failed(sent);
                         return true;
                     }
                     Ok(Some(lease)) => {
-                        self.lose(lease.holder.unwrap_or_else(|| "nobody".to_owned()));
+                        self.lose(
+                            lease
+                                .holder
+                                .unwrap_or_else(|| "it has no holder".to_owned()),
+                        );
                     }
                     Ok(None) => {
-                        self.lose("nobody: the lease was deleted".to_owned());
+                        self.lose("the Lease was deleted".to_owned());
                     }
                     Err(error) => {
-                        tracing::debug!(%error, "the lease cannot be read");
+                        tracing::debug!(%error, "could not read the Lease");
                         self.state.borrow_mut().failed(sent);
                     }
                 }
             }
             Err(error) => {
-                tracing::debug!(%error, "the lease was not renewed");
+                tracing::debug!(%error, "could not renew the Lease");
                 let mut state = self.state.borrow_mut();
                 state.why = error.to_string();
                 state.failed(sent);
@@ -278,7 +284,7 @@ impl Ownership {
             let Err(error) = within(clock, Duration::from_secs(3), write).await else {
                 return;
             };
-            tracing::debug!(%error, "the lease was not released");
+            tracing::debug!(%error, "could not release the Lease");
             // A renewal may have been on its way when the run ended: what is
             // stored then is newer than what we know.
             match within(clock, Duration::from_secs(3), kube.lease()).await {

@@ -75,7 +75,7 @@ impl LeaseState {
         if let Some(other) = &self.lost {
             return Some(Fence::Lost(Halt::new(
                 HaltReason::LeaseLost,
-                format!("another run has taken the lease: {other}"),
+                format!("this run lost the Lease: {other}"),
             )));
         }
         (self.age(now) >= DURATION / 2).then(|| Fence::Stale {

@@ -88,7 +88,7 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
         hook: hook.into(),
         nodes: names.iter().cloned().zip(answers).collect(),
         candidates: BTreeMap::new(),
-        membership: Fact::Unknown("no leader is agreed on".to_owned()),
+        membership: Fact::Unknown("the servers do not agree on a leader".to_owned()),
         budget: budget.as_ref().ok().cloned().flatten(),
         disruptions_allowed: budget.map(|it| it.map(|budget| budget.allowed)).into(),
         active_jobs: active_jobs.into(),

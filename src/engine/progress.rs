@@ -142,10 +142,12 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 .is_some_and(|step_down| now.saturating_sub(step_down.at) >= STEP_DOWN_IS_SLOW);
         if slow && !run_state.slow_step_down_told {
             run_state.slow_step_down_told = true;
-            let message = "the step-down was accepted and has not happened: the leader first finishes the requests \
-                           that run there, and a slow snapshot download or clients that retry writes of one key \
-                           can hold it up for long; no client can write until they end, or that pod is restarted"
-                .to_owned();
+            let message =
+                "the leader accepted the step-down but has not stepped down yet. It first \
+                 finishes its running requests, so a slow snapshot download or clients that \
+                 retry writes to one key can cause a long delay. Clients cannot write until \
+                 those requests finish or the pod is restarted"
+                    .to_owned();
             run_state.warnings.push(message.clone());
             self.emit(EventKind::Warning { message }).await;
         }
@@ -187,7 +189,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             let (act, action) = (self.under(ownership), Action::CommitEntry { node });
             let made = act.perform(&action, observed, &self.run, WriteMode::Real);
             if let Err(error) = made.await {
-                tracing::debug!(%error, "no entry could be made");
+                tracing::debug!(%error, "could not commit a Raft entry");
             }
         }
     }
@@ -205,9 +207,12 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         });
         let Some(workload) = found else { return };
         let message = format!(
-            "{} has changed the template of StatefulSet {} since pods were made from it: they are \
-             replaced once more, one at a time and behind the same gates",
-            workload.template_by.as_deref().unwrap_or("somebody"),
+            "{} changed the pod template of StatefulSet {} after pods were created from it; \
+             baoctl replaces those pods again, one at a time and with the same safety checks",
+            workload
+                .template_by
+                .as_deref()
+                .unwrap_or("another user or controller"),
             workload.name
         );
         run_state.old_again = Some(workload.update_revision.clone());
@@ -220,8 +225,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// (`docs/facts/openbao.md` O1).
     pub(super) async fn warn_of_tolerance(&self, run_state: &mut RunState, older: usize) {
         let message = format!(
-            "the new version leads while {older} voters are old: none of them can take over, so the \
-             cluster tolerates less than autopilot says; they are upgraded at once"
+            "the leader runs the new version, and old voters ({older}) cannot become leader, so \
+             failure tolerance is lower than autopilot reports; baoctl upgrades them without \
+             delay"
         );
         run_state.warnings.push(message.clone());
         self.emit(EventKind::Warning { message }).await;

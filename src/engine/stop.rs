@@ -50,14 +50,14 @@ impl StopReason {
             Self::Interrupted => "interrupted",
             Self::Terminated => "terminated",
             Self::HungUp => "the terminal was closed",
-            Self::TimedOut => "the overall timeout passed",
+            Self::TimedOut => "the overall timeout expired",
             Self::Paused => "a pause was requested",
-            Self::Reached(Until::Ready) => "green is in step and has no votes",
+            Self::Reached(Until::Ready) => "green is in sync and its servers are non-voters",
             Self::Reached(Until::Cutover | Until::Done) => {
-                "green serves, blue runs on without votes"
+                "green is serving and blue's servers are still running as non-voters"
             }
-            Self::AtTheDoor => "the next step cannot be undone",
-            Self::HandedOver => "the upgrade is the operator's",
+            Self::AtTheDoor => "the next step is irreversible",
+            Self::HandedOver => "the upgrade was handed over to the operator",
             Self::Unwatched => "the output was closed",
         }
     }

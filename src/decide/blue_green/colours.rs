@@ -68,14 +68,17 @@ impl<'a> Colours<'a> {
             return Err(Decision::unseen("the voters' StatefulSet", why));
         }
         if let Fact::Unknown(why) = &observed.other_colour {
-            return Err(Decision::unseen("the other colour's StatefulSet", why));
+            return Err(Decision::unseen("the other blue/green StatefulSet", why));
         }
         let parts = match &observed.colour_parts {
             Fact::Known(Some(parts)) => parts,
             Fact::Known(None) => {
-                return Err(Decision::unseen("the colours' parts", "they were not read"));
+                return Err(Decision::unseen(
+                    "the blue/green resources",
+                    "they were not read",
+                ));
             }
-            Fact::Unknown(why) => return Err(Decision::unseen("the colours' parts", why)),
+            Fact::Unknown(why) => return Err(Decision::unseen("the blue/green resources", why)),
         };
         // Only the active node's list counts; without one that is the reason.
         let members = match &observed.membership {
@@ -87,16 +90,19 @@ impl<'a> Colours<'a> {
                         let node = leader.pod.pod.name.clone();
                         Decision::wait(Blocker::SteppingDown { node })
                     }
-                    Ok(_) => Decision::unseen("the raft membership", why),
+                    Ok(_) => Decision::unseen("the Raft configuration", why),
                 });
             }
         };
         // The configuration alone does not tell which of the votes stay.
         let Some(autopilot) = &members.autopilot else {
-            return Err(Decision::unseen("autopilot's state", "it was not read"));
+            return Err(Decision::unseen("the autopilot state", "it was not read"));
         };
         let Some((rising, falling)) = world.run.rising_and_falling() else {
-            return Err(Decision::unseen("the run's colours", "the record has none"));
+            return Err(Decision::unseen(
+                "the run's blue and green revisions",
+                "they are missing from the run record",
+            ));
         };
         Ok(Self {
             run,

@@ -40,7 +40,7 @@ pub(super) fn made(
             return Some(Decision::Halt(Halt::new(
                 HaltReason::VolumesLeft,
                 format!(
-                    "volumes of green's name lie there from before: {}",
+                    "volume claims with green's name remain from an earlier run: {}",
                     names.join(", ")
                 ),
             )));

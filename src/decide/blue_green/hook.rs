@@ -43,7 +43,10 @@ pub(super) fn passed(world: &World<'_>, colours: &Colours<'_>) -> Option<Decisio
     if !is_ours && !world.run.took_over {
         return Some(Decision::Halt(Halt::new(
             HaltReason::HookNotOurs,
-            format!("the Job {} is there and not of this run", job.name),
+            format!(
+                "Job {} already exists, and this run did not create it",
+                job.name
+            ),
         )));
     }
     Some(match &job.state {
@@ -57,7 +60,7 @@ pub(super) fn passed(world: &World<'_>, colours: &Colours<'_>) -> Option<Decisio
         HookState::Failed { .. } if world.history.hook.is_from_before(job) => deletion(job),
         HookState::Failed { why } => Decision::Halt(Halt::new(
             HaltReason::HookFailed,
-            format!("the pre-promotion hook failed: the Job {}: {why}", job.name),
+            format!("the pre-promotion hook (Job {}) failed: {why}", job.name),
         )),
     })
 }

@@ -94,12 +94,12 @@ fn unheard(world: &World<'_>, pod: &PodName, change: MemberChange) -> Option<Dec
     let seconds = since_first.as_secs();
     let halt = if change == MemberChange::Promote {
         let what = format!(
-            "{pod} has no vote {seconds} s after it was asked for: autopilot gives one only to a \
-             member that it has found healthy for 10 s"
+            "{pod} is still a non-voter {seconds} s after its promotion was requested: \
+             autopilot promotes a server only after it has been healthy for 10 s"
         );
         Halt::new(HaltReason::NotVoter, what)
     } else {
-        let what = format!("{pod} still has its vote {seconds} s after it was to lose it");
+        let what = format!("{pod} is still a voter {seconds} s after its demotion was requested");
         Halt::new(HaltReason::WaitedTooLong, what)
     };
     Some(Decision::Halt(halt.about(pod)))

@@ -55,7 +55,10 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster, run: &BlueGreenRun) -> 
     if colours.back && colours.status.removes_blue(&colours.run.green) {
         return Decision::Halt(Halt::new(
             HaltReason::NoWayBack,
-            format!("blue ({}) is being removed", colours.run.blue),
+            format!(
+                "cannot roll back because blue ({}) is already being removed",
+                colours.run.blue
+            ),
         ));
     }
     if !colours.back {

@@ -93,7 +93,7 @@ impl<P: BaoNodes, C: Clock> BaoNodes for WithDeadlines<'_, P, C> {
 
     async fn revoke(&self) {
         within_or(self.clock, NODE, self.port.revoke(), |why| {
-            tracing::debug!("token not revoked: {why}");
+            tracing::debug!("could not revoke the token: {why}");
         })
         .await;
     }
