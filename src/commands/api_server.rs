@@ -6,7 +6,7 @@ use crate::{
     cli::target::TargetArgs,
     error::Error,
     k8s::{self, ConnectError, Connection, RequestDeadline},
-    model::{exit_code::ExitCode, nearest::nearest},
+    model::{command::Command, exit_code::ExitCode, nearest::nearest},
     ports::PortError,
 };
 
@@ -33,16 +33,20 @@ impl ApiServer {
         match error {
             PortError::NoAnswer(why) => Error::new(
                 ExitCode::Unreachable,
-                format!("no answer from the API server {self}: {why}"),
+                format!("no response from the API server {self}: {why}"),
             )
-            .hint("nothing was changed; once it answers, type the same command again"),
+            .hint("Nothing was changed. When the API server responds, run the same command again"),
             PortError::Unauthenticated(why) => Error::new(
                 ExitCode::Unreachable,
-                format!("the API server {self} does not accept the credentials: {why}"),
+                format!("the API server {self} rejected the credentials: {why}"),
             )
-            .hint("log in again, as for kubectl; `kubectl auth whoami` says who you are"),
+            .hint("Log in again, as you would for kubectl")
+            .run(
+                "To check your identity",
+                Command::new(Command::KUBECTL, "auth whoami"),
+            ),
             error if error.is_transient() => Error::from(error).hint(
-                "nothing was changed; once the API server answers, type the same command again",
+                "Nothing was changed. When the API server responds, run the same command again",
             ),
             error => Error::from(error),
         }
@@ -79,13 +83,13 @@ pub(super) fn unconfigured(error: ConnectError) -> Error {
     let message = error.to_string();
     let hints = match error {
         ConnectError::Configuration(_) => {
-            vec!["name the file with --kubeconfig FILE, or in KUBECONFIG".to_owned()]
+            vec!["Pass --kubeconfig FILE or set KUBECONFIG".to_owned()]
         }
         ConnectError::NoContext { known, .. } if known.is_empty() => Vec::new(),
         ConnectError::NoContext { wanted, known } => {
             let meant = nearest(&wanted, known.iter().map(String::as_str));
-            let meant = meant.map(|name| format!("did you mean --context {name}?"));
-            let all = format!("it has: {}", known.join(", "));
+            let meant = meant.map(|name| format!("Did you mean --context {name}?"));
+            let all = format!("Available contexts: {}", known.join(", "));
             meant.into_iter().chain([all]).collect()
         }
         ConnectError::Insecure(_)
@@ -111,7 +115,7 @@ mod tests {
         let refused = PortError::NoAnswer("connection refused".to_owned());
         assert_eq!(
             server.unread(refused).body().message,
-            "no answer from the API server https://10.0.0.1:6443 (context eu): connection refused"
+            "no response from the API server https://10.0.0.1:6443 (context eu): connection refused"
         );
         let expired = PortError::Unauthenticated("Unauthorized".to_owned());
         let error = server.unread(expired);
@@ -120,7 +124,7 @@ mod tests {
             error
                 .body()
                 .hint
-                .is_some_and(|hint| hint.contains("log in again"))
+                .is_some_and(|hint| hint.contains("kubectl auth whoami"))
         );
     }
 
@@ -134,7 +138,7 @@ mod tests {
         assert_eq!(body.message, "the kubeconfig has no context \"prod-ue\"");
         assert_eq!(
             body.hint.as_deref(),
-            Some("did you mean --context prod-eu?\nit has: prod-eu, dev")
+            Some("Did you mean --context prod-eu?\nAvailable contexts: prod-eu, dev")
         );
     }
 }

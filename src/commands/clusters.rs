@@ -4,7 +4,7 @@ use crate::{
     cli::target::TargetArgs,
     error::Error,
     k8s,
-    model::exit_code::ExitCode,
+    model::{command::Command, exit_code::ExitCode},
     ui::{
         Screen,
         document::{ClusterList, ClusterSummary, Document},
@@ -28,9 +28,10 @@ pub(super) async fn run(target: &TargetArgs, screen: Screen) -> Result<ExitCode,
         .read(&clock, || k8s::all_clusters(&client))
         .await
         .map_err(|error| {
-            ApiServer::of(&connection)
-                .unread(error)
-                .hint("with rights in one namespace alone: `baoctl status CLUSTER -n NAMESPACE`")
+            ApiServer::of(&connection).unread(error).run(
+                "If you have access to only one namespace",
+                Command::new(Command::BAOCTL, "status CLUSTER -n NAMESPACE"),
+            )
         })?;
     let clusters = found
         .into_iter()

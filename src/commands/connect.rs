@@ -83,9 +83,10 @@ impl Side<SystemClock> {
                     .read(&clock, || k8s::find_operator(&client))
                     .await
                     .map_err(|error| {
-                        server
-                            .unread(error)
-                            .hint("name the operator's account: --as-operator=NAMESPACE/NAME")
+                        server.unread(error).hint(
+                            "Specify the operator's ServiceAccount with \
+                                 --as-operator=NAMESPACE/NAME",
+                        )
                     })?,
             ),
         };
@@ -214,14 +215,13 @@ impl Side<SystemClock> {
                 .await
                 .map_err(|error| {
                     // A cluster without that Secret is not the command line's fault.
-                    let message = format!("the nodes' CA cannot be read: {error}");
-                    Error::new(ExitCode::Unreachable, message).hint(
-                        "give the nodes' CA with --ca-cert FILE, or the right to read that one Secret",
-                    )
+                    let message = format!("cannot read the servers' CA certificate: {error}");
+                    Error::new(ExitCode::Unreachable, message)
+                        .hint("Pass --ca-cert FILE, or grant permission to read that Secret")
                 })?,
         };
         Trust::from_pem(&bundle).map_err(|error| {
-            Error::new(ExitCode::Usage, "the nodes' CA cannot be used").because(error)
+            Error::new(ExitCode::Usage, "the servers' CA certificate is invalid").because(error)
         })
     }
 
@@ -248,15 +248,15 @@ fn ca_from_environment() -> Result<Vec<u8>, Error> {
             return read(variable, Path::new(&file));
         }
     }
-    let message = "the CA of the servers' certificates is not known";
-    Err(Error::new(ExitCode::Unreachable, message).hint("pass --ca-cert FILE or set BAO_CACERT"))
+    let message = "no CA certificate is available to verify the servers";
+    Err(Error::new(ExitCode::Unreachable, message).hint("Pass --ca-cert FILE or set BAO_CACERT"))
 }
 
 fn read(flag: &str, file: &Path) -> Result<Vec<u8>, Error> {
     fs::read(file).map_err(|error| {
         Error::new(
             ExitCode::Usage,
-            format!("{flag} {} cannot be read", file.display()),
+            format!("cannot read {flag} {}", file.display()),
         )
         .because(error)
     })
@@ -272,7 +272,11 @@ fn identity(access: &AccessArgs) -> Result<Option<Identity>, Error> {
     Identity::from_pem(&certificate, key.expose_secret())
         .map(Some)
         .map_err(|error| {
-            Error::new(ExitCode::Usage, "the client certificate cannot be used").because(error)
+            Error::new(
+                ExitCode::Usage,
+                "the client certificate or its key is invalid",
+            )
+            .because(error)
         })
 }
 
@@ -297,9 +301,11 @@ fn token(
         if cluster.chart.is_some() {
             return Ok(TokenSource::None);
         }
-        let message = "--no-token is for clusters of the plain Helm chart";
-        return Err(Error::new(ExitCode::Usage, message)
-            .hint("leave it out: the operator's clusters have an account to log in with"));
+        let message = "--no-token is supported only for Helm chart clusters";
+        return Err(Error::new(ExitCode::Usage, message).hint(
+            "Omit --no-token. On operator clusters, baoctl logs in with the upgrade \
+                 ServiceAccount",
+        ));
     }
     let withheld = |why: &str| {
         // What was said once need not be said again.
@@ -307,13 +313,15 @@ fn token(
         let said = stored.is_some_and(|run| run.waivers.contains(&Waiver::NoToken));
         match waivers {
             Some(_) if said => TokenSource::None,
-            Some(_) => TokenSource::Withheld(format!("{why}; --no-token does without one")),
+            Some(_) => TokenSource::Withheld(format!(
+                "{why}; to continue without a token, pass --no-token"
+            )),
             None => TokenSource::Withheld(why.to_owned()),
         }
     };
     if cluster.spec.plain_http && !access.allow_plain_http {
         return Ok(withheld(
-            "the servers have no TLS, and a token is sent to them only with --allow-plain-http",
+            "the servers do not use TLS, so sending them a token requires --allow-plain-http",
         ));
     }
     if let Some(file) = &access.token_file {
@@ -322,7 +330,7 @@ fn token(
             .map_err(|error| {
                 Error::new(
                     ExitCode::Usage,
-                    format!("--token-file {} cannot be read", file.display()),
+                    format!("cannot read --token-file {}", file.display()),
                 )
                 .because(error)
             })?;
@@ -335,7 +343,7 @@ fn token(
     }
     if cluster.chart.is_some() {
         return Ok(withheld(
-            "no token was given, with --token-file or BAO_TOKEN",
+            "no token was provided with --token-file or BAO_TOKEN",
         ));
     }
     let role = &cluster.spec.jwt_role;
@@ -347,7 +355,7 @@ fn given(text: &SecretString, source: &str) -> Result<TokenSource<AccountJwt<Sys
     if token.is_empty() {
         return Err(Error::new(
             ExitCode::Usage,
-            format!("the token of {source} is empty"),
+            format!("the token from {source} is empty"),
         ));
     }
     Ok(TokenSource::Given {

@@ -7,7 +7,10 @@ use std::{
     sync::Mutex,
 };
 
-use crate::{error::Error, model::exit_code::ExitCode};
+use crate::{
+    error::Error,
+    model::{command::Command, exit_code::ExitCode},
+};
 
 /// Where the last panic was, and what it said.
 static LAST: Mutex<Option<String>> = Mutex::new(None);
@@ -30,19 +33,21 @@ pub fn tell_panics_as_errors() {
 pub(super) fn caught<T>(work: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
     panic::catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(|_| {
         let last = LAST.lock().ok().and_then(|mut last| last.take());
-        let place = last.unwrap_or_else(|| "no place is known".to_owned());
-        Err(
-            Error::new(ExitCode::Unexpected, format!("a defect in baoctl: {place}"))
-                .hint(
-                    "the progress of an upgrade is on the resource: the same command again goes on",
-                )
-                .hint("how the cluster stands: baoctl status")
-                .hint(concat!(
-                    "please report it: ",
-                    env!("CARGO_PKG_REPOSITORY"),
-                    "/issues"
-                )),
+        let place = last.unwrap_or_else(|| "unknown location".to_owned());
+        Err(Error::new(
+            ExitCode::Unexpected,
+            format!("internal error in baoctl: {place}"),
         )
+        .hint("Progress is stored in the cluster. To continue, run the same command again")
+        .run(
+            "To check the cluster",
+            Command::new(Command::BAOCTL, "status CLUSTER -n NAMESPACE"),
+        )
+        .hint("Please report this bug, and include this output and a support bundle")
+        .run(
+            "To create the support bundle",
+            Command::new(Command::BAOCTL, "support-bundle CLUSTER -n NAMESPACE"),
+        ))
     })
 }
 
@@ -61,7 +66,7 @@ mod tests {
         let error = caught::<()>(|| panic!("a rule was broken")).expect_err("an error");
         assert_eq!(error.exit_code(), ExitCode::Unexpected);
         let hint = error.body().hint.expect("hints");
-        assert!(hint.contains("the same command again goes on"), "{hint}");
+        assert!(hint.contains("baoctl support-bundle"), "{hint}");
         assert_eq!(caught(|| Ok(7)).expect("no error"), 7);
     }
 }

@@ -8,7 +8,7 @@ use clap::{CommandFactory, error::ErrorKind};
 use crate::{
     cli::{Cli, Command},
     error::Error,
-    model::exit_code::ExitCode,
+    model::{command::Command as ShellCommand, exit_code::ExitCode, next_step::NextStep},
     ui::document::{
         Document, PreflightReport, RehearsalReport, SupportBundle, UpgradePlan, UpgradeResult,
         UpgradeStatus, VersionInfo,
@@ -95,7 +95,7 @@ impl Kind {
 /// it.
 pub(super) fn misuse(error: &clap::Error) -> Error {
     if error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
-        return Error::new(ExitCode::Usage, "no command was given").hint("see `baoctl --help`");
+        return Error::new(ExitCode::Usage, "no command was specified").steps([help()]);
     }
     let text = error.render().to_string();
     let said = text
@@ -107,7 +107,14 @@ pub(super) fn misuse(error: &clap::Error) -> Error {
     for tip in said.filter(|part| part.starts_with("tip: ")) {
         wrong = wrong.hint(tip.trim_start_matches("tip: "));
     }
-    wrong.hint("see `baoctl --help`")
+    wrong.steps([help()])
+}
+
+fn help() -> NextStep {
+    NextStep::run(
+        "For usage",
+        ShellCommand::new(ShellCommand::BAOCTL, "--help"),
+    )
 }
 
 #[cfg(test)]
@@ -144,19 +151,23 @@ mod tests {
             (
                 "baoctl upgrade rolling prod --set-image",
                 "the following required arguments were not provided: --to <VERSION>",
-                "see `baoctl --help`",
+                "For usage: baoctl --help",
             ),
             (
                 "baoctl upgrade roling",
                 "unrecognized subcommand 'roling'",
-                "a similar subcommand exists: 'rolling'\nsee `baoctl --help`",
+                "a similar subcommand exists: 'rolling'\nFor usage: baoctl --help",
             ),
             (
                 "baoctl preflight --to 2.7.2 --fail-on x",
                 "invalid value 'x' for '--fail-on <VERDICT>' [possible values: warn, fail]",
-                "see `baoctl --help`",
+                "For usage: baoctl --help",
             ),
-            ("baoctl", "no command was given", "see `baoctl --help`"),
+            (
+                "baoctl",
+                "no command was specified",
+                "For usage: baoctl --help",
+            ),
         ] {
             let body = misuse(&Cli::of(&words(line)).expect_err(line)).body();
             assert_eq!(body.message, message);

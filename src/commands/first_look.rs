@@ -26,7 +26,7 @@ pub(super) async fn first_look<T: Transport, C: Clock + 'static>(
         if observed.knows_the_template() || waited + PAUSE > PATIENCE {
             return observed;
         }
-        tracing::info!("the StatefulSet's controller has not seen the template; looking again");
+        tracing::info!("the StatefulSet controller has not observed the template yet; retrying");
         clock.sleep(PAUSE).await;
     }
 }

@@ -59,7 +59,7 @@ impl FirstReads {
             }
             if !told {
                 tracing::warn!(
-                    "the API server gave no answer to begin with ({error}); asking again for {} s",
+                    "the API server is unavailable ({error}); retrying for {} s",
                     self.patience.as_secs()
                 );
                 told = true;

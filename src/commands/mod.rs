@@ -133,7 +133,7 @@ pub fn wait_for<T>(future: impl Future<Output = Result<T, Error>>) -> Result<T, 
         .enable_all()
         .build()
         .map_err(|error| {
-            Error::new(ExitCode::Unexpected, "the runtime could not start").because(error)
+            Error::new(ExitCode::Unexpected, "cannot start the async runtime").because(error)
         })?;
     let result = runtime.block_on(future);
     // A disk that does not answer must not keep the process from its end.

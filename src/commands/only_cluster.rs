@@ -3,7 +3,7 @@
 use crate::{
     error::Error,
     k8s,
-    model::{exit_code::ExitCode, rights::ClusterKind},
+    model::{command::Command, exit_code::ExitCode, rights::ClusterKind},
     ports::PortError,
 };
 
@@ -19,7 +19,7 @@ pub(super) async fn only_cluster(
     (clock, first_reads): (SystemClock, FirstReads),
     server: &ApiServer,
 ) -> Result<String, Error> {
-    const CHART: &str = "cluster of the plain Helm chart";
+    const CHART: &str = "Helm chart cluster";
     let found = if kind == Some(ClusterKind::StatefulSet) {
         Ok(Vec::new())
     } else {
@@ -47,7 +47,11 @@ pub(super) async fn only_cluster(
             ExitCode::Usage,
             format!("namespace {namespace} has no {missing}"),
         )
-        .hint("say which namespace with -n NAMESPACE; `baoctl status -A` lists them all")),
+        .hint("Specify the namespace with -n NAMESPACE")
+        .run(
+            "To list the clusters in all namespaces",
+            Command::new(Command::BAOCTL, "status -A"),
+        )),
         Err(error) => {
             let unserved = match error {
                 PortError::NotFound(_) => not_served(client, &clock, first_reads).await,
@@ -65,6 +69,9 @@ fn one_of(found: &[String], namespace: &str, what: &str) -> Result<String, Error
             ExitCode::Usage,
             format!("namespace {namespace} has more than one {what}"),
         )
-        .hint(format!("name one of: {}", found.join(", ")))),
+        .hint(format!(
+            "Specify one of these clusters: {}",
+            found.join(", ")
+        ))),
     }
 }

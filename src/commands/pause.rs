@@ -10,8 +10,8 @@ use crate::{
     decide::run_choice::{Goal, pause_to_end},
     error::Error,
     model::{
-        cluster::Cluster, exit_code::ExitCode, fact::Fact, intent::DriverChange,
-        pause::PauseRequest,
+        cluster::Cluster, command::Command, exit_code::ExitCode, fact::Fact, intent::DriverChange,
+        next_step::NextStep, pause::PauseRequest,
     },
     ports::{Checkpoints as _, Clock, PortError},
     ui::{
@@ -52,6 +52,7 @@ pub(super) async fn run(
     let by = side.user().await?;
     let mut tries = 0;
     let mut asked = None;
+    let mut is_own_pause = true;
     let cluster = loop {
         let cluster = side.cluster().await?;
         if asked.is_some() && cluster.pause_requested == asked {
@@ -62,7 +63,8 @@ pub(super) async fn run(
         if let Some(request) = &cluster.pause_requested
             && (cluster.chart.is_some() || cluster.spec.paused == Some(true))
         {
-            result.message = Some(format!("paused already by {request}"));
+            result.message = Some(format!("the cluster was already paused by {request}"));
+            is_own_pause = request.by == by;
             break cluster;
         }
         let request = PauseRequest {
@@ -92,6 +94,10 @@ pub(super) async fn run(
             Err(error) => return Err(error.into()),
         }
     };
+    if is_own_pause {
+        let resume = Command::baoctl("resume", &cluster.reference);
+        result.advise(vec![NextStep::run("To end the pause", resume)]);
+    }
     result.cluster = Some(cluster.reference);
     let mut code = ExitCode::Ok;
     if arguments.wait {
@@ -103,12 +109,16 @@ pub(super) async fn run(
             Either::Left((Err(error), _)) => {
                 code = ExitCode::Unexpected;
                 let why = error.body().message;
-                format!("the pause stands; whether anybody is still at work is not known: {why}")
+                format!(
+                    "the pause remains in effect, but baoctl cannot determine whether an \
+                     upgrade or the operator is still active: {why}"
+                )
             }
             Either::Right((why, _)) => {
                 code = why.exit_code();
                 format!(
-                    "{}: the pause stands, and somebody may still be at work",
+                    "{}: the pause remains in effect, but an upgrade or the operator may still \
+                     be active",
                     why.text()
                 )
             }
@@ -126,22 +136,24 @@ const fn paused(cluster: &Cluster) -> &'static str {
     let running = matches!(&cluster.run, Fact::Known(Some(_)));
     match (running, cluster.chart.is_some()) {
         (true, false) => {
-            "paused: a running upgrade stops at its next safe point, the operator stays away; \
-             `baoctl resume` ends it, not spec.paused by hand"
+            "paused: a running upgrade stops at its next safe point, and the operator stays \
+             paused until you resume. Do not edit spec.paused to end the pause"
         }
-        (false, false) => "paused: the operator leaves the cluster alone; `baoctl resume` ends it",
+        (false, false) => {
+            "paused: the operator does not reconcile the cluster until you end the pause"
+        }
         (true, true) => {
-            "paused: a running upgrade stops at its next safe point; `baoctl resume` ends it"
+            "paused: a running upgrade stops at its next safe point until you resume it"
         }
-        (false, true) => "paused: nobody else's upgrade begins here; `baoctl resume` ends it",
+        (false, true) => "paused: other users cannot start an upgrade until you end the pause",
     }
 }
 
 /// What is said of a pause that was ended.
 pub(super) const fn pause_ended(cluster: &Cluster) -> &'static str {
     match cluster.chart {
-        Some(_) => "the pause is over",
-        None => "the pause is over; the operator goes on",
+        Some(_) => "the pause has ended",
+        None => "the pause has ended, and the operator resumes reconciling the cluster",
     }
 }
 
@@ -187,7 +199,7 @@ pub(super) async fn end_pause<C: Clock + Clone + 'static>(
         if !matches!(&cluster.run, Fact::Known(None)) {
             return Err(Error::new(
                 ExitCode::Locked,
-                "an upgrade has begun meanwhile; the pause is its own now",
+                "cannot end the pause because an upgrade has started and now controls it",
             ));
         }
         match &cluster.pause_requested {
@@ -195,7 +207,7 @@ pub(super) async fn end_pause<C: Clock + Clone + 'static>(
             Some(now) if now != request => {
                 return Err(Error::new(
                     ExitCode::Locked,
-                    format!("paused again meanwhile by {now}"),
+                    format!("cannot end the pause because the cluster was paused again by {now}"),
                 ));
             }
             Some(_) => {}

@@ -38,17 +38,19 @@ pub(super) async fn at_rest<C: Clock + Clone + 'static>(
         let idle = silence.is_certain(silent.as_ref(), clock.monotonic());
         match (cluster, idle && holder == Fact::Known(None)) {
             (Ok(cluster), true) if cluster.chart.is_some() => {
-                return Ok("paused: no upgrade is at work");
+                return Ok("paused: no upgrade is running");
             }
             (Ok(cluster), true) if acknowledged(&cluster) => {
-                return Ok("paused: no upgrade is at work, and the operator has acknowledged it");
+                return Ok(
+                    "paused: no upgrade is running, and the operator has acknowledged the pause",
+                );
             }
             (Ok(_), true) => {
                 let since = *idle_since.get_or_insert(clock.monotonic());
                 if clock.monotonic().saturating_sub(since) >= PATIENCE {
                     return Ok(
-                        "paused: no upgrade is at work; no operator has acknowledged it within \
-                         60 s, so either none is running or it is stuck",
+                        "paused: no upgrade is running, but the operator did not acknowledge \
+                         the pause within 60 s, so it is either not running or stuck",
                     );
                 }
             }

@@ -62,7 +62,7 @@ async fn again<C: Clock>(
     let waited = clock.monotonic().saturating_sub(began);
     let again = only_unknown(findings) && waited + PAUSE <= patience;
     if again {
-        tracing::info!("some checks could not be evaluated; looking again");
+        tracing::info!("some checks could not be evaluated; retrying");
         clock.sleep(PAUSE).await;
     }
     again

@@ -12,12 +12,12 @@ pub(super) fn keep_private() {
         maximum: Some(0),
     };
     if let Err(error) = setrlimit(Resource::Core, none) {
-        tracing::warn!(%error, "core dumps stay possible");
+        tracing::warn!(%error, "could not disable core dumps");
     }
     #[cfg(target_os = "linux")]
     if let Err(error) =
         rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::NotDumpable)
     {
-        tracing::warn!(%error, "core dumps stay possible");
+        tracing::warn!(%error, "could not disable core dumps");
     }
 }

@@ -26,20 +26,22 @@ pub(super) async fn run(
     if arguments.openbao_policy {
         match screen.format {
             _ if purpose == Purpose::Pause => {
-                return Err(usage("`baoctl pause` asks nothing of OpenBao")
-                    .hint("leave out --openbao-policy"));
+                return Err(usage("`baoctl pause` does not need an OpenBao policy")
+                    .hint("Omit --openbao-policy"));
             }
             Format::Human => policy::hcl(&mut text, purpose)?,
             Format::Json => policy::json(&mut text, purpose)?,
             _ => {
-                return Err(usage("OpenBao reads policies as HCL or JSON only")
-                    .hint("leave out -o, or give -o json"));
+                return Err(
+                    usage("an OpenBao policy can be printed only as HCL or JSON")
+                        .hint("Omit -o, or pass -o json"),
+                );
             }
         }
     } else {
         if !matches!(screen.format, Format::Human | Format::Yaml | Format::Json) {
-            let message = "kubectl reads objects as YAML or JSON only";
-            return Err(usage(message).hint("give -o yaml or -o json"));
+            let message = "Kubernetes manifests can be printed only as YAML or JSON";
+            return Err(usage(message).hint("Pass -o yaml or -o json"));
         }
         let operator = match &arguments.as_operator {
             Some(OperatorAccount::Named { namespace, name }) => Some((&**namespace, &**name)),
@@ -51,8 +53,8 @@ pub(super) async fn run(
             target.kind.map(Into::into).unwrap_or_default()
         };
         if kind != ClusterKind::OpenBaoCluster && purpose == Purpose::BlueGreen {
-            return Err(usage("blue/green needs the operator's resource")
-                .hint("leave out --kind and --set-image"));
+            return Err(usage("a blue/green upgrade requires an OpenBaoCluster")
+                .hint("Omit --kind and --set-image"));
         }
         let cluster = cluster(target, arguments).await?;
         let grants = Grants::least(purpose, (kind, &cluster), operator, &arguments.subject);
@@ -62,7 +64,9 @@ pub(super) async fn run(
         }
         if arguments.subject.is_empty() {
             // Where stderr is gone there is nobody to tell.
-            let _ = screen.announce("nobody is given this Role yet: name them with --subject");
+            let _ = screen.announce(
+                "this Role is not bound to any user or ServiceAccount; pass --subject to bind it",
+            );
         }
     }
     let mut out = io::stdout().lock();

@@ -12,7 +12,7 @@ use crate::{
     error::Error,
     k8s::{self, Kube, OperatorAccount, RequestCounts},
     model::{
-        cluster::Cluster, exit_code::ExitCode, intent::StepDownVia, names::Pool,
+        cluster::Cluster, command::Command, exit_code::ExitCode, intent::StepDownVia, names::Pool,
         rights::ClusterKind,
     },
     ports::{
@@ -123,11 +123,11 @@ impl<C: Clock + Clone + 'static> Side<C> {
         match read.await {
             Ok(Some(cluster)) => Ok(cluster),
             Ok(None) => {
-                let what = format!("StatefulSet {reference} of the plain Helm chart");
-                Err(Error::from(PortError::NotFound(what)).hint(format!(
-                    "see `kubectl get statefulsets -n {}`",
-                    reference.namespace
-                )))
+                let what = format!("Helm chart StatefulSet {reference}");
+                Err(Error::from(PortError::NotFound(what)).run(
+                    "To list the StatefulSets",
+                    Command::kubectl(&reference.namespace, "get statefulsets"),
+                ))
             }
             Err(error) => Err(self.server.unread(error)),
         }
@@ -159,19 +159,22 @@ impl<C: Clock + Clone + 'static> Side<C> {
         let mut charts = charts.await.unwrap_or_default();
         charts.retain(|name| *name != reference.name);
         if !charts.is_empty() {
-            let message = format!("there is no cluster {reference}");
+            let message = format!("cluster {reference} was not found");
             return Error::new(ExitCode::Unreachable, message).hint(format!(
-                "a Helm chart cluster is named after its StatefulSet, not its release. Namespace \
-                 {namespace} has: {}",
+                "A Helm chart cluster is named after its StatefulSet, not its release. \
+                 Namespace {namespace} has: {}",
                 charts.join(", ")
             ));
         }
         if let Some(error) = not_served(&self.own, &self.clock, self.first_reads).await {
             return error;
         }
-        Error::from(error).hint(
-            "see `kubectl get openbaoclusters --all-namespaces`, then name the cluster and -n NAMESPACE",
-        )
+        Error::from(error)
+            .hint("Check the cluster name and the namespace (-n NAMESPACE)")
+            .run(
+                "To list all OpenBaoClusters",
+                Command::new(Command::KUBECTL, "get openbaoclusters --all-namespaces"),
+            )
     }
 
     /// The name of whoever runs this, as the API server knows them.
@@ -281,9 +284,8 @@ pub(super) async fn not_served<C: Clock>(
         .read(clock, || k8s::serves_clusters(client))
         .await;
     (served == Ok(false)).then(|| {
-        let message = "this API server knows no OpenBaoCluster: \
-                       the operator's CustomResourceDefinition is not there";
+        let message = "the OpenBaoCluster CRD is not installed in this Kubernetes cluster";
         Error::new(ExitCode::Unreachable, message)
-            .hint("look whether it is the Kubernetes cluster that was meant: --context")
+            .hint("Check that --context selects the intended Kubernetes cluster")
     })
 }

@@ -39,8 +39,8 @@ impl LineError {
         let cause = sanitized(&self.to_string(), LONGEST_QUOTE);
         let message = format!("{}, line {line}: {cause}", file.display());
         Error::new(ExitCode::Usage, message).hint(match self {
-            Self::Invalid(_) => "pass a UTF-8 file written by --record or -o ndjson",
-            _ => "upgrade baoctl, then run this command again",
+            Self::Invalid(_) => "Pass a UTF-8 file written by --record or -o ndjson",
+            _ => "Upgrade baoctl, then run this command again",
         })
     }
 }
@@ -70,7 +70,7 @@ pub(super) fn read(file: &Path) -> Result<(Vec<Event>, Document), Error> {
     let result = result.unwrap_or_else(|| {
         derived.ended(ExitCode::Unexpected);
         derived.message =
-            Some("the record ends here: baoctl was killed or is still running".to_owned());
+            Some("the recording ends here: baoctl was killed or is still running".to_owned());
         Document::UpgradeResult(Box::new(derived))
     });
     Ok((events, result))
@@ -79,7 +79,7 @@ pub(super) fn read(file: &Path) -> Result<(Vec<Event>, Document), Error> {
 /// Returns each non-blank line with its number.
 fn json_lines(file: &Path) -> Result<Vec<(usize, Value)>, Error> {
     let bytes = fs::read(file).map_err(|error| {
-        let message = format!("{} cannot be read", file.display());
+        let message = format!("cannot read {}", file.display());
         Error::new(ExitCode::Usage, message).because(error)
     })?;
     let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes);

@@ -90,7 +90,7 @@ impl Recording {
                 (None, run) => open_own(&run.unwrap_or_default()),
             };
             if let Err(error) = opened.and_then(|file| write(file, &written)) {
-                tracing::debug!(%error, "the run is not recorded, or no further");
+                tracing::debug!(%error, "could not write the recording of this run");
             }
             drop(end);
         });
@@ -145,7 +145,7 @@ pub(super) fn kept(folder: &Path) -> io::Result<Vec<PathBuf>> {
 }
 
 fn open_own(run: &str) -> io::Result<File> {
-    let folder = folder().ok_or_else(|| io::Error::other("there is no HOME"))?;
+    let folder = folder().ok_or_else(|| io::Error::other("HOME is not set"))?;
     let mut builder = DirBuilder::new();
     #[cfg(unix)]
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);

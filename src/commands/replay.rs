@@ -52,8 +52,11 @@ fn found(arguments: &ReplayArgs) -> Result<PathBuf, Error> {
             .find(|file| file.file_stem().is_some_and(|stem| stem == run)),
     };
     found.ok_or_else(|| {
-        let what = wanted.map_or_else(|| "no run".to_owned(), |run| format!("no run {run:?}"));
-        let message = format!("{what} is kept in {}", folder.display());
-        Error::new(ExitCode::Usage, message).hint("give a file that --record or -o ndjson has left")
+        let what = wanted.map_or_else(
+            || "no recorded run".to_owned(),
+            |run| format!("no recording of run {run:?}"),
+        );
+        let message = format!("{what} was found in {}", folder.display());
+        Error::new(ExitCode::Usage, message).hint("Pass a file written by --record or -o ndjson")
     })
 }

@@ -46,7 +46,7 @@ pub(super) fn log(arguments: &OutputArgs) -> Result<Option<File>, Error> {
     let file = arguments.log_file.as_deref();
     let opened = file.map(|file| {
         appending(file).map_err(|error| {
-            let message = format!("--log-file: {} cannot be written", file.display());
+            let message = format!("cannot write --log-file {}", file.display());
             Error::new(ExitCode::Usage, message).because(error)
         })
     });
@@ -64,10 +64,10 @@ pub(super) fn check(files: &ReportArgs) -> Result<(), Error> {
     let record = record.map(|file| ("--record", file, recording::open(file).map(drop)));
     for (flag, file, tried) in junit.into_iter().chain(summary).chain(record) {
         tried.map_err(|error| {
-            let message = format!("{flag}: {} cannot be written", file.display());
+            let message = format!("cannot write {flag} {}", file.display());
             Error::new(ExitCode::Usage, message)
                 .because(error)
-                .hint("nothing was changed")
+                .hint("Nothing was changed")
         })?;
     }
     Ok(())
@@ -99,7 +99,7 @@ pub(super) fn write(files: &ReportArgs, report: &Report, document: &Document, lo
     });
     for (file, written) in junit.into_iter().chain(summary) {
         if let Err(error) = written {
-            let message = format!("{} was not written", file.display());
+            let message = format!("cannot write {}", file.display());
             let error = Error::new(ExitCode::Unexpected, message).because(error);
             // Where stderr is gone there is nobody left to tell.
             let _ = outcome::error(&mut io::stderr().lock(), look, &error.body());

@@ -53,7 +53,7 @@ pub(super) async fn unless_stopped(
     match select(pin!(work), pin!(stop.asked())).await {
         Either::Left((ended, _)) => ended,
         Either::Right((why, _)) => {
-            let told = format!("{} before there was a result", why.text());
+            let told = format!("{} before the command finished", why.text());
             Err(Error::new(why.exit_code(), told))
         }
     }

@@ -64,7 +64,7 @@ pub(super) async fn run(
         let archive = Archive::create(&path).map_err(|error| {
             Error::new(ExitCode::Usage, format!("cannot create {}", path.display()))
                 .because(error)
-                .hint("pass another path with --file")
+                .hint("Pass another path with --file")
         })?;
         let contents = collect(&reach, arguments, unread).await?;
         let mut summary = contents.summary();
@@ -213,7 +213,7 @@ async fn add_raft_views<T: Transport, C: Clock + Clone + 'static>(
             None => Fact::Unknown("the server is sealed or not initialized".to_owned()),
         };
         if let Some(why) = members.unknown() {
-            contents.add_missing(&format!("the member list of {name}"), why);
+            contents.add_missing(&format!("the Raft configuration from {name}"), why);
         }
         let view = json!({ "health": health, "leader": leader, "members": members });
         contents.add_json(&file, &view)?;

@@ -34,8 +34,8 @@ pub(super) fn record(
             run.id
         );
         return Err(Error::new(ExitCode::PreflightFailed, message)
-            .hint("run the same command again with --verify COMMAND")
-            .hint("to continue without the smoke test, pass --no-verify instead"));
+            .hint("Run the same command again with --verify COMMAND")
+            .hint("To continue without the smoke test, pass --no-verify instead"));
     }
     Ok(())
 }

@@ -103,7 +103,7 @@ impl Execution for Process {
         let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
         let status = match waitid(WaitId::Pid(shell), options) {
             Ok(status) => status?,
-            Err(error) => return Some(Err(format!("could not be waited for: {error}"))),
+            Err(error) => return Some(Err(format!("did not report an exit status: {error}"))),
         };
         Some(match (status.exit_status(), status.terminating_signal()) {
             (Some(0), _) => Ok(()),
@@ -132,7 +132,7 @@ impl Drop for Group {
             return;
         };
         if let Err(error) = kill_process_group(Pid::from_child(&shell), Signal::KILL) {
-            tracing::debug!(%error, "the --verify command could not be killed");
+            tracing::debug!(%error, "could not kill the --verify command");
         }
         // A process that cannot be killed must not block the run.
         let _ = thread::Builder::new().spawn(move || shell.wait());
