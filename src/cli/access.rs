@@ -12,8 +12,10 @@ const AUDIENCE: &str = "openbao-internal";
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "OpenBao")]
 pub struct AccessArgs {
-    /// File with an OpenBao token; by default $BAO_TOKEN, then a login with a
-    /// short-lived ServiceAccount token. A root token is refused
+    /// File that contains an OpenBao token
+    ///
+    /// Defaults to $BAO_TOKEN, then to a login with a short-lived ServiceAccount token. A root
+    /// token is refused.
     #[arg(
         long,
         value_name = "FILE",
@@ -21,7 +23,7 @@ pub struct AccessArgs {
         hide_env_values = true
     )]
     pub token_file: Option<PathBuf>,
-    /// Mount of the JWT auth method to log in at
+    /// Mount path of the JWT auth method to log in with
     #[arg(
         long,
         value_name = "PATH",
@@ -39,8 +41,8 @@ pub struct AccessArgs {
         hide_env_values = true
     )]
     pub jwt_audience: String,
-    /// Certificates to verify the servers by; by default the Secret
-    /// CLUSTER-tls-ca, or $BAO_CACERT for the Helm chart
+    /// CA certificates for verifying the servers. Defaults to the Secret CLUSTER-tls-ca, or to
+    /// $BAO_CACERT for the Helm chart
     #[arg(
         long,
         value_name = "FILE",
@@ -48,8 +50,8 @@ pub struct AccessArgs {
         hide_env_values = true
     )]
     pub ca_cert: Option<PathBuf>,
-    /// The one name that the servers' certificates have, where it is not the pods';
-    /// by default that of the resource, where it gets them by ACME
+    /// Name to verify in the servers' certificates, if they do not contain the pod names. For
+    /// ACME certificates, defaults to the name configured in the OpenBaoCluster
     #[arg(
         long,
         value_name = "NAME",
@@ -57,7 +59,7 @@ pub struct AccessArgs {
         hide_env_values = true
     )]
     pub tls_server_name: Option<String>,
-    /// Certificate for servers that demand one; with --client-key
+    /// Client certificate for servers that require one. Requires --client-key
     #[arg(
         long,
         value_name = "FILE",
@@ -66,7 +68,7 @@ pub struct AccessArgs {
         requires = "client_key"
     )]
     pub client_cert: Option<PathBuf>,
-    /// Its key
+    /// Private key of the client certificate
     #[arg(
         long,
         value_name = "FILE",
@@ -75,10 +77,11 @@ pub struct AccessArgs {
         requires = "client_cert"
     )]
     pub client_key: Option<PathBuf>,
-    /// Send the token to servers without TLS, where others may read it
+    /// Allow sending the token to servers without TLS. Others on the network may be able to read
+    /// it
     #[arg(long)]
     pub allow_plain_http: bool,
-    /// How to reach the pods: auto forwards ports unless baoctl runs in a pod
+    /// How to connect to the pods
     #[arg(
         long,
         value_enum,
@@ -109,11 +112,11 @@ impl Default for AccessArgs {
 /// `--connect`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub enum ConnectChoice {
-    /// Direct inside a pod, else port-forward
+    /// Connect directly if baoctl runs in a pod; otherwise use port forwarding
     #[default]
     Auto,
-    /// Through the API server
+    /// Forward ports through the API server
     PortForward,
-    /// To the pods' own addresses
+    /// Connect to the pod addresses
     Direct,
 }

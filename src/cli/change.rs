@@ -37,7 +37,8 @@ pub struct ChangeArgs {
 /// In which order the pods of a rolling upgrade go.
 #[derive(Debug, Clone, Args)]
 pub struct OrderArgs {
-    /// Order of the pods; auto needs one leader move wherever the leader is
+    /// Order in which to replace the pods. With auto, leadership moves only once, whichever pod
+    /// is the leader
     #[arg(long, value_enum, value_name = "ORDER", default_value_t)]
     pub order: OrderArg,
 }
@@ -45,28 +46,32 @@ pub struct OrderArgs {
 /// Flags of the commands that carry an upgrade out.
 #[derive(Debug, Clone, Args)]
 pub struct RunArgs {
-    /// Do not ask; implies none of the waivers, so it crosses no one-way door
+    /// Skip the confirmation prompt
+    ///
+    /// Safety checks still apply, and an irreversible upgrade still requires --accept-one-way.
     #[arg(short, long)]
     pub yes: bool,
-    /// Stop at a safe point when the whole run takes longer; resumable
+    /// Stop at a safe point if the run takes longer than this
+    ///
+    /// The exit code is 124, and you can resume the run.
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     pub timeout: Option<Duration>,
-    /// How long a new pod may take to be Ready, to answer and to catch up: a
-    /// database of gigabytes may be replayed for 20 minutes
+    /// Maximum time for a new pod to become Ready, respond and catch up. Replaying a database of
+    /// several gigabytes can take 20 minutes
     #[arg(long, value_name = "DURATION", value_parser = duration::parse, default_value = "12m")]
     pub start_timeout: Duration,
-    /// Take a raft snapshot first, verify it, and put it here; a resumed run
-    /// that was to take one and has not needs it said again
+    /// Save a verified Raft snapshot to this file before upgrading
+    ///
+    /// If the run stopped before taking its snapshot, pass this flag again when you resume.
     #[arg(long, value_name = "FILE")]
     pub snapshot: Option<PathBuf>,
-    /// Let the snapshot take the place of a file of that name
+    /// Overwrite the --snapshot file if it exists
     #[arg(long, requires = "snapshot")]
     pub force: bool,
-    /// End a pause that somebody else asked for with `baoctl pause`
+    /// End a pause that another user requested with `baoctl pause`
     #[arg(long)]
     pub end_pause: bool,
-    /// How the leader is made to step down: by baoctl's own request, or by the
-    /// operator's executor Job
+    /// How to ask the leader to step down
     #[arg(long, value_enum, value_name = "HOW", default_value_t)]
     pub step_down_via: StepDownArg,
     /// Evict the old leader if its step-down hangs for this long, the other voters have a
@@ -90,26 +95,29 @@ fn step_down_timeout(text: &str) -> Result<Duration, String> {
 #[expect(clippy::struct_excessive_bools, reason = "flags, each by itself")]
 #[command(next_help_heading = "Waivers (each is recorded on the cluster)")]
 pub struct WaiverArgs {
-    /// Go on although this preflight check failed; may be repeated
+    /// Continue even if this preflight check fails; can be repeated
     #[arg(long, value_name = "ID")]
     pub ignore_check: Vec<String>,
     /// Accept that a cluster of one or two replicas is down while a pod restarts. If the
     /// Helm chart's disruption budget never allows an eviction, delete the pods instead
     #[arg(long)]
     pub allow_downtime: bool,
-    /// Go on without the snapshot that the resource or a one-way door demands
+    /// Continue without the snapshot that the OpenBaoCluster or an irreversible upgrade requires
     #[arg(long)]
     pub allow_no_snapshot: bool,
-    /// Cross a one-way door: once the target version has led, the old one never
-    /// leads again
+    /// Accept that the upgrade is irreversible
+    ///
+    /// After a server on the target version becomes leader, no server on the old version can lead
+    /// again.
     #[arg(long)]
     pub accept_one_way: bool,
-    /// Where people hold the keys of the seal: wait for them at each new pod, up
-    /// to 30 minutes. Until then one voter is missing
+    /// Wait up to 30 minutes for the key holders to unseal each new pod. The cluster has one
+    /// voter fewer while a pod is sealed
     #[arg(long)]
     pub wait_for_unseal: bool,
-    /// Upgrade a cluster of the Helm chart without a token: who votes is not seen, and
-    /// the leader is not asked to step down but hands over as it ends
+    /// Upgrade a Helm chart cluster without an OpenBao token. baoctl cannot read the Raft
+    /// configuration or request a step-down, so the leader transfers leadership when it shuts
+    /// down
     #[arg(long)]
     pub no_token: bool,
 }
@@ -138,11 +146,12 @@ impl WaiverArgs {
 
 /// Ways through the operator's admission lock.
 #[derive(Debug, Clone, Default, Args)]
-#[command(next_help_heading = "Passing the operator's admission lock")]
+#[command(next_help_heading = "Operator admission lock")]
 pub struct LockArgs {
-    /// Send the locked writes, and only these, as the operator's
-    /// ServiceAccount; found by itself unless named. Needs the verb
-    /// impersonate on that account
+    /// Impersonate the operator for writes that the lock denies
+    ///
+    /// Only those writes are sent as the operator's ServiceAccount. baoctl discovers the
+    /// ServiceAccount unless you name it. Requires the impersonate verb on that ServiceAccount.
     #[arg(
         long,
         value_name = "NAMESPACE/NAME",
@@ -151,9 +160,9 @@ pub struct LockArgs {
         default_missing_value = ""
     )]
     pub as_operator: Option<OperatorAccount>,
-    /// Mark the locked writes with openbao.org/maintenance=true, removed at the
-    /// end. For system:masters, or holders of the verb maintenance on the
-    /// cluster where the operator knows it
+    /// Mark the writes that the lock denies with openbao.org/maintenance=true, and remove the
+    /// mark afterwards. Requires membership of system:masters or, if the operator supports it,
+    /// the maintenance verb on the OpenBaoCluster
     #[arg(long, conflicts_with = "as_operator")]
     pub maintenance_override: bool,
 }
@@ -188,7 +197,7 @@ impl FromStr for OperatorAccount {
                     name: name.to_owned(),
                 })
             }
-            _ => Err("a ServiceAccount is written NAMESPACE/NAME".to_owned()),
+            _ => Err("specify the ServiceAccount as NAMESPACE/NAME".to_owned()),
         }
     }
 }
@@ -196,12 +205,12 @@ impl FromStr for OperatorAccount {
 /// `--order`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub enum OrderArg {
-    /// Whichever moves leadership least
+    /// Use the order with the fewest leader changes
     #[default]
     Auto,
-    /// The operator's: highest ordinal first, leadership on ordinal 0
+    /// Use the operator's order: highest ordinal first, with leadership on ordinal 0
     ReverseOrdinal,
-    /// Standbys first, then whoever leads
+    /// Replace the standbys first, then the leader
     LeaderLast,
 }
 
@@ -218,10 +227,10 @@ impl From<OrderArg> for OrderChoice {
 /// `--step-down-via`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub enum StepDownArg {
-    /// By baoctl's own request to the leader
+    /// Send the request directly to the leader
     #[default]
     Direct,
-    /// By the operator's executor Job
+    /// Run the operator's executor Job
     Job,
 }
 

@@ -15,14 +15,16 @@ impl Cli {
         };
         if first.is_empty() || name.is_empty() || name.contains('/') {
             return Err(format!(
-                "{written:?} is no cluster: write NAME, NAMESPACE/NAME or openbaocluster/NAME"
+                "{written:?} is not a valid cluster name: use NAME, NAMESPACE/NAME or openbaocluster/NAME"
             ));
         }
         let kind = KindArg::written(first);
         let (first, name) = (first.to_owned(), name.to_owned());
         if kind.is_some() {
             if self.target.kind.is_some_and(|other| Some(other) != kind) {
-                return Err(format!("two kinds: {written}, and another with --kind"));
+                return Err(format!(
+                    "conflicting kinds: {written} does not match --kind"
+                ));
             }
             self.target.kind = kind;
         } else {
@@ -30,7 +32,7 @@ impl Cli {
             let other = self.target.namespace.as_ref().filter(|_| typed);
             if let Some(other) = other.filter(|other| **other != namespace) {
                 return Err(format!(
-                    "two namespaces: {written} is in {namespace}, --namespace says {other}"
+                    "conflicting namespaces: {written} is in {namespace}, but --namespace is {other}"
                 ));
             }
             self.target.namespace = Some(namespace);
@@ -111,12 +113,15 @@ mod tests {
     #[test]
     fn two_namespaces_and_half_a_name_are_wrong_usage() {
         for (line, expected) in [
-            ("baoctl status vault/prod -n bank", "two namespaces"),
-            ("baoctl -n bank status vault/prod", "--namespace says bank"),
+            ("baoctl status vault/prod -n bank", "conflicting namespaces"),
+            ("baoctl -n bank status vault/prod", "--namespace is bank"),
             ("baoctl status vault/", "NAMESPACE/NAME"),
             ("baoctl status /prod", "NAMESPACE/NAME"),
             ("baoctl status a/b/c", "NAMESPACE/NAME"),
-            ("baoctl status sts/prod --kind openbaocluster", "two kinds"),
+            (
+                "baoctl status sts/prod --kind openbaocluster",
+                "conflicting kinds",
+            ),
         ] {
             let error = settled(line).expect_err(line);
             assert!(error.contains(expected), "{line}: {error}");

@@ -13,30 +13,33 @@ use super::{change::ChangeArgs, duration, image};
 pub struct BlueGreenArgs {
     /// Name of the OpenBaoCluster
     pub cluster: Option<String>,
-    /// The target version. Defaults to spec.version
+    /// Target version. Defaults to spec.version
     // The field's type is released API, so `DECLARED` stands for an omitted flag.
     #[arg(long, value_name = "VERSION", default_value = DECLARED_WORD, hide_default_value = true, value_parser = target)]
     pub to: Version,
-    /// The target image. Defaults to the declared image, or the current repository with the new tag
+    /// Target image
+    ///
+    /// Defaults to the declared image, or to the current repository with the new tag.
     #[arg(long, value_name = "IMAGE", value_parser = image::parse)]
     pub image: Option<String>,
-    /// How far to go: green in step and without votes, green serving and blue
-    /// without votes, or blue gone. By default `done`, or `ready` where
-    /// spec.upgrade.blueGreen.autoPromote is false
+    /// Stage at which to stop
+    ///
+    /// Defaults to `done`, or to `ready` if spec.upgrade.blueGreen.autoPromote is false.
     #[arg(long, value_enum, value_name = "POINT")]
     pub until: Option<UntilArg>,
-    /// How long to watch green serve before blue is removed; not at all by default
+    /// Time to monitor green after the cutover, before removing blue
+    ///
+    /// By default, there is no soak period.
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     pub soak: Option<Duration>,
-    /// Delete blue's volumes with it. They are kept otherwise, and stand in the
-    /// way of an upgrade back to that very version and image
+    /// Delete blue's volumes when blue is removed. By default they are kept, and they block a
+    /// later upgrade to the same version and image as blue
     #[arg(long)]
     pub delete_blue_volumes: bool,
-    /// Delete volumes of green's name that an earlier try has left, with what is
-    /// on them
+    /// Delete green volumes left by an earlier attempt, including their data
     #[arg(long)]
     pub delete_leftover_volumes: bool,
-    /// Print the plan; change nothing
+    /// Print the plan without changing anything
     #[arg(long)]
     pub dry_run: bool,
     /// Pause the operator and take over the upgrade that it started
@@ -73,7 +76,7 @@ fn target(text: &str) -> Result<Version, String> {
 pub struct PromoteArgs {
     /// Name of the OpenBaoCluster
     pub cluster: Option<String>,
-    /// How far to go
+    /// Stage at which to stop
     #[arg(long, value_enum, value_name = "POINT", default_value = "done")]
     pub until: UntilArg,
     /// Pause the operator and take over the upgrade that it started
@@ -100,11 +103,11 @@ pub struct WayBackArgs {
 /// `--until`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum UntilArg {
-    /// Green is in step and has no votes
+    /// The green servers are in sync as non-voters
     Ready,
-    /// Green leads and serves; blue runs on without votes
+    /// Green has the leader and serves clients; the blue servers keep running as non-voters
     Cutover,
-    /// Blue is gone
+    /// Blue has been removed
     Done,
 }
 

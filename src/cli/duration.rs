@@ -14,17 +14,15 @@ const LONGEST: Duration = Duration::from_secs(366 * 24 * 3600);
 /// Says what is wrong with the text, and what would be right.
 pub fn parse(text: &str) -> Result<Duration, String> {
     if text.trim().parse::<f64>().is_ok() {
-        return Err(format!(
-            "a unit is missing, for instance {text}s or {text}m"
-        ));
+        return Err(format!("a unit is required, such as {text}s or {text}m"));
     }
     let duration: SignedDuration = text
         .parse()
-        .map_err(|_| "not a duration such as 90s, 30m or 1h30m".to_owned())?;
+        .map_err(|_| "expected a duration such as 90s, 30m or 1h30m".to_owned())?;
     match Duration::try_from(duration) {
         Ok(duration) if duration > LONGEST => Err("must be no longer than a year".to_owned()),
         Ok(duration) if !duration.is_zero() => Ok(duration),
-        _ => Err("must be longer than nothing; leave the flag out for the default".to_owned()),
+        _ => Err("must be greater than zero; omit the flag to use the default".to_owned()),
     }
 }
 

@@ -1,20 +1,88 @@
-//! The texts after the flags in `--help`.
+//! The flags that `-h` lists, and the texts after the flags.
 
 use std::fmt::Write;
 
 use crate::model::exit_code::ExitCode;
 
+/// The flags that `-h` lists, in every command that has them. `--help` lists all flags.
+pub(super) const COMMON_FLAGS: &[&str] = &[
+    "accept-one-way",
+    "all-namespaces",
+    "as-operator",
+    "chart",
+    "context",
+    "cr-only",
+    "dry-run",
+    "fail-on",
+    "faults",
+    "file",
+    "for",
+    "from",
+    "from-cluster",
+    "hand-over",
+    "ignore-check",
+    "image",
+    "leader",
+    "list-checks",
+    "list-targets",
+    "log-lines",
+    "namespace",
+    "only",
+    "openbao-policy",
+    "output",
+    "quiet",
+    "reason",
+    "replicas",
+    "restart",
+    "scenario",
+    "seed",
+    "seeds",
+    "set-image",
+    "snapshot",
+    "soak",
+    "strategy",
+    "subject",
+    "take-over",
+    "timeout",
+    "to",
+    "token-file",
+    "until",
+    "verbose",
+    "verify",
+    "wait",
+    "watch",
+    "yes",
+];
+
+/// Hides all other flags from `-h`. This is not an attribute on each flag, because
+/// `clap_mangen` omits the description of a flag that is hidden from the short help.
+pub(super) fn shorten(command: clap::Command) -> clap::Command {
+    command
+        .mut_args(|argument| {
+            let hidden = argument
+                .get_long()
+                .is_some_and(|flag| !COMMON_FLAGS.contains(&flag));
+            argument.hide_short_help(hidden)
+        })
+        .mut_subcommands(shorten)
+}
+
+/// The heading and the first three examples, for a `-h` that has no room for all of them.
+pub(super) fn first_examples(examples: &str) -> String {
+    examples.lines().take(4).collect::<Vec<_>>().join("\n")
+}
+
 /// Of `baoctl`.
 pub(super) const ROOT_EXAMPLES: &str = "\
 Examples:
-  Try it on an embedded cluster, which is as good as real:
+  Try an upgrade on a simulated cluster:
     baoctl rehearse rolling --to 2.7.2
-  May it start? Changes nothing:
+  Check whether a cluster is ready to upgrade:
     baoctl preflight prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap
-  The plan, pod by pod; then the upgrade, which asks once:
+  Preview the plan, then upgrade:
     baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap --dry-run
     baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap
-  Where it stands; finish what was interrupted:
+  Show the status, then finish an interrupted upgrade:
     baoctl status prod -n vault
     baoctl resume prod -n vault";
 
@@ -34,8 +102,8 @@ Examples:
   baoctl upgrade rolling prod --to 2.6.2 --as-operator
   baoctl upgrade rolling prod --restart
 
-Ctrl-C stops at the next safe point, and `baoctl resume` goes on from there;
-a second Ctrl-C leaves at once.";
+Press Ctrl-C to stop at the next safe point; `baoctl resume` continues from there.
+Press Ctrl-C again to exit immediately.";
 
 /// Of `baoctl upgrade bluegreen`.
 pub(super) const BLUE_GREEN_EXAMPLES: &str = "\
@@ -46,8 +114,8 @@ Examples:
   baoctl upgrade promote prod -n vault
   baoctl upgrade rollback prod -n vault
 
-Ctrl-C stops at the next safe point, and `baoctl resume` goes on from there;
-a second Ctrl-C leaves at once.";
+Press Ctrl-C to stop at the next safe point; `baoctl resume` continues from there.
+Press Ctrl-C again to exit immediately.";
 
 /// Of `baoctl rehearse rolling`.
 pub(super) const REHEARSE_EXAMPLES: &str = "\
@@ -58,7 +126,7 @@ Examples:
   baoctl rehearse rolling --to 2.7.2 --seeds 0..10000 --faults all
   baoctl rehearse rolling --to 2.7.2 --leader 0 --crashes
 
-Nothing real is touched: the cluster is inside this program, and so is its time.";
+A rehearsal runs on a simulated cluster in virtual time. It does not change any real cluster.";
 
 /// Of `baoctl rehearse bluegreen`.
 pub(super) const REHEARSE_BLUE_GREEN_EXAMPLES: &str = "\
@@ -67,7 +135,7 @@ Examples:
   baoctl rehearse bluegreen --to 2.7.2 --leader 1 --crashes
   baoctl rehearse bluegreen --to 2.7.2 --seeds 0..100 --faults all
 
-Nothing real is touched: the cluster is inside this program, and so is its time.";
+A rehearsal runs on a simulated cluster in virtual time. It does not change any real cluster.";
 
 /// Of `baoctl status`.
 pub(super) const STATUS_EXAMPLES: &str = "\
@@ -85,7 +153,7 @@ Examples:
 pub(super) const RESUME_EXAMPLES: &str = "\
 Examples:
   baoctl resume prod -n vault
-  What the operator left stuck:
+  Finish an upgrade that the operator is stuck in:
     baoctl resume prod -n vault --take-over";
 
 /// Of `baoctl support-bundle`.
@@ -110,7 +178,7 @@ Examples:
 
 /// Examples, then the exit codes.
 pub(super) fn with_exit_codes(examples: &str) -> String {
-    let mut text = format!("{examples}\n\nExit codes, the same in every output format:");
+    let mut text = format!("{examples}\n\nExit codes (the same in every output format):");
     for code in ExitCode::ALL {
         // Writing to a String cannot fail.
         let _ = write!(text, "\n  {:>3}  {}", code.number(), code.meaning());

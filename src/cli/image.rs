@@ -10,6 +10,6 @@ pub(super) fn parse(text: &str) -> Result<String, String> {
     if is_reference(text) {
         Ok(text.to_owned())
     } else {
-        Err("not an image reference such as registry.example.com/openbao:2.7.2".to_owned())
+        Err("expected an image reference such as registry.example.com/openbao:2.7.2".to_owned())
     }
 }

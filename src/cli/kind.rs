@@ -7,10 +7,10 @@ use crate::model::rights::ClusterKind;
 /// `--kind`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum KindArg {
-    /// The operator's resource
+    /// An OpenBaoCluster managed by the operator
     #[value(name = "openbaocluster")]
     OpenBaoCluster,
-    /// That of the plain Helm chart, which no operator looks after
+    /// A StatefulSet installed by the OpenBao Helm chart, without the operator
     #[value(name = "statefulset")]
     StatefulSet,
 }

@@ -36,13 +36,14 @@ use self::{
     target::TargetArgs, upgrade::UpgradeCommand,
 };
 
-/// Upgrades OpenBao (Raft) clusters on Kubernetes from outside the cluster.
+/// Upgrade OpenBao Raft clusters on Kubernetes from your terminal or CI pipeline.
 ///
-/// baoctl never makes a cluster less safe than it found it, always says why it
-/// waits, and whatever stops it, running it again finishes the job. CLUSTER is
-/// the name of an OpenBaoCluster, or of the StatefulSet of the plain Helm chart, also as
-/// NAMESPACE/NAME, openbaocluster/NAME or statefulset/NAME; it may be left out where the
-/// namespace has exactly one.
+/// baoctl checks that each step is safe before it takes it, and reports what it is
+/// waiting for. If a run is interrupted, run the same command again to finish it.
+///
+/// CLUSTER is the name of an OpenBaoCluster, or of the Helm chart's StatefulSet. You can
+/// also write NAMESPACE/NAME, openbaocluster/NAME or statefulset/NAME. If the namespace
+/// contains exactly one cluster, you can omit CLUSTER.
 #[derive(Debug, Clone, Parser)]
 #[command(
     name = "baoctl",
@@ -73,7 +74,7 @@ impl Cli {
     /// # Errors
     /// Help that was asked for, or what is wrong with the line.
     pub fn of(arguments: &[OsString]) -> Result<Self, clap::Error> {
-        let mut command = without_empty_variables(Self::command());
+        let mut command = help::shorten(without_empty_variables(Self::command()));
         let plugin = arguments.first().and_then(|name| program::as_plugin(name));
         if let Some(program) = &plugin {
             command = program::called(command, program).bin_name(program);
@@ -107,7 +108,7 @@ fn without_empty_variables(command: clap::Command) -> clap::Command {
 /// The commands.
 #[derive(Debug, Clone, Subcommand)]
 pub enum Command {
-    /// Check whether an upgrade may start; change nothing
+    /// Check whether a cluster is ready to upgrade, without changing it
     #[command(
         after_help = help::PREFLIGHT_EXAMPLES,
         after_long_help = help::with_exit_codes(help::PREFLIGHT_EXAMPLES)
@@ -116,28 +117,30 @@ pub enum Command {
     /// Upgrade a cluster
     #[command(subcommand, subcommand_required = true, arg_required_else_help = true)]
     Upgrade(UpgradeCommand),
-    /// Show versions, leader, pods, locks, pauses and an unfinished upgrade
+    /// Show versions, leader, pods, locks, pauses and any unfinished upgrade
     #[command(after_help = help::STATUS_EXAMPLES)]
     Status(Box<StatusArgs>),
-    /// Pause the operator; ask a running upgrade to stop at its next safe point
+    /// Pause the operator, and stop a running upgrade at its next safe point
     #[command(after_help = help::PAUSE_EXAMPLES)]
     Pause(PauseArgs),
-    /// Finish an unfinished upgrade, or end a pause
+    /// Finish an interrupted upgrade, or end a pause
     ///
-    /// Where an upgrade of baoctl's was interrupted, this finishes it. Where the
-    /// in-cluster operator left one stuck, --take-over finishes that one. Where
-    /// there is neither, a pause set with `baoctl pause` ends.
+    /// If a baoctl upgrade was interrupted, this command finishes it. To finish an upgrade that
+    /// the operator started, pass --take-over. If no upgrade is unfinished, this command ends a
+    /// pause set with `baoctl pause`.
     #[command(
         after_help = help::RESUME_EXAMPLES,
         after_long_help = help::with_exit_codes(help::RESUME_EXAMPLES)
     )]
     Resume(Box<ResumeArgs>),
-    /// Rehearse an upgrade on an embedded cluster, in virtual time
+    /// Run an upgrade against a simulated cluster
     #[command(subcommand, subcommand_required = true, arg_required_else_help = true)]
     Rehearse(RehearseCommand),
-    /// Tell a run again, line by line
+    /// Print the events of a recorded run
     Replay(ReplayArgs),
-    /// Tell what a run came to, in any format of -o
+    /// Show the result of a recorded run
+    ///
+    /// Supports every format of --output.
     Report(ReplayArgs),
     /// Collect status, objects and logs in one archive, with credentials redacted
     ///
@@ -146,16 +149,16 @@ pub enum Command {
     /// written.
     #[command(after_help = help::SUPPORT_BUNDLE_EXAMPLES)]
     SupportBundle(Box<SupportBundleArgs>),
-    /// Print the least that an account has to be allowed, for kubectl or bao
+    /// Print a least-privilege Kubernetes Role or OpenBao policy
     ///
-    /// The Role names its objects as the operator does, so no cluster has to be
-    /// there: with CLUSTER and --namespace nothing is asked of Kubernetes.
+    /// The Role uses the operator's naming scheme, so the cluster does not need to exist yet. If
+    /// you pass CLUSTER and --namespace, baoctl does not contact Kubernetes.
     #[command(after_help = help::RBAC_EXAMPLES)]
     Rbac(RbacArgs),
-    /// Print a completion script for a shell
+    /// Print a shell completion script
     #[command(alias = "completion", after_help = help::COMPLETIONS_EXAMPLES)]
     Completions(CompletionsArgs),
-    /// Show which baoctl this is, and what it was tested with
+    /// Show the baoctl version and the versions it was tested with
     Version,
 }
 
@@ -164,13 +167,13 @@ pub enum Command {
 pub struct PauseArgs {
     /// Name of the OpenBaoCluster
     pub cluster: Option<String>,
-    /// Why, for whoever finds the cluster paused
+    /// Reason for the pause, shown to other users
     #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
-    /// Return only when a running upgrade has stopped and the operator has seen it
+    /// Wait until a running upgrade has stopped and the operator has observed the pause
     #[arg(long)]
     pub wait: bool,
-    /// How long to wait at most (then 124)
+    /// Maximum time to wait; exits with code 124 on timeout
     #[arg(long, requires = "wait", value_name = "DURATION", value_parser = duration::parse)]
     pub timeout: Option<Duration>,
 }
@@ -178,7 +181,7 @@ pub struct PauseArgs {
 /// `baoctl completions`.
 #[derive(Debug, Clone, Args)]
 pub struct CompletionsArgs {
-    /// The shell
+    /// Shell to generate the script for
     pub shell: clap_complete::Shell,
 }
 
@@ -210,10 +213,55 @@ impl Command {
 
 #[cfg(test)]
 mod tests {
-    use super::{Cli, CommandFactory as _};
+    use super::{Cli, CommandFactory as _, help};
 
     #[test]
     fn the_definition_is_consistent() {
         Cli::command().debug_assert();
+    }
+
+    /// `baoctl` and all of its subcommands, with help wrapped at 100 columns.
+    fn commands() -> Vec<clap::Command> {
+        let mut root = help::shorten(Cli::command()).term_width(100);
+        root.build();
+        let mut pending = vec![root];
+        let mut all = Vec::new();
+        while let Some(command) = pending.pop() {
+            let subcommands = command.get_subcommands();
+            pending.extend(subcommands.filter(|sub| sub.get_name() != "help").cloned());
+            all.push(command);
+        }
+        all
+    }
+
+    #[test]
+    fn every_short_help_fits_in_50_lines() {
+        for mut command in commands() {
+            let text = command.render_help().to_string();
+            let lines = text.lines().count();
+            assert!(lines <= 50, "{lines} lines:\n{text}");
+            for line in text.lines() {
+                assert!(line.chars().count() <= 100, "too wide: {line}");
+            }
+        }
+    }
+
+    #[test]
+    fn long_help_lists_every_flag() {
+        for mut command in commands() {
+            let text = command.render_long_help().to_string();
+            for flag in command.get_arguments().filter_map(clap::Arg::get_long) {
+                assert!(text.contains(&format!("--{flag}")), "--{flag}:\n{text}");
+            }
+        }
+    }
+
+    #[test]
+    fn every_common_flag_exists() {
+        let commands = commands();
+        for flag in help::COMMON_FLAGS {
+            let mut arguments = commands.iter().flat_map(clap::Command::get_arguments);
+            assert!(arguments.any(|it| it.get_long() == Some(*flag)), "--{flag}");
+        }
     }
 }

@@ -17,7 +17,9 @@ use crate::model::json_template::JsonTemplate;
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Output")]
 pub struct OutputArgs {
-    /// Form of the result on stdout; everything else goes to stderr
+    /// Output format
+    ///
+    /// The result goes to stdout, and everything else goes to stderr.
     #[arg(
         short,
         long,
@@ -29,7 +31,7 @@ pub struct OutputArgs {
         hide_env_values = true
     )]
     pub output: Format,
-    /// Colours; NO_COLOR, CLICOLOR_FORCE and TERM=dumb are respected
+    /// When to use color. Respects NO_COLOR, CLICOLOR_FORCE and TERM=dumb
     #[arg(
         long,
         global = true,
@@ -40,7 +42,7 @@ pub struct OutputArgs {
         hide_env_values = true
     )]
     pub color: ColorChoice,
-    /// Progress on stderr: live on a terminal, plain lines, or none
+    /// How to show progress on stderr
     #[arg(
         long,
         global = true,
@@ -51,13 +53,13 @@ pub struct OutputArgs {
         hide_env_values = true
     )]
     pub progress: ProgressChoice,
-    /// Say nothing but the result, and what went wrong
+    /// Print only the result and errors
     #[arg(short, long, global = true, conflicts_with = "verbose")]
     pub quiet: bool,
-    /// Log more to stderr; twice for debugging
+    /// Print more detail; repeat for debug logs on stderr
     #[arg(short, long, global = true, action = ArgAction::Count)]
     pub verbose: u8,
-    /// Add the log of everything to this file, one JSON object a line
+    /// Append the full log to this file, one JSON object per line
     #[arg(
         long,
         global = true,
@@ -71,18 +73,18 @@ pub struct OutputArgs {
 /// `--output`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub enum Format {
-    /// Text for people
+    /// Human-readable text
     #[default]
     Human,
-    /// The same with more: what a plan writes, the pods' images
+    /// Text with more detail, such as a plan's writes and the pod images
     Wide,
     /// One JSON document
     Json,
     /// One YAML document
     Yaml,
-    /// One JSON object a line: the events, then the result
+    /// One JSON object per line: the events, then the result
     Ndjson,
-    /// The names of what it is about, as kubectl reads them
+    /// Resource names, in the form that kubectl accepts
     Name,
     /// What a template takes out of the JSON document
     #[value(skip)]
@@ -107,7 +109,7 @@ impl TypedValueParser for Formats {
             return EnumValueParser::new().parse_ref(command, argument, value);
         };
         Format::read(template).map_err(|why| {
-            let text = format!("a template that cannot be read: {why}\n");
+            let text = format!("invalid JSONPath template: {why}\n");
             command.clone().error(ErrorKind::ValueValidation, text)
         })
     }
@@ -115,7 +117,7 @@ impl TypedValueParser for Formats {
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
         let named = Format::value_variants().iter();
         let template = PossibleValue::new("jsonpath=TEMPLATE")
-            .help("What a template takes out of the JSON document, as with kubectl: jsonpath='{.outcome}'");
+            .help("Fields selected from the JSON document, as in kubectl: jsonpath='{.outcome}'");
         Some(Box::new(
             named
                 .filter_map(Format::to_possible_value)
@@ -173,24 +175,24 @@ impl Format {
 /// `--color`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub enum ColorChoice {
-    /// On a terminal that wants them
+    /// Use color if the terminal supports it
     #[default]
     Auto,
-    /// Always
+    /// Always use color
     Always,
-    /// Never
+    /// Never use color
     Never,
 }
 
 /// `--progress`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub enum ProgressChoice {
-    /// Live on a terminal, else plain
+    /// Show a live view on a terminal; otherwise print plain lines
     #[default]
     Auto,
-    /// One line per change
+    /// Print one line per change
     Plain,
-    /// Nothing
+    /// Show no progress
     None,
 }
 

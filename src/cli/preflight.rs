@@ -18,33 +18,39 @@ use super::{
 pub struct PreflightArgs {
     /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
     pub cluster: Option<String>,
-    /// The target version. Defaults to spec.version, or to the version in the chart's template
+    /// Target version
+    ///
+    /// Defaults to spec.version, or to the version in the Helm chart's pod template.
     #[arg(long, value_name = "VERSION")]
     pub to: Option<Version>,
-    /// The image to run; by default the present repository with the new tag
+    /// Target image
+    ///
+    /// Defaults to the current repository with the new tag.
     #[arg(long, value_name = "IMAGE", value_parser = image::parse)]
     pub image: Option<String>,
-    /// The kind of upgrade to check for; by default that of the unfinished
-    /// upgrade, or else the cluster's own
+    /// Upgrade strategy to check
+    ///
+    /// Defaults to the strategy of the unfinished upgrade, or else to the cluster's strategy.
     #[arg(long, value_enum)]
     pub strategy: Option<StrategyArg>,
-    /// Show and judge only this check, or this category, such as raft; may be
-    /// repeated
+    /// Evaluate only this check or category, such as raft; can be repeated
     #[arg(long, value_name = "ID")]
     pub only: Vec<String>,
-    /// List the checks and what each asks; needs no cluster
+    /// List the checks and what they verify; needs no cluster
     #[arg(long)]
     pub list_checks: bool,
-    /// List the versions to go to from the present one, with what is known of each step
+    /// List the versions that the cluster can upgrade to
+    ///
+    /// Includes what is known about each upgrade path.
     #[arg(long, conflicts_with = "to")]
     pub list_targets: bool,
-    /// Where the upgrade is to put its snapshot
+    /// File in which the upgrade will save its snapshot
     #[arg(long, value_name = "FILE")]
     pub snapshot: Option<PathBuf>,
-    /// The upgrade is to end a pause that somebody else asked for
+    /// Assume that the upgrade will end a pause that another user requested
     #[arg(long)]
     pub end_pause: bool,
-    /// What makes the command fail
+    /// Lowest verdict that fails the command
     #[arg(long, value_enum, value_name = "VERDICT", default_value_t)]
     pub fail_on: FailOn,
     /// Waivers.
@@ -64,9 +70,9 @@ pub struct PreflightArgs {
 /// `--strategy`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum StrategyArg {
-    /// Pod by pod
+    /// Replace the pods one at a time
     Rolling,
-    /// New pods beside the old ones
+    /// Start new pods alongside the old ones
     #[value(name = "bluegreen")]
     BlueGreen,
 }
@@ -74,9 +80,9 @@ pub enum StrategyArg {
 /// `--fail-on`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub enum FailOn {
-    /// A warning too
+    /// Also fail on a warning
     Warn,
-    /// A failed check, or one that could not be evaluated
+    /// Fail if a check fails or cannot be evaluated
     #[default]
     Fail,
 }

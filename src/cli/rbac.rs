@@ -14,16 +14,19 @@ const OPERATOR: &str = "openbao-operator-system/openbao-operator-controller";
 pub struct RbacArgs {
     /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
     pub cluster: Option<String>,
-    /// What the account is to do
+    /// Command to grant permissions for
     #[arg(long = "for", value_enum, value_name = "COMMAND", default_value_t)]
     pub purpose: PurposeArg,
-    /// Who is given the Role: user:NAME, group:NAME, serviceaccount:NAME or
-    /// serviceaccount:NAMESPACE:NAME; may be repeated. Without one the Role is
-    /// printed alone
+    /// Subject to bind the Role to; can be repeated
+    ///
+    /// Use user:NAME, group:NAME, serviceaccount:NAME or serviceaccount:NAMESPACE:NAME. Without a
+    /// subject, only the Role is printed.
     #[arg(long, value_name = "KIND:NAME")]
     pub subject: Vec<Subject>,
-    /// For whoever upgrades with --as-operator: the right to impersonate the operator's
-    /// ServiceAccount in place of the writes that its admission lock guards
+    /// Grant the permissions for upgrading with --as-operator
+    ///
+    /// Allows impersonating the operator's ServiceAccount, instead of the writes that the
+    /// admission lock denies.
     #[arg(
         long,
         value_name = "NAMESPACE/NAME",
@@ -33,12 +36,13 @@ pub struct RbacArgs {
         conflicts_with = "openbao_policy"
     )]
     pub as_operator: Option<OperatorAccount>,
-    /// For whoever upgrades a cluster of the Helm chart with --set-image: the right to
-    /// write its StatefulSet
+    /// Allow writing the Helm chart's StatefulSet, for --set-image
     #[arg(long, conflicts_with_all = ["openbao_policy", "as_operator"])]
     pub set_image: bool,
-    /// Print instead what a role in OpenBao needs, for `bao policy write NAME -`:
-    /// where baoctl is to log in with one of your own
+    /// Print an OpenBao policy instead of a Role
+    ///
+    /// Use it if baoctl logs in with your own role or token. Pipe the output to
+    /// `bao policy write NAME -`.
     #[arg(long, conflicts_with = "subject")]
     pub openbao_policy: bool,
 }
@@ -50,13 +54,13 @@ pub enum PurposeArg {
     Status,
     /// `baoctl pause`
     Pause,
-    /// `baoctl preflight` of a rolling upgrade: it judges the account too, and so
-    /// needs what the upgrade does
+    /// `baoctl preflight` for a rolling upgrade. Preflight checks the account's permissions, so
+    /// it needs the same ones as the upgrade
     Preflight,
     /// `baoctl upgrade rolling` and `baoctl resume`
     #[default]
     Rolling,
-    /// All of a blue/green upgrade, its preflight too
+    /// Every blue/green command, including preflight
     #[value(name = "bluegreen")]
     BlueGreen,
 }

@@ -15,10 +15,10 @@ use super::{
 /// The strategies.
 #[derive(Debug, Clone, Subcommand)]
 pub enum RehearseCommand {
-    /// Rehearse `upgrade rolling`
+    /// Simulate a rolling upgrade
     #[command(after_help = help::REHEARSE_EXAMPLES)]
     Rolling(Box<RehearseArgs>),
-    /// Rehearse `upgrade bluegreen`
+    /// Simulate a blue/green upgrade
     #[command(name = "bluegreen", after_help = help::REHEARSE_BLUE_GREEN_EXAMPLES)]
     BlueGreen(Box<RehearseBlueGreenArgs>),
 }
@@ -72,11 +72,13 @@ pub struct RehearseBlueGreenArgs {
     /// Those of both strategies.
     #[command(flatten)]
     pub common: RehearseArgs,
-    /// Stop there first, and promote ten seconds later, in the same rehearsal
-    #[arg(long, value_enum, value_name = "POINT")]
+    /// Stop at this stage, then promote ten seconds later
+    #[arg(long, value_enum, value_name = "POINT", help_heading = "Blue/green")]
     pub until: Option<UntilArg>,
-    /// How long to watch green serve before blue is removed; not at all by default
-    #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
+    /// Time to monitor green after the cutover, before removing blue
+    ///
+    /// By default, there is no soak period.
+    #[arg(long, value_name = "DURATION", value_parser = duration::parse, help_heading = "Blue/green")]
     pub soak: Option<Duration>,
 }
 
@@ -87,80 +89,86 @@ pub struct RehearseBlueGreenArgs {
 )]
 #[derive(Debug, Clone, Args)]
 pub struct RehearseArgs {
-    /// The version to reach
+    /// Target version
     #[arg(long, value_name = "VERSION", required_unless_present_any = ["scenario", "restart"])]
     pub to: Option<Version>,
-    /// Rehearse `upgrade rolling --restart`: the cluster stays on its version
+    /// Simulate a rolling restart on the current version
     #[arg(long, conflicts_with_all = ["to", "scenario", "order", "back", "any_cluster", "unpauses"])]
     pub restart: bool,
-    /// The version the cluster runs
+    /// Version that the simulated cluster starts on
     #[arg(long, value_name = "VERSION")]
     pub from: Option<Version>,
-    /// Voters: 1, 3, 5 or 7, or 2 for a rolling upgrade
+    /// Number of voters: 1, 3, 5 or 7, or 2 for a rolling upgrade
     #[arg(long, value_name = "N")]
     pub replicas: Option<u32>,
     /// Ordinal of the leader
     #[arg(long, value_name = "K")]
     pub leader: Option<u32>,
-    /// A scenario file: the cluster, the upgrade, and what goes wrong
+    /// Scenario file that describes the cluster, upgrade and faults
     #[arg(long, value_name = "FILE")]
     pub scenario: Option<PathBuf>,
-    /// Order of the pods; auto needs one leader move wherever the leader is
+    /// Order in which to replace the pods. With auto, leadership moves only once, whichever pod
+    /// is the leader
     #[arg(long, value_enum, value_name = "ORDER")]
     pub order: Option<OrderArg>,
-    /// Chance: the same seed gives the same run, byte for byte
+    /// Random seed; the same seed gives identical output
     #[arg(long, value_name = "N", default_value_t = 1, conflicts_with = "seeds")]
     pub seed: u64,
-    /// How much faster than life, 1 to 1000 or max; by default 3 at a terminal
-    /// and max elsewhere
+    /// Simulation speed as a multiple of real time: 1 to 1000, or max. Defaults to 3 on a
+    /// terminal, and to max otherwise
     #[arg(long, value_name = "X", conflicts_with = "seeds")]
     pub speed: Option<Speed>,
-    /// A cluster of the plain Helm chart, whose template `helm upgrade` has changed
+    /// Simulate a Helm chart cluster after `helm upgrade`
     #[arg(long, conflicts_with_all = ["scenario", "from_cluster", "order", "unpauses"])]
     pub chart: bool,
-    /// Rehearse `upgrade rolling --set-image`: nobody has changed the template yet
+    /// With --chart, simulate an upgrade with --set-image
+    ///
+    /// The pod template still has the old image when the rehearsal starts.
     #[arg(long, requires = "chart", conflicts_with = "restart")]
     pub set_image: bool,
-    /// Build the world like this real cluster, which is only read
+    /// Model the simulation on this real cluster, which is only read
     #[arg(long, value_name = "CLUSTER", conflicts_with_all = ["scenario", "from", "replicas", "leader"])]
     pub from_cluster: Option<String>,
-    /// Write what is rehearsed as a scenario file
+    /// Save the rehearsal as a scenario file
     #[arg(long, value_name = "FILE")]
     pub save: Option<PathBuf>,
-    /// Rehearse once with each seed from A up to, without, B; ends with a table
+    /// Run once per seed from A to B, excluding B, and print a summary
     #[arg(long, value_name = "A..B", value_parser = seeds)]
     pub seeds: Option<Range<u64>>,
-    /// Begin no rehearsal after so long; those that were played are told
+    /// Stop starting rehearsals after this duration
+    ///
+    /// The completed rehearsals are reported.
     #[arg(long, value_name = "DURATION", value_parser = duration::parse, requires = "seeds")]
     pub timeout: Option<Duration>,
-    /// Kill baoctl at each of its writes (before it, done but unanswered,
-    /// answered), run it again, and compare how the cluster is left; or at the
-    /// K-th write only
+    /// Kill baoctl at each of its writes, or only at write K, then run it again and compare the
+    /// final cluster state. Each write is tested three times: before the request, before the
+    /// response and after the response
     #[arg(long, value_name = "K", num_args = 0..=1, default_missing_value = "every", conflicts_with_all = ["seeds", "faults"])]
     pub crashes: Option<Writes>,
-    /// Un-pause the operator at each of baoctl's writes: once beside a baoctl
-    /// that goes on, once behind one that was killed there and is run again a
-    /// minute later
+    /// Unpause the operator at each of baoctl's writes. Each write is tested twice: once while
+    /// baoctl continues, and once with baoctl killed and run again a minute later
     #[arg(long, conflicts_with_all = ["seeds", "faults", "crashes"])]
     pub unpauses: bool,
-    /// Let everything stand still for good at each of baoctl's writes, and a moment
-    /// after it: the network, then the cluster behind it. It has to end by itself
+    /// Simulate a permanent hang at each of baoctl's writes, and shortly after each: first of the
+    /// network, then of the cluster. baoctl must exit without intervention
     #[arg(long, conflicts_with_all = ["seeds", "faults", "crashes", "unpauses"])]
     pub standstills: bool,
-    /// Whoever runs baoctl again, once it was killed or has halted, goes back to
-    /// the version the cluster came from
+    /// After baoctl is killed or halts, roll back to the original version
     #[arg(long)]
     pub back: bool,
-    /// With each seed another cluster: 1, 3, 5 or 7 voters, any leader, any order,
-    /// both kinds of pairs of versions, and now and then the way back
+    /// Generate a different cluster for each seed: 1, 3, 5 or 7 voters, any leader, any order, a
+    /// reversible or irreversible upgrade, and sometimes a rollback
     #[arg(long, conflicts_with_all = ["scenario", "from", "replicas", "leader", "order", "from_cluster", "back", "crashes", "unpauses", "standstills", "save"])]
     pub any_cluster: bool,
-    /// With each seed, what goes wrong by chance: none, some (one or two
-    /// things), all (up to six), or the faults named: F1,F11,F24
+    /// Random faults to inject: none, some or all
+    ///
+    /// `some` injects one or two faults for each seed, and `all` injects up to six. You can also
+    /// list the faults to choose from, such as F1,F11,F24.
     #[arg(long, value_name = "WHICH", default_value = "none")]
     pub faults: Chance,
-    /// Take the snapshot first, to this file, which is removed at the end; one
-    /// file for each of many rehearsals
+    /// Take a snapshot to this file first, and delete it afterwards
+    ///
+    /// In a series, each rehearsal uses its own file.
     #[arg(long, value_name = "FILE")]
     pub snapshot: Option<PathBuf>,
     /// Waivers. Without one for it, a one-way door is accepted.
@@ -191,7 +199,7 @@ impl FromStr for Speed {
             .ok()
             .filter(|times| times.get() <= 1000)
             .map(Self::Times)
-            .ok_or_else(|| "a speed is a whole number from 1 to 1000, or max".to_owned())
+            .ok_or_else(|| "must be a whole number from 1 to 1000, or max".to_owned())
     }
 }
 
@@ -215,7 +223,7 @@ impl FromStr for Writes {
             .ok()
             .filter(|number| *number > 0)
             .map(Self::Only)
-            .ok_or_else(|| "a write is given by its number, from 1".to_owned())
+            .ok_or_else(|| "must be the number of a write, starting from 1".to_owned())
     }
 }
 
@@ -248,7 +256,7 @@ impl FromStr for Chance {
                         .and_then(|number| number.parse().ok())
                         .filter(|number| (1..=62).contains(number))
                         .ok_or_else(|| {
-                            format!("{name:?} is not none, some, all, or a fault F1 to F62")
+                            format!("{name:?} is not none, some, all, or a fault from F1 to F62")
                         })
                 })
                 .collect::<Result<_, _>>()
@@ -264,11 +272,11 @@ fn seeds(text: &str) -> Result<Range<u64>, String> {
     match range {
         Some(range) if range.start < range.end => Ok(range),
         Some(range) if range.start > range.end => {
-            Err("the range is reversed: seeds are given from the lower to the higher".to_owned())
+            Err("the range is reversed: put the lower seed first".to_owned())
         }
-        Some(_) => Err("the range is empty: its end is left out of it".to_owned()),
+        Some(_) => Err("the range is empty: A..B excludes B".to_owned()),
         None => Err(format!(
-            "seeds are given as A..B, for instance 0..100, each up to {}",
+            "specify the seeds as A..B, such as 0..100, each up to {}",
             u64::MAX
         )),
     }

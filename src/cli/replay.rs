@@ -5,7 +5,6 @@ use clap::Args;
 /// Their flags.
 #[derive(Debug, Clone, Args)]
 pub struct ReplayArgs {
-    /// The run's id, or a file with its events, such as that of --record or
-    /// -o ndjson; the last run without
+    /// Run ID, or an event file from --record or -o ndjson. Defaults to the last run
     pub run: Option<String>,
 }

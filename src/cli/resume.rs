@@ -9,17 +9,21 @@ use super::change::{ChangeArgs, OrderArgs};
 /// Its flags.
 #[derive(Debug, Clone, Args)]
 pub struct ResumeArgs {
-    /// Name of the OpenBaoCluster
+    /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
     pub cluster: Option<String>,
-    /// Pause the operator and finish the rolling or blue/green upgrade that it started
+    /// Pause the operator and finish the upgrade that it started
+    ///
+    /// Works for rolling and blue/green upgrades.
     #[arg(long)]
     pub take_over: bool,
-    /// With --take-over: write nothing but the OpenBaoCluster, where the admission lock
-    /// denies the rest. The operator itself releases the last pod
+    /// With --take-over, write only to the OpenBaoCluster
+    ///
+    /// Use this if the admission lock denies other writes. The operator replaces the last pod.
     #[arg(long, requires = "take_over")]
     pub cr_only: bool,
-    /// Give the unfinished rolling upgrade to the in-cluster operator, which goes on
-    /// by its own rules
+    /// Hand the unfinished rolling upgrade to the operator
+    ///
+    /// The operator continues the upgrade under its own rules.
     #[arg(long, conflicts_with = "take_over")]
     pub hand_over: bool,
     /// In which order.

@@ -10,7 +10,9 @@ use super::{duration, kind::KindArg};
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Kubernetes")]
 pub struct TargetArgs {
-    /// Namespace of the cluster; by default the context's
+    /// Namespace of the cluster
+    ///
+    /// Defaults to the namespace of the kubeconfig context.
     #[arg(
         short,
         long,
@@ -19,15 +21,15 @@ pub struct TargetArgs {
         hide_env_values = true
     )]
     pub namespace: Option<String>,
-    /// What goes by the name of CLUSTER; by default an OpenBaoCluster, and where there
-    /// is none of that name the StatefulSet of the plain Helm chart
+    /// Kind of resource that CLUSTER names. By default, baoctl looks for an OpenBaoCluster, then
+    /// for a Helm chart StatefulSet of that name
     #[arg(long, global = true, value_enum, value_name = "KIND")]
     pub kind: Option<KindArg>,
-    /// Context of the kubeconfig
+    /// Kubeconfig context to use
     #[arg(long, global = true, env = "BAOCTL_CONTEXT", hide_env_values = true)]
     pub context: Option<String>,
-    /// The kubeconfig; by default $KUBECONFIG, then ~/.kube/config, then the
-    /// pod's own account
+    /// Path to the kubeconfig file. Defaults to $KUBECONFIG, then ~/.kube/config, then the pod's
+    /// ServiceAccount
     #[arg(
         long,
         global = true,
@@ -45,7 +47,7 @@ pub struct TargetArgs {
         hide_env_values = true
     )]
     pub as_user: Option<String>,
-    /// Group to impersonate; may be repeated
+    /// Group to impersonate; can be repeated
     #[arg(
         long,
         global = true,
@@ -55,7 +57,7 @@ pub struct TargetArgs {
         hide_env_values = true
     )]
     pub as_group: Vec<String>,
-    /// How long one request to the API server may take
+    /// Timeout for each request to the API server
     #[arg(
         long,
         global = true,

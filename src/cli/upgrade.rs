@@ -13,37 +13,40 @@ use super::{
 /// The strategies.
 #[derive(Debug, Clone, Subcommand)]
 pub enum UpgradeCommand {
-    /// Replace the pods one at a time, the leader last
+    /// Replace the pods one at a time, leader last
     ///
-    /// Runs preflight, shows the plan, asks once, then acts. On a cluster with
-    /// an unfinished run to the same version it finishes that run.
+    /// Runs the preflight checks, shows the plan and asks for confirmation once. If the cluster
+    /// has an unfinished run to the same version, this command finishes that run.
     #[command(
-        after_help = help::ROLLING_EXAMPLES,
+        after_help = help::first_examples(help::ROLLING_EXAMPLES),
         after_long_help = help::with_exit_codes(help::ROLLING_EXAMPLES)
     )]
     Rolling(Box<RollingArgs>),
-    /// Bring up new pods beside the old ones, then move everything over at once
+    /// Start new pods alongside the old ones, then cut over to them
     ///
-    /// For clusters of the strategy BlueGreen. Green joins without votes and
-    /// catches up; then it gets the votes, the leadership and the clients, and
-    /// blue goes. Until blue is removed, `upgrade rollback` goes back where the
-    /// versions allow it. `--until` stops on the way.
+    /// For clusters with the BlueGreen strategy. The new (green) servers join as non-voters and
+    /// catch up. baoctl then promotes them, moves leadership and client traffic to them, and
+    /// removes the old (blue) servers. Until blue is removed, `upgrade rollback` can roll back if
+    /// the versions allow it. Use `--until` to stop at an earlier stage.
     #[command(
         name = "bluegreen",
-        after_help = help::BLUE_GREEN_EXAMPLES,
+        after_help = help::first_examples(help::BLUE_GREEN_EXAMPLES),
         after_long_help = help::with_exit_codes(help::BLUE_GREEN_EXAMPLES)
     )]
     BlueGreen(Box<BlueGreenArgs>),
-    /// Go on with a blue/green upgrade that stopped at `--until`
+    /// Continue a blue/green upgrade that stopped at an `--until` stage
     Promote(Box<PromoteArgs>),
-    /// Remove green before it has any vote; nothing that serves is touched
-    Abort(Box<WayBackArgs>),
-    /// Go back to the version that an unfinished upgrade came from
+    /// Cancel a blue/green upgrade before promotion and remove the green pods
     ///
-    /// Of a rolling upgrade, the pods that were replaced get the old version again,
-    /// one at a time. Of a blue/green one, blue gets votes, leadership and clients
-    /// back, then green is removed. Refused where the old version could not read the
-    /// data any more: once the new one has led across a one-way door.
+    /// The blue pods that serve clients are not changed.
+    Abort(Box<WayBackArgs>),
+    /// Roll back an unfinished upgrade to the original version
+    ///
+    /// In a rolling upgrade, the upgraded pods return to the old version one at a time. In a
+    /// blue/green upgrade, the blue servers become voters again and take back leadership and
+    /// client traffic, and then green is removed. After the new version has led in an
+    /// irreversible upgrade, the old version cannot read the data, so baoctl refuses to roll
+    /// back.
     Rollback(Box<WayBackArgs>),
 }
 
@@ -56,28 +59,33 @@ pub enum UpgradeCommand {
 pub struct RollingArgs {
     /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
     pub cluster: Option<String>,
-    /// The target version. Defaults to spec.version, or to the version in the chart's template
+    /// Target version
+    ///
+    /// Defaults to spec.version, or to the version in the Helm chart's pod template.
     #[arg(long, value_name = "VERSION")]
     pub to: Option<Version>,
-    /// The target image. Defaults to the declared image, or the current repository with the new tag
+    /// Target image
+    ///
+    /// Defaults to the declared image, or to the current repository with the new tag.
     #[arg(long, value_name = "IMAGE", value_parser = image::parse)]
     pub image: Option<String>,
-    /// On a cluster of the Helm chart: put the image of --to into its template first, where
-    /// nobody else writes it
+    /// Set the image for --to in the Helm chart's StatefulSet first
+    ///
+    /// Use this only if no other tool manages the pod template.
     #[arg(long, requires = "to", conflicts_with = "restart")]
     pub set_image: bool,
-    /// Replace every pod on the version it runs, with the same care
+    /// Restart every pod on its current version, with the same checks
     #[arg(long, conflicts_with_all = ["to", "image", "order", "until_point_of_no_return"])]
     pub restart: bool,
     /// Pause the operator and take over the upgrade that it started
     #[arg(long, conflicts_with_all = ["restart", "set_image"])]
     pub take_over: bool,
-    /// Print the plan; change nothing
+    /// Print the plan without changing anything
     #[arg(long)]
     pub dry_run: bool,
-    /// Stop with 7 before the first act that cannot be undone; `baoctl resume` goes on. Not
-    /// for long: the standbys are new by then, and if the leader fails one of them leads.
-    /// Without effect where the versions have a way back throughout
+    /// Stop with exit code 7 before the first irreversible step. Continue soon with
+    /// `baoctl resume`: the standbys already run the new version, so one of them becomes leader
+    /// if the leader fails. Has no effect on a reversible upgrade
     #[arg(long)]
     pub until_point_of_no_return: bool,
     /// In which order.

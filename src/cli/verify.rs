@@ -13,15 +13,17 @@ pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5 * 60);
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Smoke test")]
 pub(crate) struct VerifyArgs {
-    /// Run this shell command before the first change, after each pod, before the point of no
-    /// return and at the end; halt if it fails. It receives BAOCTL_CLUSTER, BAOCTL_NAMESPACE,
-    /// BAOCTL_PHASE, BAOCTL_POD and BAOCTL_VERSION. Pass it again when you resume
+    /// Run this shell command as a smoke test, and halt if it fails
+    ///
+    /// The command runs before the first change, after each pod, before the point of no return
+    /// and at the end. It receives BAOCTL_CLUSTER, BAOCTL_NAMESPACE, BAOCTL_PHASE, BAOCTL_POD and
+    /// BAOCTL_VERSION. Pass it again when you resume.
     #[arg(long, value_name = "COMMAND")]
     pub(crate) verify: Option<Script>,
     /// Kill the --verify command and halt if one execution takes longer than this
     #[arg(long, value_name = "DURATION", value_parser = duration::parse, default_value = "5m")]
     pub(crate) verify_timeout: Duration,
-    /// Continue a run that was started with --verify without the command
+    /// Resume a run that was started with --verify, without running the smoke test
     #[arg(long, conflicts_with = "verify")]
     pub(crate) no_verify: bool,
 }

@@ -87,22 +87,26 @@ impl ExitCode {
     #[must_use]
     pub const fn meaning(self) -> &'static str {
         match self {
-            Self::Ok => "done, or nothing to do",
+            Self::Ok => "succeeded, or there was nothing to do",
             Self::Unexpected => "unexpected error",
-            Self::Usage => "wrong usage",
-            Self::PreflightFailed => "preflight failed, nothing changed",
-            Self::PreflightWarned => "preflight warned and --fail-on=warn was given",
-            Self::Halted => "halted, cluster serving as far as it can be seen, checkpoint saved",
-            Self::HaltedAtRisk => {
-                "halted, cluster at risk (no leader, a sealed node, or two voters down and none to spare)"
+            Self::Usage => "invalid command line",
+            Self::PreflightFailed => "a preflight check failed; nothing was changed",
+            Self::PreflightWarned => "a preflight check warned and --fail-on=warn was set",
+            Self::Halted => {
+                "halted with progress saved; the cluster is serving, as far as baoctl can observe"
             }
-            Self::Paused => "paused at a safe point, as asked",
-            Self::Declined => "declined, or a prompt was needed and there is no terminal",
-            Self::Locked => "locked by another driver",
-            Self::Unreachable => "unreachable or forbidden before any change",
-            Self::TimedOut => "the overall --timeout passed",
-            Self::Interrupted => "interrupted at a safe point, resumable",
-            Self::Terminated => "terminated at a safe point, resumable",
+            Self::HaltedAtRisk => {
+                "halted; cluster at risk (no leader, a sealed server, or a bare quorum with two voters down)"
+            }
+            Self::Paused => "paused at a safe point on request",
+            Self::Declined => "confirmation was declined, or was required and there is no terminal",
+            Self::Locked => "another run or the operator holds the lock",
+            Self::Unreachable => {
+                "the cluster was unreachable or access was denied; nothing was changed"
+            }
+            Self::TimedOut => "--timeout expired",
+            Self::Interrupted => "interrupted (SIGINT) at a safe point; the run can be resumed",
+            Self::Terminated => "terminated (SIGTERM) at a safe point; the run can be resumed",
         }
     }
 
