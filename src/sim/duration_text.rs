@@ -70,7 +70,7 @@ fn parse(text: &str) -> Option<Duration> {
 }
 
 fn wrong(text: &str) -> String {
-    format!("{text:?} is not a span of time such as 500ms, 20s or 2m")
+    format!("{text:?} is not a duration such as 500ms, 20s or 2m")
 }
 
 /// Writes one as a text.

@@ -168,7 +168,7 @@ fn compare(path: &str, one: &Value, other: &Value, found: &mut Vec<String>) {
             }
         }
         _ if one == other => {}
-        _ => found.push(format!("{path} is {other} and not {one}")),
+        _ => found.push(format!("{path} is {other}, expected {one}")),
     }
 }
 

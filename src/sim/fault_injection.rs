@@ -136,7 +136,7 @@ impl World {
             | Fault::Demote { on } => match pod.flatten() {
                 Some(pod) => self.strike_pod(fault, &pod, now),
                 None => self.missed(match on {
-                    FaultTarget::Leader => "nobody led",
+                    FaultTarget::Leader => "there was no leader",
                     _ => "there was no such pod",
                 }),
             },
@@ -190,7 +190,7 @@ impl World {
                 | Fault::Demote { .. }
         );
         if uid.is_empty() && !lasts_without_it {
-            self.missed(&format!("{pod} was not there"));
+            self.missed(&format!("{pod} did not exist"));
         }
         match fault {
             Fault::StuckTerminating { lasts, .. } => {

@@ -25,9 +25,7 @@ impl FromStr for FaultTarget {
             "leader" => Ok(Self::Leader),
             "standby" => Ok(Self::Standby),
             pod if pod.contains('-') && pod.chars().all(fits) => Ok(Self::Pod(pod.to_owned())),
-            other => Err(format!(
-                "{other:?} is neither leader, standby nor the name of a pod"
-            )),
+            other => Err(format!("{other:?} is not leader, standby or a pod name")),
         }
     }
 }

@@ -38,66 +38,72 @@ impl Fault {
             Self::Crash { side, away } => {
                 let moment = match side {
                     Side::Before => "before its next request",
-                    Side::NoReply => "after its next write, before the answer",
-                    Side::After => "after the answer to its next write",
+                    Side::NoReply => "after its next write, before the response",
+                    Side::After => "after the response to its next write",
                 };
                 match away {
-                    Some(away) => format!("kills baoctl {moment}, for {}", span(*away)),
-                    None => format!("kills baoctl {moment}"),
+                    Some(away) => format!(
+                        "baoctl is killed {moment} and stays down for {}",
+                        span(*away)
+                    ),
+                    None => format!("baoctl is killed {moment}"),
                 }
             }
-            Self::Suspend { lasts } => format!("suspends baoctl for {}", span(*lasts)),
-            Self::SecondDriver {} => "another baoctl takes the lease".to_owned(),
+            Self::Suspend { lasts } => format!("baoctl is suspended for {}", span(*lasts)),
+            Self::SecondDriver {} => "another baoctl run takes the lease".to_owned(),
             Self::Answer { status, times, to } => {
                 let write = match to {
                     None => "write",
                     Some(WrittenTo::Eviction) => "eviction",
                     Some(WrittenTo::Status) => "status write",
                 };
-                format!("{} answered with {status}", next(*times, write))
+                format!("{} rejected with status {status}", next(*times, write))
             }
             Self::LoseRequests { times } => format!("{} lost", next(*times, "request")),
             Self::LoseReplies { times } => {
-                format!("{} done and never answered", next(*times, "write"))
+                format!("{} applied without a response", next(*times, "write"))
             }
             Self::RepeatWrites { times } => format!("{} sent twice", next(*times, "write")),
-            Self::StaleWatches { lasts } => format!("the watches are silent for {}", span(*lasts)),
-            Self::ApiDown { lasts } => format!("the API server is away for {}", span(*lasts)),
+            Self::StaleWatches { lasts } => {
+                format!("watches deliver no events for {}", span(*lasts))
+            }
+            Self::ApiDown { lasts } => {
+                format!("the API server is unavailable for {}", span(*lasts))
+            }
             Self::RevokeTokens {} => "every OpenBao token is revoked".to_owned(),
             Self::Unschedulable { lasts: Some(lasts) } => {
-                format!("new pods find no node for {}", span(*lasts))
+                format!("new pods cannot be scheduled for {}", span(*lasts))
             }
-            Self::Unschedulable { lasts: None } => "new pods find no node".to_owned(),
-            Self::ImageMissing {} => "the target's image cannot be pulled".to_owned(),
-            Self::CrashLoop { .. } => "the target's server exits at its start".to_owned(),
-            Self::SlowStart { by } => format!("starting takes {} longer", span(by.0)),
+            Self::Unschedulable { lasts: None } => "new pods cannot be scheduled".to_owned(),
+            Self::ImageMissing {} => "the target image cannot be pulled".to_owned(),
+            Self::CrashLoop { .. } => "servers on the target version crash at startup".to_owned(),
+            Self::SlowStart { by } => format!("pod startup takes {} longer", span(by.0)),
             Self::StuckTerminating { lasts, .. } => {
-                format!("{whom}, once it should go, stays for {}", span(*lasts))
+                format!("{whom} takes {} to terminate", span(*lasts))
             }
-            Self::DeletePod { .. } => format!("{whom} is deleted by hand"),
+            Self::DeletePod { .. } => format!("{whom} is deleted manually"),
             Self::Drain { .. } => format!("{whom} is evicted by a drain"),
             Self::ControllerStalled { lasts } => {
-                format!(
-                    "the StatefulSet controller stands still for {}",
-                    span(*lasts)
-                )
+                format!("the StatefulSet controller stalls for {}", span(*lasts))
             }
-            Self::SetPartition { to } => format!("somebody sets the partition to {to}"),
-            Self::Unpause {} => "somebody un-pauses the operator".to_owned(),
-            Self::RequestPause {} => "somebody asks for a pause".to_owned(),
-            Self::RestartRollout {} => "somebody has every pod restarted".to_owned(),
-            Self::SetVersion { to } => format!("somebody asks for version {to}"),
+            Self::SetPartition { to } => format!("another user sets the partition to {to}"),
+            Self::Unpause {} => "another user unpauses the operator".to_owned(),
+            Self::RequestPause {} => "another user requests a pause".to_owned(),
+            Self::RestartRollout {} => "another user triggers a rollout restart".to_owned(),
+            Self::SetVersion { to } => format!("another user sets the version to {to}"),
             Self::Sealed { .. } => format!("{whom} stays sealed when it next starts"),
-            Self::CannotLead {} => "new nodes of the target cannot lead".to_owned(),
-            Self::AddVoter { id } => format!("somebody adds the voter {id}"),
-            Self::Demote { .. } => format!("somebody takes the vote of {whom}"),
-            Self::HookFails { times } => {
-                format!("{} to fail", next(*times, "pre-promotion hook"))
+            Self::CannotLead {} => {
+                "new servers on the target version cannot become leader".to_owned()
             }
-            Self::RefusePods { lasts } => format!("new pods are refused{}", maybe(*lasts)),
+            Self::AddVoter { id } => format!("another user adds the voter {id}"),
+            Self::Demote { .. } => format!("another user demotes {whom} to a non-voter"),
+            Self::HookFails { times } => {
+                format!("{} set to fail", next(*times, "pre-promotion hook"))
+            }
+            Self::RefusePods { lasts } => format!("new pods are rejected{}", maybe(*lasts)),
             Self::HoldVolume { lasts, .. } => {
                 format!(
-                    "the volume of {whom}, once it is made anew, is held elsewhere{}",
+                    "when {whom} is recreated, its volume stays attached to another node{}",
                     maybe(*lasts)
                 )
             }
@@ -106,31 +112,34 @@ impl Fault {
                 format!("new pods get a sidecar that is not ready{}", maybe(*lasts))
             }
             Self::LoseNode { lasts, .. } => {
-                format!("the node of {whom} is away for {}", span(*lasts))
+                format!("the node of {whom} is down for {}", span(*lasts))
             }
             Self::RefuseTransfer { times } => {
-                format!("{} not carried out", next(*times, "step-down"))
+                format!("{} ignored", next(*times, "step-down"))
             }
-            Self::IgnoreStepDowns { .. } => format!("{whom} accepts step-downs and keeps the lead"),
-            Self::StepDown {} => "somebody steps the leader down".to_owned(),
+            Self::IgnoreStepDowns { .. } => format!("{whom} accepts step-downs but remains leader"),
+            Self::StepDown {} => "another user makes the leader step down".to_owned(),
             Self::KillNode { .. } => format!("the server of {whom} is killed"),
             Self::FreezeNode { lasts, .. } => {
                 format!("the server of {whom} hangs for {}", span(*lasts))
             }
             Self::CutNode { lasts, .. } => {
-                format!("{whom} is cut off from the others for {}", span(*lasts))
+                format!(
+                    "{whom} is cut off from the other servers for {}",
+                    span(*lasts)
+                )
             }
             Self::SlowReplication { lasts, .. } => {
-                format!("{whom} receives entries slowly for {}", span(*lasts))
+                format!("{whom} receives Raft entries slowly for {}", span(*lasts))
             }
             Self::HoldDownload { lasts, .. } => {
-                format!("a download holds {whom} for {}", span(*lasts))
+                format!("a snapshot download blocks {whom} for {}", span(*lasts))
             }
             Self::CutOff { lasts } => {
-                format!("baoctl is cut off from everything for {}", span(*lasts))
+                format!("baoctl loses all network access for {}", span(*lasts))
             }
             Self::CutConnections { lasts } => {
-                format!("no node can be reached for {}", span(*lasts))
+                format!("baoctl cannot reach any server for {}", span(*lasts))
             }
         }
     }
@@ -183,7 +192,7 @@ mod tests {
         };
         assert_eq!(
             refused.text(None),
-            "F7/F8/F9/F13/F14 the next 2 writes are answered with 409"
+            "F7/F8/F9/F13/F14 the next 2 writes are rejected with status 409"
         );
     }
 }

@@ -79,7 +79,7 @@ impl World {
     pub fn never_struck(&self) -> Vec<(Fault, String)> {
         let over = self.now();
         let due = self.schedule.due_later().map(|(at, fault)| {
-            let why = format!("planned for {at}, and baoctl ended at {over}");
+            let why = format!("planned for {at}, but baoctl exited at {over}");
             (fault.clone(), why)
         });
         let waiting = self.schedule.waiting().map(|planned| {
@@ -98,14 +98,14 @@ impl World {
     fn why_not(&self, when: &When) -> String {
         match (&when.event, when.write) {
             (Some(event), _) => {
-                let of = when.pod.as_ref().map(|pod| format!(" of {pod}"));
-                format!("baoctl never told {event}{}", of.unwrap_or_default())
+                let of = when.pod.as_ref().map(|pod| format!(" for {pod}"));
+                format!("baoctl never emitted {event}{}", of.unwrap_or_default())
             }
             (None, Some(write)) => {
                 let writes = self.crash.writes();
-                format!("planned for write {write}, and baoctl sent {writes}")
+                format!("planned for write {write}, but baoctl sent only {writes}")
             }
-            (None, None) => "its moment never came".to_owned(),
+            (None, None) => "its trigger never occurred".to_owned(),
         }
     }
 
@@ -123,7 +123,7 @@ impl World {
         let left = latest.filter_map(|strike| {
             let why = match &strike.fault {
                 Fault::Crash { .. } if self.crash.is_pending() => {
-                    "baoctl sent nothing more at which it could be killed"
+                    "baoctl sent no further request at which to kill it"
                 }
                 Fault::LoseRequests { times } if link.lost_requests >= *times => {
                     "no request followed"
@@ -132,7 +132,9 @@ impl World {
                 Fault::RepeatWrites { times } if link.repeated_writes >= *times => {
                     "no write followed"
                 }
-                Fault::Answer { .. } if self.kubernetes.refuses_writes() => "fewer writes followed",
+                Fault::Answer { .. } if self.kubernetes.refuses_writes() => {
+                    "too few writes followed"
+                }
                 _ => return None,
             };
             Some((strike.fault.clone(), why.to_owned()))

@@ -44,7 +44,9 @@ impl WorldTransport {
             Reply::Replaced => Err(PortError::Conflict {
                 what: format!("pod {}", pod.pod),
             }),
-            Reply::Watch(_) => Err(PortError::Other("not an answer of a node".to_owned())),
+            Reply::Watch(_) => Err(PortError::Other(
+                "unexpected response from a server".to_owned(),
+            )),
         }
     }
 }

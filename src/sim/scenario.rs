@@ -253,7 +253,7 @@ impl Scenario {
     #[must_use]
     pub fn undisturbed(to: Version) -> Self {
         Self {
-            name: "an undisturbed upgrade".to_owned(),
+            name: "an upgrade".to_owned(),
             cluster: Shape::default(),
             to,
             restart: false,
@@ -337,7 +337,7 @@ expect: { exit: 0 }
         let error = Scenario::parse(&FILE.replace("leader: 1", "leader: 5")).expect_err("wrong");
         assert_eq!(
             error.to_string(),
-            "line 2, cluster.leader: 5 is not an ordinal of 3 replicas"
+            "line 2, cluster.leader: 5 is not a valid ordinal for 3 replicas"
         );
     }
 }

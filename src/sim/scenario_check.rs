@@ -24,7 +24,12 @@ impl Scenario {
             ("cluster.namespace", &cluster.namespace),
         ] {
             if !is_label(name) {
-                return wrong(field, format!("{name:?} is no name of an object"));
+                return wrong(
+                    field,
+                    format!(
+                        "{name:?} is not a valid name: use a DNS label of up to 40 characters that starts with a letter"
+                    ),
+                );
             }
         }
         let is_pair = cluster.replicas == 2 && !cluster.is_blue_green();
@@ -41,7 +46,7 @@ impl Scenario {
             return wrong(
                 "cluster.leader",
                 format!(
-                    "{} is not an ordinal of {} replicas",
+                    "{} is not a valid ordinal for {} replicas",
                     cluster.leader, cluster.replicas
                 ),
             );
@@ -50,55 +55,71 @@ impl Scenario {
         if cluster.dead_voters.len() >= few {
             return wrong(
                 "cluster.deadVoters",
-                format!("{} of them leave no majority", cluster.dead_voters.len()),
+                format!(
+                    "{} dead voters leave the cluster without a quorum",
+                    cluster.dead_voters.len()
+                ),
             );
         }
         if let Some(id) = cluster.dead_voters.iter().find(|id| !is_label(id)) {
-            return wrong("cluster.deadVoters", format!("{id:?} is no id of a peer"));
+            return wrong(
+                "cluster.deadVoters",
+                format!("{id:?} is not a valid Raft peer id"),
+            );
         }
         if cluster.read_replicas > 5 {
             return wrong(
                 "cluster.readReplicas",
-                format!("{} are more than 5", cluster.read_replicas),
+                format!("{} exceeds the maximum of 5", cluster.read_replicas),
             );
         }
         if self.restart {
             self.check_restart()?;
         }
         if let Some(gate) = self.until.filter(|gate| !gate.is_of(cluster.strategy)) {
-            let why = format!("no {} upgrade has {}", cluster.strategy.name(), gate.flag());
+            let why = format!(
+                "the {} strategy does not support {}",
+                cluster.strategy.name(),
+                gate.flag()
+            );
             return wrong("until", why);
         }
         if self.set_image && !cluster.is_chart() {
-            let why = "only with the plain Helm chart".to_owned();
+            let why = "this field requires a Helm chart cluster".to_owned();
             return wrong("setImage", why);
         }
         if cluster.keys_after.is_some() && !cluster.is_chart() {
-            let why = "the operator's clusters unseal themselves".to_owned();
+            let why = "this field requires a Helm chart cluster, because the operator's clusters use auto-unseal".to_owned();
             return wrong("cluster.keysAfter", why);
         }
         if self.has_no_token() && !cluster.is_chart() {
-            let why = "the operator's clusters have an account to log in with".to_owned();
+            let why = "--no-token requires a Helm chart cluster, because the operator's clusters have a ServiceAccount to log in with".to_owned();
             return wrong("waivers", why);
         }
         if cluster.is_blue_green() {
             check_blue_green(cluster)?;
             if self.order.is_some() {
-                return wrong("order", "only under rollingUpdate".to_owned());
+                return wrong(
+                    "order",
+                    "this setting requires the rollingUpdate strategy".to_owned(),
+                );
             }
         } else if cluster.is_chart() {
             self.check_chart()?;
         } else if self.soak.is_some() {
-            return wrong("soak", "only under blueGreen".to_owned());
+            return wrong(
+                "soak",
+                "this setting requires the blueGreen strategy".to_owned(),
+            );
         } else if cluster.pre_promotion_hook {
-            let why = "only under blueGreen".to_owned();
+            let why = "this setting requires the blueGreen strategy".to_owned();
             return wrong("cluster.prePromotionHook", why);
         }
         if let Some(image) = self.image.as_deref().filter(|image| !is_reference(image)) {
             return wrong(
                 "image",
                 format!(
-                    "{image:?} is no image reference such as registry.example.com/openbao:2.7.2"
+                    "{image:?} is not an image reference such as registry.example.com/openbao:2.7.2"
                 ),
             );
         }
@@ -128,7 +149,7 @@ impl Scenario {
     fn check_restart(&self) -> Result<(), ScenarioError> {
         if self.to != self.cluster.version {
             let why = format!(
-                "a restart stays on {}, which the cluster runs",
+                "a restart must keep the cluster's current version, {}",
                 self.cluster.version
             );
             return wrong("to", why);
@@ -146,7 +167,10 @@ impl Scenario {
             ),
         ] {
             if is_said {
-                return wrong(field, "not with a restart".to_owned());
+                return wrong(
+                    field,
+                    "this setting cannot be used with a restart".to_owned(),
+                );
             }
         }
         Ok(())
@@ -168,7 +192,10 @@ impl Scenario {
             ("cluster.paused", cluster.paused),
         ] {
             if is_said {
-                return wrong(field, "not with the plain Helm chart".to_owned());
+                return wrong(
+                    field,
+                    "this setting cannot be used with a Helm chart cluster".to_owned(),
+                );
             }
         }
         Ok(())
@@ -177,7 +204,12 @@ impl Scenario {
 
 /// What no cluster under this strategy has been seen with.
 fn check_blue_green(cluster: &Shape) -> Result<(), ScenarioError> {
-    let only = |field: &str| wrong(field, "only under rollingUpdate".to_owned());
+    let only = |field: &str| {
+        wrong(
+            field,
+            "this setting requires the rollingUpdate strategy".to_owned(),
+        )
+    };
     if matches!(
         cluster.operator,
         OperatorState::Stuck | OperatorState::Since0_4
@@ -191,20 +223,26 @@ fn check_planned(at: usize, planned: &Planned, cluster: &Shape) -> Result<(), Sc
     let when = &planned.when;
     let field = format!("faults[{at}].when");
     if when.event.is_some() && when.write.is_some() {
-        return wrong(&field, "event and write exclude each other".to_owned());
+        return wrong(&field, "event and write cannot be used together".to_owned());
     }
     if when.event.is_none() && when.write.is_none() && when.after.is_none() {
-        return wrong(&field, "one of after, event and write is needed".to_owned());
+        return wrong(
+            &field,
+            "one of after, event or write is required".to_owned(),
+        );
     }
     if when.write == Some(0) {
         return wrong(
             &format!("{field}.write"),
-            "writes are counted from 1".to_owned(),
+            "write numbers start at 1".to_owned(),
         );
     }
     if let Some(pod) = &when.pod {
         if when.event.is_none() {
-            return wrong(&format!("{field}.pod"), "a pod needs an event".to_owned());
+            return wrong(
+                &format!("{field}.pod"),
+                "pod can be used only together with event".to_owned(),
+            );
         }
         check_pod(&format!("{field}.pod"), pod, cluster)?;
     }
@@ -215,22 +253,24 @@ fn check_planned(at: usize, planned: &Planned, cluster: &Shape) -> Result<(), Sc
     match &planned.what {
         Fault::Answer { status, .. } if !(400..=599).contains(status) => wrong(
             &format!("{field}.status"),
-            format!("{status} is no refusal: 400 to 599"),
+            format!("{status} is not an HTTP error status (400 to 599)"),
         ),
         Fault::HookFails { .. } if !cluster.pre_promotion_hook => wrong(
             &format!("{field}.hookFails"),
-            "only with cluster.prePromotionHook".to_owned(),
+            "this fault requires cluster.prePromotionHook".to_owned(),
         ),
-        Fault::AddVoter { id } if !is_label(id) => {
-            wrong(&format!("{field}.id"), format!("{id:?} is no id of a peer"))
-        }
+        Fault::AddVoter { id } if !is_label(id) => wrong(
+            &format!("{field}.id"),
+            format!("{id:?} is not a valid Raft peer id"),
+        ),
         Fault::SetPartition { to } if *to > cluster.replicas => wrong(
             &format!("{field}.to"),
             format!("{to} is more than the {} replicas", cluster.replicas),
         ),
-        Fault::SetVersion { to } if to.parse::<Version>().is_err() => {
-            wrong(&format!("{field}.to"), format!("{to:?} is no version"))
-        }
+        Fault::SetVersion { to } if to.parse::<Version>().is_err() => wrong(
+            &format!("{field}.to"),
+            format!("{to:?} is not a valid version"),
+        ),
         _ => Ok(()),
     }
 }
@@ -245,7 +285,7 @@ fn check_pod(field: &str, pod: &str, cluster: &Shape) -> Result<(), ScenarioErro
     if of(&cluster.name, cluster.replicas) || of(&read, cluster.read_replicas) {
         return Ok(());
     }
-    wrong(field, format!("{pod:?} is no pod of this cluster"))
+    wrong(field, format!("{pod:?} is not a pod of this cluster"))
 }
 
 /// A DNS label, as the names of pods and services begin with it.

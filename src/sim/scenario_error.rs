@@ -91,32 +91,32 @@ fn why(error: &Yaml, value: &str) -> String {
             variant, expected, ..
         } => unknown("value", variant, expected),
         Yaml::SerdeMissingField { field, .. } => format!("the field {field:?} is missing"),
-        Yaml::DuplicateMappingKey { key: Some(key), .. } => format!("{key:?} stands there twice"),
+        Yaml::DuplicateMappingKey { key: Some(key), .. } => format!("{key:?} is specified twice"),
         Yaml::InvalidScalar { ty, .. } => format!("{value:?} is not {}", kind(ty)),
         Yaml::SerdeInvalidValue { expected, .. } | Yaml::SerdeInvalidType { expected, .. } => {
             format!("{value:?} is not {expected}")
         }
         Yaml::ExternallyTaggedEnumExpectedScalarOrMapping { .. }
         | Yaml::UnexpectedValueForUnitEnumVariant { .. } => {
-            "a name and its fields are expected here, such as { apiDown: { for: 10s } }".to_owned()
+            "expected a name and its fields, such as { apiDown: { for: 10s } }".to_owned()
         }
         Yaml::Unexpected { expected, .. } if expected.contains("mapping") => {
-            "fields are expected here, such as { name: value }".to_owned()
+            "expected a mapping, such as { name: value }".to_owned()
         }
         Yaml::Unexpected { expected, .. } if expected.contains("sequence") => {
-            "a list is expected here, such as [ value ]".to_owned()
+            "expected a list, such as [ value ]".to_owned()
         }
-        Yaml::Unexpected { .. } => "a single value is expected here".to_owned(),
-        Yaml::Eof { .. } => "the file ends where more is expected".to_owned(),
+        Yaml::Unexpected { .. } => "expected a single value".to_owned(),
+        Yaml::Eof { .. } => "the file ends unexpectedly".to_owned(),
         Yaml::MultipleDocuments { .. } => {
-            "a second document begins: a file is one scenario".to_owned()
+            "the file contains more than one YAML document; use one file per scenario".to_owned()
         }
         // Ours, as they were made where the value was read.
         Yaml::Message { msg, .. } => msg.clone(),
         other => {
             let text = other.to_string();
             let first = text.trim().lines().next().unwrap_or_default();
-            format!("this is no YAML: {}", first.trim_start_matches("error: "))
+            format!("invalid YAML: {}", first.trim_start_matches("error: "))
         }
     }
 }
@@ -124,9 +124,9 @@ fn why(error: &Yaml, value: &str) -> String {
 /// A word nobody knows, with the nearest that is known, or with all of them.
 fn unknown(what: &str, word: &str, known: &[&str]) -> String {
     match nearest(word, known.iter().copied()) {
-        Some(nearest) => format!("there is no {what} {word:?}; {nearest:?} is the nearest"),
+        Some(nearest) => format!("unknown {what} {word:?}; did you mean {nearest:?}?"),
         None => format!(
-            "there is no {what} {word:?}; there are {}",
+            "unknown {what} {word:?}; expected one of {}",
             known.join(", ")
         ),
     }
@@ -204,7 +204,7 @@ mod tests {
         for (text, expected) in [
             (
                 "name: x\nto: 2.7.2\nclustr: {}\n".to_owned(),
-                "line 3, clustr: there is no field \"clustr\"; \"cluster\" is the nearest",
+                "line 3, clustr: unknown field \"clustr\"; did you mean \"cluster\"?",
             ),
             (
                 "name: x\nto: 2.7.2\ncluster: { replicas: three }\n".to_owned(),
@@ -224,11 +224,11 @@ mod tests {
             ),
             (
                 "name: x\nto: 2.7.2\nname: y\n".to_owned(),
-                "line 3, \"name\" stands there twice",
+                "line 3, \"name\" is specified twice",
             ),
             (
                 faults("{ apiDwn: { for: 10s } }"),
-                "line 5, faults[0].what: there is no value \"apiDwn\"; \"apiDown\" is the nearest",
+                "line 5, faults[0].what: unknown value \"apiDwn\"; did you mean \"apiDown\"?",
             ),
             (
                 faults("{ apiDown: {} }"),
@@ -236,7 +236,7 @@ mod tests {
             ),
             (
                 faults("{ apiDown: { for: soon } }"),
-                "line 5, faults[0].what.apiDown.for: \"soon\" is not a span of time such as 500ms, 20s or 2m",
+                "line 5, faults[0].what.apiDown.for: \"soon\" is not a duration such as 500ms, 20s or 2m",
             ),
             (
                 faults("{ setPartition: { to: 99 } }"),
@@ -244,7 +244,7 @@ mod tests {
             ),
             (
                 "name: x\nto: 2.7.2\nimage: \"no image!\"\n".to_owned(),
-                "line 3, image: \"no image!\" is no image reference such as \
+                "line 3, image: \"no image!\" is not an image reference such as \
                  registry.example.com/openbao:2.7.2",
             ),
             (" \n".to_owned(), "the file is empty"),

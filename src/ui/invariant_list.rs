@@ -9,18 +9,18 @@ use super::{
 pub fn lines(invariants: &[Invariant], wordy: bool) -> Vec<String> {
     // Recordings from release 001a41e have no list.
     if invariants.is_empty() {
-        return vec!["no results per invariant".to_owned()];
+        return vec!["this recording has no results for individual invariants".to_owned()];
     }
     let held = of(invariants, Judgement::Held);
-    let mut parts = vec![format!("{} held", count(held.len() as u64, "invariant"))];
+    let mut parts = vec![format!("{} held", count(held, "invariant"))];
     for (outcome, text) in [
         (Judgement::Violated, "violated"),
-        (Judgement::NoOccasion, "no occasion for"),
-        (Judgement::NotJudged, "not judged"),
+        (Judgement::NoOccasion, "not exercised"),
+        (Judgement::NotJudged, "not checked"),
     ] {
-        let ids = of(invariants, outcome);
-        if !ids.is_empty() {
-            parts.push(format!("{text} {}", ids.join(" ")));
+        let number = of(invariants, outcome);
+        if number > 0 {
+            parts.push(format!("{number} {text}"));
         }
     }
     let mut lines = vec![parts.join(", ")];
@@ -30,9 +30,9 @@ pub fn lines(invariants: &[Invariant], wordy: bool) -> Vec<String> {
     lines
 }
 
-fn of(invariants: &[Invariant], outcome: Judgement) -> Vec<&str> {
+fn of(invariants: &[Invariant], outcome: Judgement) -> u64 {
     let such = invariants.iter().filter(|one| one.outcome == outcome);
-    such.map(|one| one.id.as_str()).collect()
+    such.count() as u64
 }
 
 fn line(invariant: &Invariant) -> String {
@@ -42,10 +42,10 @@ fn line(invariant: &Invariant) -> String {
     let what = match invariant.outcome {
         Judgement::Violated => "violated".to_owned(),
         Judgement::Held => count(*checks, "check"),
-        Judgement::NoOccasion => "no occasion".to_owned(),
+        Judgement::NoOccasion => "not exercised".to_owned(),
         Judgement::NotJudged => {
             let why = invariant.why.as_deref().unwrap_or_default();
-            format!("not judged: {why}")
+            format!("not checked: {why}")
         }
     };
     format!("{id:<4} {says} ({what})")
@@ -72,18 +72,18 @@ mod tests {
         ];
         assert_eq!(
             lines(&all, false),
-            ["2 invariants held, no occasion for R8, not judged L3"]
+            ["2 invariants held, 1 not exercised, 1 not checked"]
         );
         assert_eq!(
             lines(&all, true)[1..],
             [
                 "S1   it is so (7 checks)",
                 "S2   it is so (1 check)",
-                "R8   it is so (no occasion)",
-                "L3   it is so (not judged: nobody looks)",
+                "R8   it is so (not exercised)",
+                "L3   it is so (not checked: nobody looks)",
             ]
         );
         let bad = [one("S1", Judgement::Violated, 1)];
-        assert_eq!(lines(&bad, false), ["0 invariants held, violated S1"]);
+        assert_eq!(lines(&bad, false), ["0 invariants held, 1 violated"]);
     }
 }

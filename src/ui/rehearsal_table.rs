@@ -8,11 +8,11 @@ use super::{
     document::{Faults, Rehearsal, RehearsalReport},
     invariant_list,
     style::{Look, Tone},
-    wording::count,
+    wording::{count, without_fault_ids},
 };
 
 /// How a row of halts begins.
-const HALTED: &str = "  halted for ";
+const HALTED: &str = "  halted: ";
 /// Seeds that are shown of each reason to halt.
 const SEEDS: usize = 3;
 /// Most failures that are shown one by one.
@@ -23,17 +23,17 @@ const SHOWN: usize = 10;
 /// # Errors
 /// When the output cannot be written to.
 pub fn verdict(out: &mut dyn Write, look: Look, rehearsal: &Rehearsal) -> io::Result<()> {
-    let judged = invariant_list::lines(&rehearsal.invariants, rehearsal.wordy);
+    let judged = invariant_list::lines(&rehearsal.invariants, rehearsal.wordy || look.is_verbose());
     let mut judged = judged.into_iter();
     let mut lines = vec![
         format!(
-            "{} written by a client meanwhile, {} lost, longest pause {} ms",
+            "a simulated client wrote {}: {} lost, longest write pause {} ms",
             count(rehearsal.acknowledged, "secret"),
             rehearsal.lost,
             rehearsal.longest_gap_ms
         ),
         format!(
-            "the oracle judged {}: {}",
+            "checked {}: {}",
             count(rehearsal.judged, "state"),
             judged.next().unwrap_or_default()
         ),
@@ -42,12 +42,12 @@ pub fn verdict(out: &mut dyn Write, look: Look, rehearsal: &Rehearsal) -> io::Re
     lines.extend(judged);
     if rehearsal.exposed {
         lines.push(
-            "the operator was un-paused while OnDelete held and no baoctl could see it: \
-             the pods it replaced are not judged"
+            "the operator was unpaused while baoctl was not running and could not hold the pods, \
+             so the pods that the operator replaced were not checked"
                 .to_owned(),
         );
     }
-    lines.extend(faults(&rehearsal.faults));
+    lines.extend(faults(&rehearsal.faults, look));
     if rehearsal.killed > 0 {
         lines.push(format!(
             "baoctl was killed and run again {}",
@@ -76,15 +76,22 @@ pub fn verdict(out: &mut dyn Write, look: Look, rehearsal: &Rehearsal) -> io::Re
 }
 
 /// What was planned to go wrong, and what of it never did.
-fn faults(faults: &Faults) -> Vec<String> {
+fn faults(faults: &Faults, look: Look) -> Vec<String> {
     let (struck, never) = (faults.struck.len(), faults.never.len());
     if struck + never == 0 {
         return Vec::new();
     }
     let planned = count((struck + never) as u64, "planned fault");
-    let mut lines = vec![format!("{struck} of {planned} struck")];
+    let mut lines = vec![format!("{struck} of {planned} injected")];
     let never = faults.never.iter();
-    lines.extend(never.map(|fault| format!("never struck: {}: {}", fault.message, fault.why)));
+    lines.extend(never.map(|fault| {
+        let what = if look.is_verbose() {
+            fault.message.as_str()
+        } else {
+            without_fault_ids(&fault.message)
+        };
+        format!("not injected: {what} ({})", fault.why)
+    }));
     lines
 }
 
@@ -111,7 +118,7 @@ pub fn write(out: &mut dyn Write, look: Look, report: &RehearsalReport) -> io::R
     let mut rows = vec![("finished".to_owned(), finished)];
     for (code, runs) in report.exits.iter().filter(|(code, _)| **code != 0) {
         let how = if *code == ExitCode::HaltedAtRisk.number() {
-            "ended at risk"
+            "halted at risk"
         } else {
             "stopped safely"
         };
@@ -121,32 +128,29 @@ pub fn write(out: &mut dyn Write, look: Look, report: &RehearsalReport) -> io::R
         rows.push((format!("{HALTED}{reason}"), *runs));
     }
     if let Some(crashes) = &report.crashes {
-        rows.push(("writes of a run".to_owned(), crashes.writes));
-        rows.push(("run again twice or more".to_owned(), crashes.refused_first));
+        rows.push(("writes per run".to_owned(), crashes.writes));
+        rows.push((
+            "needed more than one rerun".to_owned(),
+            crashes.refused_first,
+        ));
     }
     if report.exposed > 0 {
-        rows.push((
-            "un-paused with no baoctl to see it".to_owned(),
-            report.exposed,
-        ));
+        rows.push(("unpaused while baoctl was down".to_owned(), report.exposed));
     }
     if !report.faults.is_empty() {
         let tallies = || report.faults.values();
         let struck = tallies().map(|tally| tally.struck).sum();
         let never = tallies().map(|tally| tally.never).sum();
-        rows.push(("faults that struck".to_owned(), struck));
-        rows.push(("planned faults that never struck".to_owned(), never));
+        rows.push(("faults injected".to_owned(), struck));
+        rows.push(("planned faults not injected".to_owned(), never));
     }
-    rows.push(("baoctl killed".to_owned(), report.killed));
-    rows.push(("states judged".to_owned(), report.judged));
+    rows.push(("times baoctl was killed".to_owned(), report.killed));
+    rows.push(("states checked".to_owned(), report.judged));
     rows.push(("secrets written".to_owned(), report.acknowledged));
+    rows.push(("longest write pause (ms)".to_owned(), report.longest_gap_ms));
+    rows.push(("longest run (s)".to_owned(), report.longest_s));
     rows.push((
-        "longest pause of writes, ms".to_owned(),
-        report.longest_gap_ms,
-    ));
-    rows.push(("longest run, s".to_owned(), report.longest_s));
-    rows.push((
-        "most leader moves".to_owned(),
+        "most leader changes in a run".to_owned(),
         u64::from(report.most_leader_moves),
     ));
     for (what, number) in rows {
@@ -160,21 +164,21 @@ pub fn write(out: &mut dyn Write, look: Look, report: &RehearsalReport) -> io::R
     } else {
         Tone::Bad
     };
-    let line = format!("  {:<34} {:>12}", "violations and hangs", report.failed);
+    let line = format!("  {:<34} {:>12}", "failed rehearsals", report.failed);
     writeln!(out, "{}", look.paint(tone, &line))?;
     if let Some(crashes) = &report.crashes {
         let what = if crashes.ends_only {
-            "ended"
+            "exit code"
         } else {
-            "left the cluster"
+            "cluster state"
         };
         let line = format!(
-            "  {} of {} crashes {what} as an undisturbed run does",
+            "  {} of {} crashes led to the same {what} as a run without a crash",
             crashes.same, crashes.points
         );
         writeln!(out, "{}", look.paint(tone, &line))?;
     }
-    for line in invariant_list::lines(&report.invariants, report.wordy) {
+    for line in invariant_list::lines(&report.invariants, report.wordy || look.is_verbose()) {
         writeln!(out, "{}", look.line("  ", tone, &line))?;
     }
     for failure in report.failures.iter().take(SHOWN) {

@@ -2,7 +2,7 @@
 
 use crate::{
     decide::versions::is_one_way,
-    model::waiver::Waiver,
+    model::{command::Command, waiver::Waiver},
     sim::{
         duration_text,
         scenario::{OperatorState, Scenario},
@@ -26,27 +26,48 @@ pub(super) fn command_line(scenario: &Scenario, purpose: Purpose) -> Vec<String>
     with_waivers(scenario, purpose, &waivers(scenario))
 }
 
-/// The upgrade as it is begun in life: it is asked there about what a rehearsal waives by
-/// itself.
-pub(super) fn in_life(scenario: &Scenario) -> Vec<String> {
-    let said = scenario.waivers.clone().unwrap_or_default();
-    with_waivers(scenario, Purpose::Upgrade, &said)
+/// The command that runs this upgrade on a real cluster, with every flag that it requires.
+/// A rehearsal may skip the snapshot of an irreversible upgrade; this command takes one
+/// unless the user waived it.
+pub(super) fn in_life(scenario: &Scenario) -> Command {
+    let mut real = scenario.clone();
+    let mut given = scenario.waivers.iter().flatten();
+    let is_waived = given.any(|waiver| *waiver == Waiver::AllowNoSnapshot);
+    if real.snapshot.is_none() && !is_waived && is_one_way(&real.cluster.version, &real.to) {
+        real.snapshot = Some(format!("{}.snap", real.cluster.name).into());
+    }
+    printed(&command_line(&real, Purpose::Upgrade))
+}
+
+/// The words of a command line, the program's name first, as a command to print.
+pub(super) fn printed(words: &[String]) -> Command {
+    Command::new(Command::BAOCTL, "").args(words.iter().skip(1))
 }
 
 /// The same cluster with what goes wrong by chance.
-pub(super) fn with_faults(scenario: &Scenario) -> String {
+pub(super) fn with_faults(scenario: &Scenario) -> Command {
     let cluster = &scenario.cluster;
-    let strategy = match cluster.strategy {
-        Strategy::BlueGreen => "bluegreen",
-        _ if cluster.is_chart() => "rolling --chart",
-        _ => "rolling",
+    let subcommand = match cluster.strategy {
+        Strategy::BlueGreen => "rehearse bluegreen",
+        _ if cluster.is_chart() => "rehearse rolling --chart",
+        _ => "rehearse rolling",
     };
-    let what = if scenario.restart {
-        "--restart".to_owned()
+    let command = Command::new(Command::BAOCTL, subcommand);
+    let command = if scenario.restart {
+        command.arg("--restart")
     } else {
-        format!("--to {}", scenario.to)
+        command.flag("--to", &scenario.to)
     };
-    format!("baoctl rehearse {strategy} {what} --faults all --seeds 0..100")
+    command.words("--faults all --seeds 0..100")
+}
+
+/// The arguments that pass these waivers.
+pub(super) fn waiver_words(waivers: &[Waiver]) -> Vec<String> {
+    let words = |waiver: &Waiver| match waiver {
+        Waiver::IgnoreCheck(id) => vec!["--ignore-check".to_owned(), id.clone()],
+        other => vec![other.to_string()],
+    };
+    waivers.iter().flat_map(words).collect()
 }
 
 fn with_waivers(scenario: &Scenario, purpose: Purpose, waivers: &[Waiver]) -> Vec<String> {
@@ -107,9 +128,7 @@ fn with_waivers(scenario: &Scenario, purpose: Purpose, waivers: &[Waiver]) -> Ve
     if let Some(file) = scenario.snapshot.as_ref().filter(|_| begins) {
         words.extend(["--snapshot".to_owned(), file.display().to_string()]);
     }
-    for waiver in waivers {
-        words.extend(waiver.to_string().split_whitespace().map(str::to_owned));
-    }
+    words.extend(waiver_words(waivers));
     if !cluster.lock.is_off() && !scenario.cr_only {
         words.push("--as-operator".to_owned());
     }
@@ -157,7 +176,6 @@ mod tests {
             line(&scenario, Purpose::Upgrade),
             format!("{plain} --accept-one-way --allow-no-snapshot")
         );
-        assert_eq!(in_life(&scenario).join(" "), plain);
         scenario.snapshot = Some("prod.snap".into());
         assert_eq!(
             line(&scenario, Purpose::Upgrade),
@@ -174,6 +192,30 @@ mod tests {
         assert_eq!(
             line(&scenario, Purpose::Upgrade),
             "baoctl upgrade rolling prod -n vault --to 2.6.3 --allow-downtime"
+        );
+    }
+
+    #[test]
+    fn the_suggested_command_has_the_flags_that_the_upgrade_requires() {
+        let suggested = |scenario: &Scenario| in_life(scenario).to_string();
+        let plain = "baoctl upgrade rolling prod -n vault --to";
+        let mut scenario = Scenario::undisturbed(Version::new(2, 6, 3));
+        assert_eq!(suggested(&scenario), format!("{plain} 2.6.3"));
+        scenario.to = Version::new(2, 7, 2);
+        assert_eq!(
+            suggested(&scenario),
+            format!("{plain} 2.7.2 --snapshot prod.snap --accept-one-way")
+        );
+        scenario.snapshot = Some("my backups/prod.snap".into());
+        assert_eq!(
+            suggested(&scenario),
+            format!("{plain} 2.7.2 --snapshot 'my backups/prod.snap' --accept-one-way")
+        );
+        scenario.snapshot = None;
+        scenario.waivers = Some(vec![Waiver::AcceptOneWay, Waiver::AllowNoSnapshot]);
+        assert_eq!(
+            suggested(&scenario),
+            format!("{plain} 2.7.2 --accept-one-way --allow-no-snapshot")
         );
     }
 

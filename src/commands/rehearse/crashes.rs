@@ -51,7 +51,7 @@ pub(super) fn run(
             return Err(Error::new(
                 ExitCode::Usage,
                 format!(
-                    "--crashes {number}: an undisturbed run has {} writes",
+                    "--crashes {number} is out of range: a run without crashes makes {} writes",
                     undisturbed.writes
                 ),
             ));
@@ -60,7 +60,10 @@ pub(super) fn run(
     let points: Vec<(u64, Side)> = from
         .flat_map(|write| Side::ALL.map(|side| (write, side)))
         .collect();
-    let mut report = RehearsalReport::new(format!("{}, baoctl killed", scenario.name));
+    let mut report = RehearsalReport::new(format!(
+        "{}, with baoctl killed and run again",
+        scenario.name
+    ));
     report.crashes = Some(CrashTally {
         writes: undisturbed.writes,
         ends_only: scenario.back,
@@ -72,7 +75,7 @@ pub(super) fn run(
         .map(|(number, (write, side))| Billing {
             scenario: with_own_file(with_crash(scenario, write, side), number),
             seed,
-            repeat: format!("{again} --crashes {write}"),
+            repeat: again.clone().flag("--crashes", write),
             patient: true,
         });
     // They come in the order of the list.
@@ -98,7 +101,7 @@ pub(super) fn run(
             report.failed(SeedFailure {
                 seed,
                 message: format!("killed at write {write} ({side:?}): {why}"),
-                repeat: rehearsed.repeat.clone(),
+                repeat: rehearsed.repeat.to_string(),
             });
         }
     })
@@ -124,10 +127,10 @@ fn wrong(undisturbed: &Rehearsed, rehearsed: &Rehearsed, back: bool) -> Option<S
     }
     if rehearsed.code != undisturbed.code {
         let text = |code: Option<ExitCode>| {
-            code.map_or_else(|| "nothing".to_owned(), |code| code.number().to_string())
+            code.map_or_else(|| "none".to_owned(), |code| code.number().to_string())
         };
         return Some(format!(
-            "it ended with {} and not with {}",
+            "the exit code was {}, expected {}",
             text(rehearsed.code),
             text(undisturbed.code)
         ));

@@ -23,7 +23,7 @@ pub(super) fn read(file: &Path) -> Result<Scenario, Error> {
     Scenario::parse(&text).map_err(|error| {
         Error::new(
             ExitCode::Usage,
-            format!("--scenario {} is not a scenario", file.display()),
+            format!("--scenario {} is not a valid scenario", file.display()),
         )
         .because(error)
     })
@@ -33,7 +33,7 @@ fn text(file: &Path) -> io::Result<String> {
     // Before it is opened: opening a pipe waits for whoever writes to it.
     if !fs::metadata(file)?.is_file() {
         return Err(io::Error::other(
-            "it is no regular file; write the scenario to a file and name that",
+            "it is not a regular file; save the scenario to a file and pass its path",
         ));
     }
     let mut text = String::new();

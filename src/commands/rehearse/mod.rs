@@ -119,7 +119,7 @@ fn scenario(target: &TargetArgs, arguments: &RehearseArgs) -> Result<Scenario, E
         // Which version it stays on shows once the cluster is known.
         (None, None) if arguments.restart => Scenario::undisturbed(Shape::default().version),
         (None, None) => {
-            return Err(Error::new(ExitCode::Usage, "--to is missing"));
+            return Err(Error::new(ExitCode::Usage, "--to is required"));
         }
     };
     if let Some(cluster) = &arguments.from_cluster {
@@ -151,7 +151,8 @@ fn scenario(target: &TargetArgs, arguments: &RehearseArgs) -> Result<Scenario, E
     }
     if arguments.chart {
         if arguments.coloured.is_some() {
-            let why = "--chart: blue/green needs the operator's resource";
+            let why =
+                "--chart cannot be used here: a blue/green upgrade requires an OpenBaoCluster";
             return Err(Error::new(ExitCode::Usage, why));
         }
         shape.strategy = Strategy::Chart;
@@ -191,7 +192,7 @@ fn drawn(faults: &Chance) -> Result<(), Error> {
         Some(number) => Err(Error::new(
             ExitCode::Usage,
             format!(
-                "--faults F{number}: chance draws only {}",
+                "--faults F{number} cannot be injected at random; valid faults are {}",
                 drawn()
                     .map(|number| format!("F{number}"))
                     .collect::<Vec<_>>()
@@ -210,7 +211,7 @@ fn known_events(scenario: &Scenario) -> Result<(), Error> {
         let tried = serde_json::from_value::<EventKind>(json!({ "type": name }));
         // What strikes is told by the rehearsal, and not by baoctl.
         if matches!(tried, Ok(EventKind::Unrecognized)) || name == "faultStruck" {
-            let text = format!("faults[{at}].when.event: no event is called {name:?}");
+            let text = format!("faults[{at}].when.event: unknown event {name:?}");
             return Err(unusable(&text));
         }
     }
@@ -218,10 +219,7 @@ fn known_events(scenario: &Scenario) -> Result<(), Error> {
 }
 
 fn unusable(error: &dyn std::fmt::Display) -> Error {
-    Error::new(
-        ExitCode::Usage,
-        format!("the scenario cannot be rehearsed: {error}"),
-    )
+    Error::new(ExitCode::Usage, format!("the scenario is invalid: {error}"))
 }
 
 fn pace(speed: Option<Speed>, screen: Screen) -> Pace {

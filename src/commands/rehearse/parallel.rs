@@ -23,7 +23,7 @@ use crate::{
     commands::shown,
     engine::{Stop, StopReason},
     error::Error,
-    model::{exit_code::ExitCode, halt::HaltReason},
+    model::{command::Command, exit_code::ExitCode, halt::HaltReason},
     sim::{executor::Pace, scenario::Scenario},
     ui::{
         Screen,
@@ -44,7 +44,7 @@ pub(super) struct Billing {
     pub(super) scenario: Scenario,
     pub(super) seed: u64,
     /// The command that shows it again.
-    pub(super) repeat: String,
+    pub(super) repeat: Command,
     /// Whether to run it again when it would not begin, as a person does.
     pub(super) patient: bool,
 }
@@ -173,7 +173,8 @@ fn each(
                 .stack_size(STACK)
                 .spawn_scoped(scope, move || work(list, enough, screen, &send))
                 .map_err(|error| {
-                    Error::new(ExitCode::Unexpected, "no thread could be begun").because(error)
+                    Error::new(ExitCode::Unexpected, "failed to start a worker thread")
+                        .because(error)
                 })?;
         }
         drop(send);

@@ -14,7 +14,7 @@ use serde_json::Value;
 use crate::{
     engine::Stop,
     error::Error,
-    model::exit_code::ExitCode,
+    model::{command::Command, exit_code::ExitCode},
     ports::Clock as _,
     sim::{
         clock::VirtualClock,
@@ -49,7 +49,7 @@ const REFUSALS: u32 = 3;
 pub(super) struct Rehearsed {
     pub(super) seed: u64,
     /// The command that shows it again.
-    pub(super) repeat: String,
+    pub(super) repeat: Command,
     /// What the last process exited with; `None` when it never ended.
     pub(super) code: Option<ExitCode>,
     /// Its error, if it ended with one that is no halt.
@@ -88,26 +88,27 @@ impl Rehearsed {
 
     /// Why the rehearsal failed.
     pub(super) fn error(&self, scenario: &Scenario) -> Option<Error> {
-        let again = format!("to see it again: {}", self.repeat);
+        let again = |error: Error| error.run("To reproduce the failure", self.repeat.clone());
         if let Some(violation) = self.verdict.violations.first() {
             let mut error = Error::new(
                 ExitCode::Unexpected,
-                format!("the oracle objects: {violation}"),
+                format!("an invariant was violated: {violation}"),
             );
             for line in &violation.lately {
                 error = error.hint(line.clone());
             }
-            return Some(error.hint(again));
+            return Some(again(error));
         }
         if self.code.is_none() {
-            return Some(
-                Error::new(ExitCode::Unexpected, "the run hangs: nothing ends it").hint(again),
-            );
+            return Some(again(Error::new(
+                ExitCode::Unexpected,
+                "the run hung and never exited",
+            )));
         }
         self.surprise.as_ref().map(|surprise| {
             Error::new(
                 ExitCode::Unexpected,
-                format!("{:?} expects {surprise}", scenario.name),
+                format!("scenario {:?} expects {surprise}", scenario.name),
             )
         })
     }
@@ -163,7 +164,7 @@ impl Rehearsed {
 pub(super) struct Performance<'a> {
     pub(super) seed: u64,
     /// The command that shows it again.
-    pub(super) repeat: String,
+    pub(super) repeat: Command,
     pub(super) pace: Pace,
     pub(super) screen: Screen,
     /// A person's request to stop, and that there is one.

@@ -30,7 +30,7 @@ use crate::{
 };
 
 use super::{
-    command_line::{Purpose, command_line},
+    command_line::{Purpose, command_line, printed},
     event_tap::{EventTap, Told, show_strikes},
     snapshot_file::SnapshotFile,
 };
@@ -61,7 +61,9 @@ pub(super) async fn process(
     if number > 1 {
         let now = world.lock().now().wall();
         // Where the screen is gone the run learns it by its own events.
-        let _ = told.borrow_mut().show_typed(now, words.join(" "));
+        let _ = told
+            .borrow_mut()
+            .show_typed(now, printed(&words).to_string());
     }
     words.push("--yes".to_owned());
     if number > 1 && snapshot.is_own() && words.iter().any(|word| word == "--snapshot") {

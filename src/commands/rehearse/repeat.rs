@@ -1,81 +1,64 @@
 //! The command line that shows one rehearsal of many again.
 
-use clap::ValueEnum as _;
+use std::path::Path;
 
-use crate::cli::rehearse::{Chance, RehearseArgs};
+use clap::{ValueEnum as _, builder::PossibleValue};
+
+use crate::{
+    cli::rehearse::{Chance, RehearseArgs},
+    model::command::Command,
+    sim::duration_text,
+};
+
+use super::{command_line::waiver_words, world::order_name};
 
 /// The command that shows this one again.
-pub(super) fn repeat(seed: u64, arguments: &RehearseArgs) -> String {
-    let strategy = match arguments.coloured {
-        Some(_) => "bluegreen",
-        None => "rolling",
+pub(super) fn repeat(seed: u64, arguments: &RehearseArgs) -> Command {
+    let coloured = arguments.coloured;
+    let subcommand = match coloured {
+        Some(_) => "rehearse bluegreen",
+        None => "rehearse rolling",
     };
-    let mut words = vec![format!("baoctl rehearse {strategy}")];
-    let mut flag = |name: &str, value: Option<String>| {
-        if let Some(value) = value {
-            words.push(format!("--{name} {value}"));
+    let faults = match &arguments.faults {
+        Chance::None => None,
+        Chance::Some => Some("some".to_owned()),
+        Chance::All => Some("all".to_owned()),
+        Chance::Of(numbers) => {
+            let names: Vec<String> = numbers.iter().map(|number| format!("F{number}")).collect();
+            Some(names.join(","))
         }
     };
-    flag("to", arguments.to.as_ref().map(ToString::to_string));
-    flag("from", arguments.from.as_ref().map(ToString::to_string));
-    flag(
-        "replicas",
-        arguments.replicas.map(|count| count.to_string()),
-    );
-    flag(
-        "leader",
-        arguments.leader.map(|ordinal| ordinal.to_string()),
-    );
-    flag(
-        "scenario",
-        arguments
-            .scenario
-            .as_ref()
-            .map(|file| file.display().to_string()),
-    );
-    flag(
-        "order",
-        arguments
-            .order
-            .map(|order| super::world::order_name(order).to_owned()),
-    );
-    flag(
-        "faults",
-        match &arguments.faults {
-            Chance::None => None,
-            Chance::Some => Some("some".to_owned()),
-            Chance::All => Some("all".to_owned()),
-            Chance::Of(numbers) => {
-                let names: Vec<String> =
-                    numbers.iter().map(|number| format!("F{number}")).collect();
-                Some(names.join(","))
-            }
-        },
-    );
-    let coloured = arguments.coloured;
     let until = coloured.and_then(|coloured| coloured.until?.to_possible_value());
-    flag("until", until.map(|value| value.get_name().to_owned()));
     let soak = coloured.and_then(|coloured| coloured.soak);
-    flag("soak", soak.map(|span| format!("{}s", span.as_secs())));
-    let snapshot = arguments.snapshot.as_ref();
-    flag("snapshot", snapshot.map(|file| file.display().to_string()));
-    flag("seed", Some(seed.to_string()));
-    let waivers = arguments.waivers.waivers();
-    words.extend(waivers.iter().map(ToString::to_string));
-    if arguments.restart {
-        words.push("--restart".to_owned());
-    }
-    if arguments.chart {
-        words.push("--chart".to_owned());
-    }
-    if arguments.set_image {
-        words.push("--set-image".to_owned());
-    }
-    if arguments.back {
-        words.push("--back".to_owned());
-    }
-    if arguments.any_cluster {
-        words.push("--any-cluster".to_owned());
-    }
-    words.join(" ")
+    let switches = [
+        (arguments.restart, "--restart"),
+        (arguments.chart, "--chart"),
+        (arguments.set_image, "--set-image"),
+        (arguments.back, "--back"),
+        (arguments.any_cluster, "--any-cluster"),
+    ];
+    Command::new(Command::BAOCTL, subcommand)
+        .optional("--to", arguments.to.as_ref())
+        .optional("--from", arguments.from.as_ref())
+        .optional("--replicas", arguments.replicas)
+        .optional("--leader", arguments.leader)
+        .optional(
+            "--scenario",
+            arguments.scenario.as_deref().map(Path::display),
+        )
+        .optional("--order", arguments.order.map(order_name))
+        .optional("--faults", faults)
+        .optional("--until", until.as_ref().map(PossibleValue::get_name))
+        .optional("--soak", soak.map(duration_text::text))
+        .optional(
+            "--snapshot",
+            arguments.snapshot.as_deref().map(Path::display),
+        )
+        .flag("--seed", seed)
+        .args(waiver_words(&arguments.waivers.waivers()))
+        .args(
+            switches
+                .into_iter()
+                .filter_map(|(given, flag)| given.then_some(flag)),
+        )
 }

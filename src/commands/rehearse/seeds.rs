@@ -41,7 +41,7 @@ pub(super) fn run(
         repeat: repeat(seed, arguments),
         patient: false,
     });
-    let report = RehearsalReport::new(scenario.name.clone());
+    let report = RehearsalReport::new(title(scenario, &amount));
     let list = List {
         length,
         done: "rehearsed",
@@ -49,6 +49,19 @@ pub(super) fn run(
         rehearsals: list,
     };
     perform_all(list, report, screen, count)
+}
+
+/// The title of a series.
+fn title(scenario: &Scenario, amount: &Amount) -> String {
+    if *amount == Amount::None {
+        scenario.name.clone()
+    } else {
+        with_random_faults(&scenario.name)
+    }
+}
+
+fn with_random_faults(name: &str) -> String {
+    format!("{name} with random faults")
 }
 
 /// The cluster of a seed, where each has its own.
@@ -67,7 +80,7 @@ pub(super) fn with_chance(scenario: &Scenario, amount: &Amount, seed: u64) -> Sc
     let mut rng = SimRng::seeded(seed ^ 0x5eed);
     drawn.faults.extend(draw(scenario, amount, &mut rng));
     if scenario.faults.is_empty() && !drawn.faults.is_empty() {
-        "an upgrade with faults by chance".clone_into(&mut drawn.name);
+        drawn.name = with_random_faults(&scenario.name);
     }
     if *amount != Amount::None {
         // What chance brings, no file can expect.
@@ -116,7 +129,22 @@ pub(super) fn count(report: &mut RehearsalReport, played: &Played) {
         report.failed(SeedFailure {
             seed: rehearsed.seed,
             message: error.to_string(),
-            repeat: rehearsed.repeat.clone(),
+            repeat: rehearsed.repeat.to_string(),
         });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_title_of_a_series_mentions_random_faults() {
+        let scenario = Scenario::undisturbed("2.7.2".parse().expect("a version"));
+        assert_eq!(title(&scenario, &Amount::None), "an upgrade");
+        assert_eq!(
+            title(&scenario, &Amount::All),
+            "an upgrade with random faults"
+        );
     }
 }

@@ -11,7 +11,7 @@ use crate::{
     commands::{carried_flags::CarriedFlags, shown},
     engine::Stop,
     error::Error,
-    model::exit_code::ExitCode,
+    model::{exit_code::ExitCode, next_step::NextStep},
     sim::{executor::Pace, scenario::Scenario},
     ui::{
         Screen,
@@ -38,7 +38,7 @@ pub(super) fn run(
 ) -> Result<ExitCode, Error> {
     // Where stderr is gone the rehearsal learns it by its own events.
     let _ = screen.announce(
-        "rehearsal: an embedded cluster in virtual time; nothing real is read or changed",
+        "rehearsal: this upgrade runs on a simulated cluster in virtual time; no real cluster is changed",
     );
     let told = Rc::new(RefCell::new(Told::on(Some(screen.renderer()))));
     let (stopper, stop) = Stop::new();
@@ -63,17 +63,22 @@ pub(super) fn run(
         Some(document) => document,
         None => Document::UpgradeResult(Box::new(UpgradeResult::new(code))),
     };
+    let succeeded = rehearsed.passed() && code == ExitCode::Ok;
     if let Document::UpgradeResult(result) = &mut document {
         present(result, &rehearsed, &drawn, code);
-        if rehearsed.passed() && code == ExitCode::Ok {
-            result.next = vec![
-                carried_flags.text(&in_life(&drawn).join(" ")),
-                with_faults(&drawn),
-            ];
+        if succeeded {
+            result.advise(vec![
+                NextStep::run("To run this on a real cluster", in_life(&drawn)),
+                NextStep::run("To rehearse with random faults", with_faults(&drawn)),
+            ]);
         }
         if let Some(rehearsal) = &mut result.rehearsal {
             rehearsal.wordy = screen.wordy;
         }
+    }
+    // The commands in a halt refer to the simulated cluster, so they get no flags.
+    if succeeded {
+        document = carried_flags.document(document);
     }
     match &mut told.screen {
         Some(screen) => shown(screen.close(&document), code),
@@ -115,7 +120,7 @@ mod tests {
         stopper.ask(StopReason::Interrupted);
         let performance = Performance {
             seed: 1,
-            repeat: String::new(),
+            repeat: with_faults(&scenario),
             pace: Pace::Max,
             screen: machine(Format::Json),
             stop: &stop,

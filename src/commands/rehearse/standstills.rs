@@ -58,8 +58,8 @@ impl Still {
 
     const fn name(self) -> &'static str {
         match self {
-            Self::Network => "baoctl cut off",
-            Self::Cluster => "the cluster hangs",
+            Self::Network => "baoctl lost its network",
+            Self::Cluster => "the cluster hung",
         }
     }
 
@@ -103,7 +103,7 @@ pub(super) fn run(
 ) -> Result<ExitCode, Error> {
     let sweep = Sweep {
         flag: "--standstills",
-        title: "everything stands still",
+        title: "with a permanent hang at each write",
         done: "stopped",
         patient: false,
     };
@@ -124,14 +124,14 @@ pub(super) fn run(
                 report.failed(SeedFailure {
                     seed: arguments.seed,
                     message: format!(
-                        "{} {} ms after write {}: it ended {} s later, and not within {} s",
+                        "{} {} ms after write {}: baoctl exited {} s later, but the limit is {} s",
                         point.still.name(),
                         point.after.as_millis(),
                         point.write,
                         lasted.as_secs(),
                         longest.as_secs()
                     ),
-                    repeat: rehearsed.repeat.clone(),
+                    repeat: rehearsed.repeat.to_string(),
                 });
             }
         },

@@ -17,16 +17,14 @@ pub(super) fn surprise(
     let stopped = |code: &ExitCode| matches!(code, ExitCode::Interrupted | ExitCode::Terminated);
     let code = code.filter(|code| !stopped(code))?.number();
     if code != expect.exit {
-        return Some(format!("exit code {}, and it was {code}", expect.exit));
+        return Some(format!("exit code {}, but got {code}", expect.exit));
     }
     if let Some(moves) = expect.leader_moves.filter(|moves| *moves != leader_moves) {
-        return Some(format!(
-            "{moves} leader moves, and there were {leader_moves}"
-        ));
+        return Some(format!("{moves} leader moves, but got {leader_moves}"));
     }
     let expected = expect.halt.filter(|reason| Some(*reason) != halt)?;
     let halt = halt.map_or("no halt".to_owned(), HaltReason::code);
-    Some(format!("the halt {}, and it was {halt}", expected.code()))
+    Some(format!("the halt {}, but got {halt}", expected.code()))
 }
 
 #[cfg(test)]
@@ -50,25 +48,25 @@ mod tests {
         }
         assert_eq!(
             came(&scenario, Some(HaltReason::NotReplaced)).as_deref(),
-            Some("the halt PodRefused, and it was NotReplaced")
+            Some("the halt PodRefused, but got NotReplaced")
         );
         assert_eq!(
             came(&scenario, None).as_deref(),
-            Some("the halt PodRefused, and it was no halt")
+            Some("the halt PodRefused, but got no halt")
         );
         if let Some(expect) = &mut scenario.expect {
             expect.leader_moves = Some(2);
         }
         assert_eq!(
             came(&scenario, None).as_deref(),
-            Some("2 leader moves, and there were 1")
+            Some("2 leader moves, but got 1")
         );
         if let Some(expect) = &mut scenario.expect {
             expect.exit = 0;
         }
         assert_eq!(
             came(&scenario, None).as_deref(),
-            Some("exit code 0, and it was 5")
+            Some("exit code 0, but got 5")
         );
     }
 }

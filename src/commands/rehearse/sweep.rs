@@ -46,7 +46,7 @@ impl Sweep {
         let billing = |scenario: Scenario, number| Billing {
             scenario: with_own_file(scenario, number),
             seed,
-            repeat: format!("{again} {}", self.flag),
+            repeat: again.clone().arg(self.flag),
             patient: self.patient,
         };
         let writes = perform(billing(scenario.clone(), 0), screen)?

@@ -29,8 +29,8 @@ pub(super) fn run(
 ) -> Result<ExitCode, Error> {
     let sweep = Sweep {
         flag: "--unpauses",
-        title: "the operator un-paused",
-        done: "un-paused",
+        title: "with the operator unpaused at each write",
+        done: "unpaused",
         patient: true,
     };
     let points = |writes| (1..=writes).flat_map(|write| [(write, true), (write, false)]);
@@ -41,20 +41,25 @@ pub(super) fn run(
         with_unpause,
         |report, (write, alive), before, played| {
             let who = if alive {
-                "beside baoctl"
+                "with baoctl running"
             } else {
-                "baoctl killed there"
+                "with baoctl killed"
             };
             for failure in &mut report.failures[before..] {
-                failure.message = format!("un-paused at write {write}, {who}: {}", failure.message);
+                failure.message = format!(
+                    "operator unpaused at write {write}, {who}: {}",
+                    failure.message
+                );
             }
             let code = played.rehearsed.code.map(ExitCode::number);
             // Seen, it halts the run; at the very end it comes too late to matter.
             if alive && !matches!(code, Some(0 | 5)) {
                 report.failed(SeedFailure {
                     seed: arguments.seed,
-                    message: format!("un-paused at write {write}, {who}: it ended with {code:?}"),
-                    repeat: played.rehearsed.repeat.clone(),
+                    message: format!(
+                        "operator unpaused at write {write}, {who}: baoctl exited with {code:?}"
+                    ),
+                    repeat: played.rehearsed.repeat.to_string(),
                 });
             }
         },

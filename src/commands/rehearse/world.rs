@@ -39,13 +39,13 @@ pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error
     let voters = observed.workload(Pool::Voters).ok_or_else(|| {
         Error::new(
             ExitCode::Unreachable,
-            "the cluster's StatefulSet was not seen",
+            "the cluster's StatefulSet could not be read",
         )
     })?;
     let leader = leadership::leader(&observed).map_err(|blocker| {
         Error::new(
             ExitCode::Unreachable,
-            format!("no leader to start from: {blocker}"),
+            format!("the cluster must have a leader to be simulated: {blocker}"),
         )
     })?;
     let cluster = &reach.cluster;
@@ -62,7 +62,7 @@ pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error
         version: version.parse().map_err(|_| {
             Error::new(
                 ExitCode::PreflightFailed,
-                format!("{version:?} is no version of OpenBao"),
+                format!("{version:?} is not a valid OpenBao version"),
             )
         })?,
         repository: repository(&image).to_owned(),

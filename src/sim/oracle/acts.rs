@@ -37,10 +37,10 @@ impl Oracle {
                 self.violated(
                     "S1",
                     now,
-                    format!("the lease is {holder}'s, {left} s left: {effect:?}"),
+                    format!("wrote while {holder} held the lease for another {left} s: {effect:?}"),
                 );
             }
-            None => self.violated("S1", now, format!("without a lease: {effect:?}")),
+            None => self.violated("S1", now, format!("wrote without the lease: {effect:?}")),
         }
         let towards = matches!(
             effect,
@@ -58,7 +58,7 @@ impl Oracle {
             self.violated(
                 "R6",
                 now,
-                format!("back through the one-way door: {effect:?}"),
+                format!("rolled back after the point of no return: {effect:?}"),
             );
         }
         match effect {
@@ -79,7 +79,11 @@ impl Oracle {
 
     /// A write that arrived a second time changed something again.
     pub fn changed_twice(&mut self, what: &str, now: SimTime) {
-        self.violated("S10", now, format!("sent twice, it changed twice: {what}"));
+        self.violated(
+            "S10",
+            now,
+            format!("a repeated write took effect twice: {what}"),
+        );
     }
 
     fn template(&mut self, version: &str, before: &View, now: SimTime) {
@@ -91,7 +95,7 @@ impl Oracle {
         if version != self.tag {
             // Back, and where that is not allowed any more.
             let invariant = if self.door_shut { "R6" } else { "S9" };
-            let text = format!("the template went to {version}");
+            let text = format!("the template changed to {version}");
             self.violated(invariant, now, text);
         }
         self.check("R1");
@@ -116,13 +120,16 @@ impl Oracle {
             .iter()
             .filter(|node| node.voter && node.pod != pod);
         if heirs.count() == 0 {
-            let text = format!("{pod} steps down and nobody can take over");
+            let text = format!("{pod} stepped down with no server able to take over");
             self.violated("S2", now, text);
         }
         self.led_back(pod, before, now);
         let barred = self.barred(pod, before, now);
         if !barred.is_empty() {
-            let text = format!("{pod} steps down and {} cannot lead", barred.join(", "));
+            let text = format!(
+                "{pod} stepped down while {} could not lead",
+                barred.join(", ")
+            );
             self.violated("S2", now, text);
         }
         let older = before.older_voters(&self.tag);
@@ -180,7 +187,7 @@ impl Oracle {
         // the spec deletes green at once.
         let restores_blue = self.back && before.selected.is_some();
         if self.is_otherwise_declared(before, now) && !restores_blue {
-            let text = format!("changed while spec.version is {}", before.declared);
+            let text = format!("made a change while spec.version is {}", before.declared);
             self.violated("S11", now, text);
         }
     }
@@ -211,7 +218,7 @@ impl Oracle {
             let long = away.is_some_and(|at| now.since(*at) > ON_ITS_WAY);
             let going = pod.terminating && (ours || long);
             if pod.version != self.tag || going || unfit || unproven {
-                let text = format!("{} was recorded as done and is not", pod.name);
+                let text = format!("{} was recorded as done too early", pod.name);
                 self.violated("S7", now, text);
             }
         }
@@ -225,7 +232,7 @@ impl Oracle {
             && *left > 0
             && other != holder
         {
-            let text = format!("{holder} took the lease of {other}, {left} s left");
+            let text = format!("{holder} took the lease from {other} with {left} s remaining");
             self.violated("L5", now, text);
         }
         if self.holder.as_deref() != Some(holder) {

@@ -28,7 +28,7 @@ impl Oracle {
             // may have to again.
             WriteEffect::Reshaped { set } => {
                 self.check("G8");
-                self.violated("G8", now, format!("{set} was changed where it stands"));
+                self.violated("G8", now, format!("{set} was changed in place"));
             }
             WriteEffect::Unclaimed { pod } => self.unclaimed(pod, before, now),
             _ => {}
@@ -45,7 +45,7 @@ impl Oracle {
         };
         self.check("S12");
         if !self.pods.contains(pod) {
-            let text = format!("{pod} is the name of no pod: {effect:?}");
+            let text = format!("{pod} is not the name of a pod: {effect:?}");
             self.violated("S12", now, text);
         }
     }
@@ -54,7 +54,7 @@ impl Oracle {
     fn unclaimed(&mut self, pod: &str, before: &View, now: SimTime) {
         self.check("G6");
         if before.nodes.iter().any(|node| node.pod == pod) {
-            let text = format!("the volume of {pod} was deleted, and it is a member");
+            let text = format!("the volume of {pod} was deleted while it was a Raft member");
             self.violated("G6", now, text);
         }
     }
@@ -90,7 +90,7 @@ impl Oracle {
     fn promoted(&mut self, pod: &str, before: &View, now: SimTime) {
         self.check("G1");
         if !before.nodes.iter().any(|node| node.pod == pod) {
-            let text = format!("{pod} was promoted and is no member");
+            let text = format!("{pod} was promoted but is not a Raft member");
             self.violated("G1", now, text);
             return;
         }
@@ -100,7 +100,9 @@ impl Oracle {
         }
         let fit = self.fit_of(colour(pod), before, now);
         if fit < before.replicas() {
-            let text = format!("{pod} was promoted while {fit} of its colour are fit");
+            let text = format!(
+                "{pod} was promoted while only {fit} servers of its StatefulSet were healthy"
+            );
             self.violated("G1", now, text);
         }
     }
@@ -124,11 +126,16 @@ impl Oracle {
             _ => voters.count() / 2 + 1,
         };
         if others < before.replicas() {
-            let text = format!("{pod} was demoted while {others} of the other colour vote");
+            let text = format!(
+                "{pod} was demoted while only {others} servers of the other StatefulSet were voters"
+            );
             self.violated("G3", now, text);
         }
         if fit.len() < quorum {
-            let text = format!("{pod} was demoted while {} others are fit", fit.len());
+            let text = format!(
+                "{pod} was demoted while only {} other voters were healthy",
+                fit.len()
+            );
             self.violated("G2", now, text);
         }
     }
@@ -143,7 +150,9 @@ impl Oracle {
         let others = voters.filter(|node| colour(&node.pod) != colour(pod));
         let others = others.count();
         if others < before.replicas() {
-            let text = format!("{pod} steps down while {others} of the other colour vote");
+            let text = format!(
+                "{pod} stepped down while only {others} servers of the other StatefulSet were voters"
+            );
             self.violated("G7", now, text);
         }
     }
@@ -153,7 +162,7 @@ impl Oracle {
         self.check("G9");
         let mut voters = view.nodes.iter().filter(|node| node.voter);
         if let Some(node) = voters.find(|node| self.taken.contains(&node.pod)) {
-            let text = format!("{} votes, and its vote is to be taken", node.pod);
+            let text = format!("{} is still a voter but is due to be demoted", node.pod);
             self.violated("G9", now, text);
         }
     }
@@ -163,14 +172,18 @@ impl Oracle {
         self.check("G5");
         let member = before.nodes.iter().find(|node| node.pod == pod);
         if let Some(node) = member.filter(|node| node.voter || node.leads()) {
-            let what = if node.leads() { "leads" } else { "votes" };
+            let what = if node.leads() {
+                "was the leader"
+            } else {
+                "was a voter"
+            };
             self.violated("G5", now, format!("{pod} was removed while it {what}"));
         }
         let mut leading = before.nodes.iter().filter(|node| node.leads());
         if self.back
             && let Some(leader) = leading.find(|node| colour(&node.pod) == colour(pod))
         {
-            let text = format!("{pod} was removed while {} leads", leader.pod);
+            let text = format!("{pod} was removed while {} was the leader", leader.pod);
             self.violated("G7", now, text);
         }
     }
@@ -190,7 +203,7 @@ impl Oracle {
             let lately = self.active.as_ref().filter(|(pod, _)| *pod == leader.pod);
             let lately = lately.filter(|(pod, since)| !lets_go(pod, *since));
             if lately.is_some_and(|(_, since)| now.since(*since) > FRESH) {
-                let text = format!("traffic went to {set} while {} leads", leader.pod);
+                let text = format!("traffic went to {set} while {} was the leader", leader.pod);
                 self.violated("G4", now, text);
             }
         }
@@ -205,7 +218,7 @@ impl Oracle {
         let serving = members.filter(|node| node.serving || lately(&node.pod));
         let serving = serving.count();
         if serving < before.replicas() {
-            let text = format!("traffic went to {set}, of which {serving} members serve");
+            let text = format!("traffic went to {set}, which had only {serving} serving members");
             self.violated("G4", now, text);
         }
         let away = before.pods.iter().filter(|pod| colour(&pod.name) == set);
@@ -225,11 +238,15 @@ impl Oracle {
         self.check("G8");
         let mut voters = before.nodes.iter().filter(|node| node.voter);
         if let Some(node) = voters.find(|node| colour(&node.pod) == set) {
-            let text = format!("{set} was taken away while {} votes", node.pod);
+            let text = format!("{set} was removed while {} was a voter", node.pod);
             self.violated("G8", now, text);
         }
         if before.selected.as_deref() == Some(set) {
-            self.violated("G4", now, format!("{set} was taken away under its traffic"));
+            self.violated(
+                "G4",
+                now,
+                format!("{set} was removed while it received traffic"),
+            );
         }
     }
 
@@ -246,7 +263,9 @@ impl Oracle {
         if let Some(blue) = says("blueRevision")
             && !selected.ends_with(&format!("-{blue}"))
         {
-            wrong.push(format!("blue is {blue}, and clients are led to {selected}"));
+            wrong.push(format!(
+                "blue is {blue}, but the Service selects {selected}"
+            ));
         }
         let replicas = left.set.pointer("/spec/replicas").and_then(Value::as_u64);
         let strategy = left.set.pointer("/spec/updateStrategy/type");
@@ -256,7 +275,7 @@ impl Oracle {
             ));
         }
         let sets = left.beside.iter();
-        wrong.extend(sets.map(|set| format!("{set} is still there")));
+        wrong.extend(sets.map(|set| format!("{set} still exists")));
         // Read replicas have no colour.
         let read = selected
             .rsplit_once('-')

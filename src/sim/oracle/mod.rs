@@ -310,7 +310,7 @@ impl Oracle {
                 "R5",
                 now,
                 format!(
-                    "{} is the first of {} to lead, by our own step-down, while {} still run another",
+                    "{} is the first of {} to lead, after a step-down by baoctl, while {} still run another version",
                     active.pod,
                     self.target,
                     older.join(", ")

@@ -32,7 +32,7 @@ impl Oracle {
             .collect();
         if carries && !unfit.is_empty() {
             let text = format!(
-                "{pod} let go while {} cannot carry the quorum",
+                "{pod} was released while {} could not form a quorum",
                 unfit.join(", ")
             );
             self.violated("S2", now, text);
@@ -43,7 +43,7 @@ impl Oracle {
             .collect();
         if carries && !unproven.is_empty() {
             let text = format!(
-                "{pod} let go before {} was seen in step twice",
+                "{pod} was released before {} was observed in sync twice",
                 unproven.join(", ")
             );
             self.violated("S2", now, text);
@@ -51,7 +51,10 @@ impl Oracle {
         // S2: an old leader that fails must find a successor.
         let barred = self.barred(pod, before, now);
         if !barred.is_empty() && before.active().is_some_and(|node| node.version != self.tag) {
-            let text = format!("{pod} let go while {} cannot lead", barred.join(", "));
+            let text = format!(
+                "{pod} was released while {} could not lead",
+                barred.join(", ")
+            );
             self.violated("S2", now, text);
         }
         // S3: one at a time.
@@ -62,13 +65,20 @@ impl Oracle {
             .map(|(other, _)| other.clone())
             .collect();
         if !others.is_empty() {
-            let text = format!("{pod} let go while {} is not back", others.join(", "));
+            let text = format!(
+                "{pod} was released before {} had recovered",
+                others.join(", ")
+            );
             self.violated("S3", now, text);
         }
         // S5: somebody leads.
         let leaderless = self.leaderless;
         if carries && leaderless.is_some_and(|since| now.since(since) > FRESH) {
-            self.violated("S5", now, format!("{pod} let go while nobody leads"));
+            self.violated(
+                "S5",
+                now,
+                format!("{pod} was released while there was no leader"),
+            );
         }
         // S4, S6: never the active node.
         let voters = before.voters_that_run();
@@ -83,7 +93,7 @@ impl Oracle {
             && !is_last
             && !blocks_election
         {
-            let text = format!("{pod} let go while it is active");
+            let text = format!("{pod} was released while it was the active server");
             self.violated("S4", now, text);
         }
         if self.stepped_down.as_ref().is_some_and(|(of, _)| of == pod) {
@@ -94,20 +104,23 @@ impl Oracle {
             && now.since(*at) < SETTLE
         {
             let text = format!(
-                "{pod} let go {} ms after its step-down",
+                "{pod} was released {} ms after its step-down",
                 now.since(*at).as_millis()
             );
             self.violated("R8", now, text);
         }
         if self.is_otherwise_declared(before, now) {
-            let text = format!("{pod} let go while spec.version is {}", before.declared);
+            let text = format!(
+                "{pod} was released while spec.version is {}",
+                before.declared
+            );
             self.violated("S9", now, text);
         }
         self.released.insert(pod.to_owned(), uid.to_owned());
         let times = self.times_released.entry(pod.to_owned()).or_default();
         *times += 1;
         if *times > MOST_RELEASES {
-            let text = format!("{pod} let go {times} times");
+            let text = format!("{pod} was released {times} times");
             self.violated("L1", now, text);
         }
     }
@@ -154,7 +167,11 @@ impl Oracle {
             self.falls(from, to, before, now);
         }
         if let_go > 1 {
-            self.violated("R2", now, format!("the partition fell from {from} to {to}"));
+            self.violated(
+                "R2",
+                now,
+                format!("the partition was lowered from {from} to {to}"),
+            );
         }
     }
 
@@ -168,7 +185,7 @@ impl Oracle {
         let older: Vec<&str> = older.map(|pod| pod.name.as_str()).collect();
         if !older.is_empty() {
             let text = format!(
-                "the partition fell to {to} while {} runs another version",
+                "the partition was lowered to {to} while {} runs another version",
                 older.join(", ")
             );
             self.violated("R3", now, text);
@@ -180,7 +197,7 @@ impl Oracle {
         let unready: Vec<&str> = unready.map(|pod| pod.name.as_str()).collect();
         if !unready.is_empty() {
             let text = format!(
-                "the partition fell to {to} while {} is not Ready",
+                "the partition was lowered to {to} while {} is not Ready",
                 unready.join(", ")
             );
             self.violated("R4", now, text);
@@ -209,7 +226,7 @@ impl Oracle {
             return;
         }
         if !ours && !new_leads && self.declared {
-            let text = format!("{pod} is replaced, and nobody let it go");
+            let text = format!("{pod} was replaced without being released");
             self.violated("R7", now, text);
         }
     }

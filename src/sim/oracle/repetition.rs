@@ -45,7 +45,7 @@ impl Oracle {
                 | WriteEffect::Emptied { .. }
         );
         if self.halted && disturbs {
-            self.violated("S15", now, format!("after its halt: {effect:?}"));
+            self.violated("S15", now, format!("wrote after halting: {effect:?}"));
         }
     }
 
@@ -59,7 +59,10 @@ impl Oracle {
         let pause = now.since(*at);
         self.in_vain += 1;
         if self.in_vain > MOST_IN_VAIN {
-            let text = format!("{pod} was stepped down {} times in vain", self.in_vain);
+            let text = format!(
+                "{pod} was stepped down {} times without effect",
+                self.in_vain
+            );
             self.violated("L4", now, text);
         }
         if pause < BETWEEN {
@@ -80,15 +83,16 @@ impl Oracle {
         }
         match ending {
             Ending::Never => {
-                self.violated("L1", now, "the run hangs: nothing ends it".to_owned());
+                self.violated("L1", now, "the run hung and never exited".to_owned());
             }
             Ending::Unexpected if killed => {
-                let text = "killed and run again, it ended unexpectedly".to_owned();
+                let text =
+                    "baoctl exited unexpectedly after it was killed and run again".to_owned();
                 self.violated("L2", now, text);
             }
             // No world that can be rehearsed is a reason to end so.
             Ending::Unexpected => {
-                self.violated("L1", now, "it ended unexpectedly".to_owned());
+                self.violated("L1", now, "baoctl exited unexpectedly".to_owned());
             }
             Ending::Clean => {}
         }
@@ -102,7 +106,7 @@ impl Oracle {
         }
         self.check("S16");
         if valid > 0 {
-            let text = format!("{valid} tokens of its own are valid after the run");
+            let text = format!("{valid} of baoctl's tokens are still valid after the run");
             self.violated("S16", now, text);
         }
     }

@@ -39,12 +39,12 @@ impl Oracle {
         match index {
             None if waived => {}
             None => {
-                let text = format!("without the snapshot that is demanded: {effect:?}");
+                let text = format!("wrote without the required snapshot: {effect:?}");
                 self.violated("S14", now, text);
             }
             Some(index) if index == 0 || index > before.committed => {
                 let text = format!(
-                    "the snapshot is recorded with index {index}, and {} is committed",
+                    "the snapshot is recorded with index {index}, but the committed index is {}",
                     before.committed
                 );
                 self.violated("S14", now, text);

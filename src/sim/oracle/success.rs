@@ -43,9 +43,9 @@ impl Oracle {
                     .get(&node.pod)
                     .is_some_and(|since| now.since(*since) > patience)
         });
-        missing.extend(unfit.map(|node| format!("node {}", node.pod)));
+        missing.extend(unfit.map(|node| format!("server {}", node.pod)));
         let unproven = self.unproven(before, now);
-        missing.extend(unproven.map(|pod| format!("a second look at {pod}")));
+        missing.extend(unproven.map(|pod| format!("a second observation of {pod}")));
         let pods = before.pods.iter().filter(|pod| of_cluster(&pod.name));
         if u32::try_from(pods.count()).unwrap_or(u32::MAX) != before.wanted {
             missing.push("a pod".to_owned());
@@ -58,7 +58,10 @@ impl Oracle {
             missing.push("a leader".to_owned());
         }
         if !missing.is_empty() {
-            let text = format!("success was written without {}", missing.join(", "));
+            let text = format!(
+                "success was recorded without confirming {}",
+                missing.join(", ")
+            );
             self.violated("S8", now, text);
         }
     }

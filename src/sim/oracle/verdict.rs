@@ -63,12 +63,12 @@ impl Oracle {
             self.check("G4");
         }
         if traffic.lost > 0 {
-            let text = format!("{} acknowledged writes are gone", traffic.lost);
+            let text = format!("{} acknowledged writes were lost", traffic.lost);
             self.violated("S7", now, text);
         }
         if traffic.misled > 0 {
             let text = format!(
-                "{} times a server that is no member answered a client",
+                "a server that is not a Raft member responded to a client {} times",
                 traffic.misled
             );
             self.violated("G4", now, text);
@@ -109,7 +109,7 @@ impl Oracle {
             self.check("L6");
         }
         if !wrong.is_empty() {
-            let text = format!("not at rest: {}", wrong.join("; "));
+            let text = format!("the cluster is not idle: {}", wrong.join("; "));
             self.violated("S8", now, text.clone());
             if went_back {
                 self.violated("L6", now, text);
@@ -135,7 +135,7 @@ impl Oracle {
                 .pointer(&format!("/status/{field}"))
                 .is_some_and(|value| !value.is_null())
             {
-                wrong.push(format!("status.{field} is there"));
+                wrong.push(format!("status.{field} is still set"));
             }
         }
         let text = |pointer: &str| cluster.pointer(pointer).and_then(Value::as_str);
@@ -198,7 +198,7 @@ impl Oracle {
             for key in [RUN, PAUSE_REQUESTED] {
                 let theirs = self.asked_to_pause && key == PAUSE_REQUESTED;
                 if !theirs && annotations.and_then(|all| all.get(key)).is_some() {
-                    wrong.push(format!("annotation {key} is there"));
+                    wrong.push(format!("annotation {key} is still set"));
                 }
             }
         }
@@ -224,7 +224,7 @@ impl Oracle {
         let annotations = left.cluster.pointer("/metadata/annotations");
         let stands = annotations.is_some_and(|all| all.get(PAUSE_REQUESTED).is_some());
         if self.asked_to_pause && !stands {
-            let text = "the pause that somebody asked for is gone".to_owned();
+            let text = "a pause that another user requested was removed".to_owned();
             self.violated("L7", now, text);
         }
     }
@@ -251,7 +251,11 @@ impl Oracle {
             let text = object.to_string();
             let holds = |token: &String| text.contains(token.as_str());
             if text.contains("sim-jwt.") || left.tokens.iter().any(holds) {
-                self.violated("S16", now, "a token stands in an object".to_owned());
+                self.violated(
+                    "S16",
+                    now,
+                    "a token is stored in a Kubernetes object".to_owned(),
+                );
             }
         }
     }

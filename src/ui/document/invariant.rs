@@ -7,31 +7,31 @@ use serde::{Deserialize, Serialize};
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Invariant {
-    /// Its number.
+    /// The invariant's id, such as `S1`.
     pub id: String,
-    /// What it says.
+    /// The rule that the invariant states.
     pub says: String,
-    /// What came of it.
+    /// The result of checking it.
     pub outcome: Judgement,
-    /// How often it was put to the test.
+    /// The number of times it was checked.
     pub checks: u64,
-    /// Why it is not judged.
+    /// The reason why it is not checked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
 }
 
-/// What came of an invariant.
+/// The result of checking an invariant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum Judgement {
-    /// Nobody judges it.
+    /// The simulator does not check this invariant.
     NotJudged,
-    /// Nothing happened that it could have been judged by.
+    /// Nothing in the rehearsal exercised this invariant.
     NoOccasion,
-    /// It held.
+    /// The invariant held.
     Held,
-    /// It did not.
+    /// The invariant was violated.
     Violated,
 }
 

@@ -20,85 +20,85 @@ pub struct Rehearsal {
     pub seed: u64,
     /// How often baoctl was killed and run again.
     pub killed: u32,
-    /// How often the oracle judged the world.
+    /// The number of simulated states that were checked.
     pub judged: u64,
-    /// Writes the cluster's client was told are done.
+    /// The number of client writes that the cluster acknowledged.
     pub acknowledged: u64,
-    /// Those of them that are gone.
+    /// The number of acknowledged writes that were lost.
     pub lost: u64,
-    /// The longest time without one, in milliseconds.
+    /// The longest time without an acknowledged write, in milliseconds.
     pub longest_gap_ms: u64,
-    /// The operator was un-paused in a moment in which no hold lasts and no
-    /// baoctl could see it: the pods it then replaced are not judged.
+    /// The operator was unpaused while baoctl was not running and could not hold the pods. The
+    /// pods that the operator then replaced are not checked.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub exposed: bool,
-    /// What was planned to go wrong.
+    /// The planned faults.
     pub faults: Faults,
     /// People are told of each invariant.
     #[serde(skip)]
     pub wordy: bool,
-    /// What the oracle judges by, and what came of each.
+    /// The invariants and their results.
     pub invariants: Vec<Invariant>,
     /// Invariants that did not hold.
     pub violations: Vec<String>,
 }
 
-/// What was planned to go wrong in one rehearsal.
+/// The planned faults of one rehearsal.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Faults {
-    /// What did.
+    /// The faults that were injected.
     pub struck: Vec<StruckFault>,
-    /// What did not, or came to nothing.
+    /// The faults that were not injected or had no effect.
     pub never: Vec<NeverStruck>,
 }
 
-/// A fault that struck.
+/// A fault that was injected.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct StruckFault {
     /// Its name in a scenario file.
     pub fault: String,
-    /// When.
+    /// The time of the injection.
     pub at: Timestamp,
-    /// Its numbers and what it does.
+    /// The fault's ids and description.
     pub message: String,
 }
 
-/// A fault that did not strike.
+/// A fault that was not injected.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct NeverStruck {
     /// Its name in a scenario file.
     pub fault: String,
-    /// Its numbers and what it does.
+    /// The fault's ids and description.
     pub message: String,
-    /// Why not.
+    /// The reason why it was not injected.
     pub why: String,
 }
 
-/// How often faults of one name struck in many rehearsals.
+/// The counts for one kind of fault in a series of rehearsals.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct FaultTally {
-    /// They did.
+    /// The number that were injected.
     pub struck: u64,
-    /// They were planned and did not, or came to nothing.
+    /// The number that were planned but were not injected or had no effect.
     pub never: u64,
 }
 
-/// The table of many rehearsals.
+/// The summary of a series of rehearsals.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct RehearsalReport {
     /// Version of the schema.
     pub api_version: String,
-    /// One word for how it ended.
+    /// The outcome as a single word.
     pub outcome: String,
     /// The process's exit code.
     pub exit_code: ExitCode,
@@ -107,50 +107,50 @@ pub struct RehearsalReport {
     pub error: Option<ErrorBody>,
     /// The scenario's name.
     pub scenario: String,
-    /// Rehearsals that were asked for.
+    /// The number of rehearsals requested.
     pub planned: u64,
-    /// Those that were played: fewer, where somebody ended it.
+    /// The number of rehearsals completed. It is lower if the series was stopped early.
     pub runs: u64,
     /// How many ended with each exit code.
     #[serde(deserialize_with = "counts_by_exit_code")]
     pub exits: BTreeMap<u8, u64>,
     /// How many halted for each reason.
     pub halts: BTreeMap<String, u64>,
-    /// The seeds of those, for each reason the first hundred.
+    /// The first 100 seeds that halted for each reason.
     pub halted_seeds: BTreeMap<String, BTreeSet<u64>>,
     /// Rehearsals that hung, violated an invariant, or ended unexpectedly.
     pub failed: u64,
-    /// The first hundred of them.
+    /// The first 100 failures.
     pub failures: Vec<SeedFailure>,
     /// People are told of each invariant.
     #[serde(skip)]
     pub wordy: bool,
-    /// What the oracle judges by, and what came of each in all of them.
+    /// The invariants and their results over all rehearsals.
     #[serde(default)]
     pub invariants: Vec<Invariant>,
-    /// How often each fault struck, by its name in a scenario file.
+    /// How often each fault was injected, by its name in a scenario file.
     #[serde(default)]
     pub faults: BTreeMap<String, FaultTally>,
-    /// Crashes at single writes, where they were asked for.
+    /// The results of `--crashes`, if it was passed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub crashes: Option<CrashTally>,
-    /// Rehearsals in which the operator was un-paused in a moment in which no hold
-    /// lasts and no baoctl could see it.
+    /// The number of rehearsals in which the operator was unpaused while baoctl was not running
+    /// and could not hold the pods.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub exposed: u64,
     /// Processes that were killed.
     pub killed: u64,
-    /// How often the oracle judged a world.
+    /// The number of simulated states that were checked.
     pub judged: u64,
-    /// Writes the clients were told are done.
+    /// The number of client writes that the clusters acknowledged.
     pub acknowledged: u64,
-    /// The longest time without one, in milliseconds.
+    /// The longest time without an acknowledged write, in milliseconds.
     pub longest_gap_ms: u64,
-    /// The longest run, in seconds of its own time.
+    /// The longest run, in simulated seconds.
     pub longest_s: u64,
-    /// Most leader moves of a run.
+    /// The highest number of leader changes in one run.
     pub most_leader_moves: u32,
-    /// How long all of it took, in real seconds.
+    /// The duration of the series, in real seconds.
     pub seconds: f64,
 }
 
@@ -186,36 +186,35 @@ const fn is_zero(count: &u64) -> bool {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct CrashTally {
-    /// Writes of an undisturbed run.
+    /// The number of writes in a run without a crash.
     pub writes: u64,
-    /// Places where baoctl was killed: before a write, done but unanswered, and
-    /// answered.
+    /// The number of crash points. Each write has three: before the request, before the response
+    /// and after the response.
     pub points: u64,
-    /// Those after which it finished and left everything as an undisturbed run
-    /// does.
+    /// The number of crashes that led to the same final state as a run without a crash.
     pub same: u64,
-    /// Only how they ended was compared: on the way back, how far the run had
-    /// come decides what is left behind.
+    /// Only exit codes were compared, because the state after a rollback depends on how far the
+    /// upgrade had progressed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub ends_only: bool,
-    /// Those after which the first process that was run again refused to begin,
-    /// and a later one went on.
+    /// The number of crashes after which the first rerun refused to start and a later one
+    /// continued.
     pub refused_first: u64,
 }
 
 /// Most failures that are kept: a range of seeds may be without end.
 const KEPT: usize = 100;
 
-/// One that failed.
+/// A rehearsal that failed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct SeedFailure {
     /// Its seed.
     pub seed: u64,
-    /// Why.
+    /// The reason for the failure.
     pub message: String,
-    /// The command that shows it again.
+    /// The command that reproduces the failure.
     pub repeat: String,
 }
 
