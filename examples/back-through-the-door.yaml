@@ -1,10 +1,10 @@
-# baoctl is away after the first pod, a failover makes the new node lead, and
-# whoever comes next asks for the old version again. No node of the old version
-# can lead any more: going on would leave nobody who can. Preflight says so, and
-# what to type to finish forward.
+# baoctl is down after upgrading the first pod, and a failover makes that server the
+# leader. The next user tries to return to the old version. No server on the old version
+# can lead any more, so a rollback would leave the cluster without a leader. Preflight
+# refuses, and prints the command that finishes the upgrade.
 #
-# Ends with exit code 0: that is typed, and every pod runs the new version.
-name: back, once the new version has led
+# Ends with exit code 0: the rehearsal runs that command, and every pod is upgraded.
+name: a rollback is attempted after the new version has led
 cluster: { leader: 1 }
 to: 2.7.2
 back: true

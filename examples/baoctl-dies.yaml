@@ -1,13 +1,13 @@
-# baoctl itself is killed four times: before a write, with a write done and its
-# answer lost, while a pod is replaced, and in the middle of the leader's move.
-# Each time it is run again.
+# baoctl is killed four times: before a write, after a write whose response is lost,
+# while a pod is replaced, and during the leadership transfer. It is run again each
+# time.
 #
-# What it needs to know is on the resource and in the cluster: each process
-# looks, waits until the lease of the one before has ended, and goes on.
+# Progress is stored on the OpenBaoCluster and in the cluster. Each new process reads
+# it, waits for the previous lease to expire, and continues.
 #
-# Ends with exit code 0. In life, type the same command again, or
+# Ends with exit code 0. On a real cluster, run the same command again, or:
 #   baoctl resume prod -n vault
-# Every write, on each side of it:
+# To simulate a crash before and after every write, run:
 #   baoctl rehearse rolling --to 2.7.2 --crashes
 name: baoctl is killed four times and run again
 to: 2.7.2

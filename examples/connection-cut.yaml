@@ -1,12 +1,12 @@
-# The nodes cannot be reached from where baoctl runs for ten minutes: a CA that
-# was rotated, or a proxy that lets no websockets through. They are well.
+# The servers are healthy, but baoctl cannot reach them for ten minutes, for example
+# because the CA was rotated or a proxy blocks WebSockets.
 #
-# What baoctl cannot see it does not call down: it waits two minutes, then halts
-# with how the cluster stood when it was last seen, and when that was.
+# baoctl does not report an unreachable server as down. It waits two minutes, then halts
+# and shows the last observed cluster state and its time.
 #
-# Ends with exit code 5, Unobservable. Mend the connection, then type
+# Ends with exit code 5, Unobservable. Fix the connection, then run:
 #   baoctl resume prod -n vault
-name: no node can be reached for ten minutes
+name: no server is reachable for ten minutes
 to: 2.7.2
 faults:
   - when: { event: podDone, pod: prod-2 }

@@ -1,10 +1,10 @@
-# The operator has left an upgrade stuck at its last pod, and the admission lock lets
-# nobody but the operator write to the StatefulSet. baoctl writes to the OpenBaoCluster
-# alone: it has the old leader step down, clears the operator's failure so that the
-# operator itself releases that pod, and finishes what the operator then cannot.
+# The operator's upgrade is stuck at the last pod, and the admission lock allows only
+# the operator to write to the StatefulSet. baoctl writes only to the OpenBaoCluster. It
+# steps down the old leader, clears the operator's failure so that the operator replaces
+# that pod, and completes the steps that the operator cannot.
 #
 # Ends with exit code 0.
-name: finished with writes to the OpenBaoCluster alone
+name: a stuck upgrade is finished by writing only to the OpenBaoCluster
 cluster: { operator: stuck, lock: before0.4 }
 to: 2.7.2
 crOnly: true

@@ -1,13 +1,13 @@
-# The leader hangs when only prod-2 runs the new version, and prod-0 is behind:
-# prod-2 takes over, long before the point of no return was meant to come. From
-# then on no 2.6 node can become active again, whatever autopilot says.
+# The leader hangs while only prod-2 runs the new version and prod-0 is behind, so
+# prod-2 becomes leader long before the planned point of no return. From then on, no 2.6
+# server can become active, whatever autopilot reports.
 #
-# baoctl never steps a new leader down while an older voter is there. It says
-# that the cluster tolerates less than it seems to, and finishes the old ones at
-# once, with all its gates.
+# baoctl never steps down an upgraded leader while an older voter remains. It warns that
+# the failure tolerance is lower than it appears, and upgrades the remaining pods
+# immediately, with all safety checks.
 #
-# Ends with exit code 0. Nothing to type.
-name: the leader hangs, and the first upgraded node takes over
+# Ends with exit code 0. No action is required.
+name: the leader hangs and the first upgraded server takes over
 to: 2.7.2
 faults:
   - when: { event: nodeUnsealed, pod: prod-2 }

@@ -1,8 +1,8 @@
-# The first new pod cannot come up, and whoever sees the halt goes back to the
-# version the cluster came from. No new node has led: the way is open.
+# The first new pod cannot start, and the user responds to the halt by rolling back. No
+# server on the new version has led, so the rollback is allowed.
 #
-# Ends with exit code 0: every pod runs the old version again.
-name: back to where it came from, before the point of no return
+# Ends with exit code 0, with every pod on the old version again.
+name: a rollback before the point of no return
 cluster: { leader: 1 }
 to: 2.7.2
 back: true

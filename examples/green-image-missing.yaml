@@ -1,10 +1,10 @@
-# Green's image is in no registry.
+# Green's image does not exist in the registry.
 #
-# baoctl halts half a minute after the kubelet has said so. Nothing that serves was
-# touched: green has no votes, and its first pod never ran.
+# baoctl halts 30 s after the kubelet reports the failure. Blue is unchanged: green has
+# no voters, and its first pod never ran.
 #
-# Ends with exit code 5, ImagePullFailed. Push the image, then `baoctl resume`; or
-# `baoctl upgrade abort`, which removes green as if it had never been.
+# Ends with exit code 5, ImagePullFailed. Push the image and run `baoctl resume`, or
+# remove green with `baoctl upgrade abort`.
 name: green's image is missing
 to: 2.6.2
 cluster: { strategy: blueGreen, version: 2.6.1 }

@@ -1,9 +1,10 @@
-# Each of green's pods takes more than three minutes to start, one after the other.
+# Green's pods start one after another, and each takes more than three minutes.
 #
-# baoctl waits for the one that is starting, as long as `--start-timeout` allows
-# it, and not for those that the StatefulSet controller makes after it.
+# baoctl applies `--start-timeout` to the pod that is starting, and not to the pods that
+# the StatefulSet controller has yet to create.
 #
-# Ends with exit code 0 after eleven minutes and one leader move. Nothing to type.
+# Ends with exit code 0 after eleven minutes and one leader change. No action is
+# required.
 name: green's pods start slowly
 to: 2.6.2
 cluster: { strategy: blueGreen, version: 2.6.1 }

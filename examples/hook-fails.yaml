@@ -1,11 +1,11 @@
-# The hook that has to succeed before green gets votes fails.
+# The hook that must succeed before green is promoted fails.
 #
-# baoctl halts with the last lines of its log. Nothing that serves was touched: green is
-# in step and has no votes.
+# baoctl halts and shows the last lines of the hook's log. Blue is unchanged, and the
+# green servers are in sync as non-voters.
 #
-# Ends with exit code 5, HookFailed. Repair what the hook found, then `baoctl resume`,
-# which runs it again; or `baoctl upgrade abort`, which removes green.
-name: the hook before promotion fails
+# Ends with exit code 5, HookFailed. Fix the problem and run `baoctl resume`, which runs
+# the hook again, or remove green with `baoctl upgrade abort`.
+name: the pre-promotion hook fails
 to: 2.6.2
 cluster: { strategy: blueGreen, version: 2.6.1, prePromotionHook: true }
 faults:

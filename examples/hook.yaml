@@ -1,10 +1,10 @@
-# A hook has to succeed before green gets votes.
+# A hook must succeed before green is promoted.
 #
-# baoctl makes its Job once green is in step, waits for it, and goes on. Nothing of it
-# is left at the end.
+# baoctl creates the hook's Job when green is in sync, waits for it, and continues. The
+# Job is removed by the end of the run.
 #
-# Ends with exit code 0 and one leader move. Nothing to type.
-name: a hook has to succeed before green gets votes
+# Ends with exit code 0 after one leader change. No action is required.
+name: the pre-promotion hook succeeds
 to: 2.6.2
 cluster: { strategy: blueGreen, version: 2.6.1, prePromotionHook: true }
 expect: { exit: 0, leaderMoves: 1 }

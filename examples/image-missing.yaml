@@ -1,13 +1,13 @@
-# The target's image is in no registry: the first pod that is replaced cannot
-# pull it.
+# The target image does not exist in the registry, so the first replaced pod cannot pull
+# it.
 #
-# baoctl tells a pull that fails from one that is slow, waits 30 s, and halts:
-# the two other voters go on serving, and no other pod is touched. It neither
-# rolls back by itself nor retries.
+# baoctl distinguishes a failed pull from a slow one, waits 30 s, and halts. The other
+# two voters keep serving, and no other pod is changed. baoctl does not roll back or
+# retry automatically.
 #
-# Ends with exit code 5, ImagePullFailed. Push the image, then type
+# Ends with exit code 5, ImagePullFailed. Push the image, then run:
 #   baoctl resume prod -n vault
-name: the target's image is in no registry
+name: the target image is missing
 to: 2.7.2
 faults:
   - when: { after: 0s }

@@ -1,13 +1,13 @@
-# A policy of the cluster adds the digest to every image at admission, as
-# Kyverno's mutateDigest does: what is stored is not what was written.
+# An admission policy adds the digest to every image, as Kyverno's mutateDigest does, so
+# the stored image differs from the one that baoctl wrote.
 #
-# baoctl takes the API server's answer to its own write for the target's image,
-# and keeps it in the run record: baoctl dies here with one pod replaced, and the
-# process that takes over has to know it too.
+# baoctl takes the target image from the API server's response and saves it in the run
+# record. Here baoctl is killed after replacing one pod, and the next process reads the
+# image from that record.
 #
-# Ends with exit code 0. Nothing to type but, after the crash,
+# Ends with exit code 0. After the crash, run:
 #   baoctl resume prod -n vault
-name: admission pins the image that baoctl sets, and baoctl dies
+name: an admission policy pins the image, and baoctl is killed
 to: 2.7.2
 cluster: { pinsImages: templates }
 faults:

@@ -1,8 +1,8 @@
-# A mesh's webhook puts an init container into every new pod, and it fails:
-# OpenBao's own container is never started.
+# A service mesh webhook adds an init container to every new pod. That container fails,
+# so the OpenBao container never starts.
 #
-# The halt names that container, shows its log, and does not claim that the
-# image of the upgrade is at fault.
+# The halt names the init container and shows its log. It does not blame the target
+# image.
 #
 # Ends with exit code 5, CrashLoop.
 name: an init container fails

@@ -1,12 +1,12 @@
-# Upgrades the cluster `prod` in the namespace `vault` from inside Kubernetes: for a
-# cluster that nothing outside may reach, or for whoever has to close the laptop. First
+# Upgrades the cluster `prod` in the namespace `vault` from inside Kubernetes. Use this
+# if the cluster is unreachable from outside, or if you cannot stay connected. Create
 # the permissions, then the Job:
 #   baoctl rbac prod -n vault | kubectl apply -f -
 #   kubectl apply -f examples/job.yaml
 #   kubectl logs -n vault -f job/baoctl
 #
-# `baoctl status prod -n vault` and `baoctl pause prod -n vault` work from anywhere
-# meanwhile.
+# While the Job runs, `baoctl status prod -n vault` and `baoctl pause prod -n vault`
+# work from any machine.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -15,7 +15,7 @@ metadata:
 # Only the Job's own pod gets a token.
 automountServiceAccountToken: false
 ---
-# The Role is what `baoctl rbac` has printed. With `--for bluegreen` that is
+# This is the Role that `baoctl rbac` prints. With `--for bluegreen`, its name is
 # baoctl-prod-bluegreen.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -37,11 +37,10 @@ metadata:
   name: baoctl
   namespace: vault
 spec:
-  # A pod that was lost or stopped is followed by another, which finishes the upgrade that
-  # it finds begun. Where a person has to look first, the Job fails at once: every exit
-  # code but those after which the same command may simply run again. For a pod whose node
-  # is gone Kubernetes waits until the node is removed; `baoctl resume prod -n vault` from
-  # anywhere does not.
+  # If a pod is lost or stopped, its replacement finishes the upgrade. The Job fails
+  # immediately on any exit code that you need to investigate before a retry. If the
+  # pod's node is lost, Kubernetes waits until the node is removed. To continue sooner,
+  # run `baoctl resume prod -n vault` from any machine.
   backoffLimit: 3
   podFailurePolicy:
     rules:
@@ -54,8 +53,8 @@ spec:
           containerName: baoctl
           operator: NotIn
           values: [10, 124, 137, 143]
-  # The end of everything, retries included; longer than --timeout. The pod is asked to
-  # stop then, and the upgrade can be resumed.
+  # The overall deadline, including retries. Keep it longer than --timeout. When it
+  # expires, the pod is asked to stop, and you can resume the upgrade.
   activeDeadlineSeconds: 14400
   # The log is kept for a week.
   ttlSecondsAfterFinished: 604800
@@ -66,13 +65,13 @@ spec:
     spec:
       restartPolicy: Never
       serviceAccountName: baoctl
-      # A volume with a token that the kubelet renews; baoctl reads it anew.
+      # The kubelet renews the token in this volume, and baoctl rereads it.
       automountServiceAccountToken: true
-      # Asked to stop, baoctl goes on to its next safe point, which may be a pod's start
-      # away.
+      # When asked to stop, baoctl continues to its next safe point, which can take as
+      # long as a pod's startup.
       terminationGracePeriodSeconds: 900
-      # Not on a node that has a server of the cluster, where there is another: one that is
-      # lost or drained would take both. Drain no node during the upgrade in any case.
+      # Prefer a node without an OpenBao server, so that losing or draining one node
+      # does not stop both. Avoid draining any node during the upgrade.
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -90,11 +89,11 @@ spec:
           type: RuntimeDefault
       containers:
         - name: baoctl
-          # An image of your own with baoctl, best named by its digest.
+          # Your own image with baoctl, preferably pinned by digest.
           image: registry.example.com/baoctl:0.1.0
           command: [baoctl]
-          # A one-way door needs --accept-one-way as well, and --snapshot with a file on a
-          # volume that outlives the pod.
+          # An irreversible upgrade also requires --accept-one-way, and --snapshot with
+          # a file on a volume that outlives the pod.
           args:
             - upgrade
             - rolling
@@ -103,7 +102,7 @@ spec:
             - --to=2.6.2
             - --yes
             - --timeout=2h
-            # The operator's NetworkPolicy lets no other pods reach the servers directly.
+            # The operator's NetworkPolicy blocks direct connections from other pods.
             - --connect=port-forward
           resources:
             requests:

@@ -1,13 +1,12 @@
-# The leader's server is killed while the first pod is being replaced, so that
-# for some seconds two of three voters are away.
+# The leader is killed while the first pod is being replaced, so two of three voters are
+# down for a few seconds.
 #
-# baoctl waits: it releases nothing until a leader is there again, has been
-# active for 12 s, and every voter has caught up. Then it goes on where it was.
+# baoctl replaces no other pod until a leader has been active for 12 s and every voter
+# has caught up. Then it continues.
 #
-# Ends with exit code 0. Nothing to type. Mostly after two leader moves, of which
-# baoctl asked for one; after one where the leader's container is back first and
-# the election makes it the leader again. The pause of writes is the election's
-# (8-15 s), not baoctl's.
+# Ends with exit code 0. No action is required. There are usually two leader changes,
+# and baoctl requests one of them. There is only one if the old leader restarts first
+# and is re-elected. The election, not baoctl, causes the write pause of 8-15 s.
 name: the leader dies while prod-2 is replaced
 to: 2.7.2
 faults:

@@ -1,12 +1,12 @@
-# Two nodes freeze, so nobody leads. While this run waits for a leader, its
-# process is suspended, and another run takes the lease.
+# Two servers freeze, so there is no leader. While this run waits for one, its process
+# is suspended and another run takes the lease.
 #
-# The one that wakes up has lost the lease: it writes nothing more, least of all
-# its halt, on a resource that is the other run's.
+# When the first process wakes up, it has lost the lease. It makes no further writes,
+# and does not record its halt on the OpenBaoCluster.
 #
-# Ends with exit code 9, LeaseLost. See who drives with
+# Ends with exit code 9, LeaseLost. To see which run holds the lease, run:
 #   baoctl status prod -n vault
-name: the lease is another's when a leaderless run halts
+name: the lease is lost while a run waits for a leader
 cluster: { leader: 1 }
 to: 2.7.2
 faults:

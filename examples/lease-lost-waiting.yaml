@@ -1,10 +1,10 @@
-# The new image cannot be pulled. While this run waits for it, its process is
-# suspended, and another run takes the lease.
+# The new image cannot be pulled. While this run waits for it, its process is suspended
+# and another run takes the lease.
 #
-# The one that wakes up sees at once that the lease is lost: it waits no longer
-# and does not write that it halted.
+# When the first process wakes up, it detects the lost lease immediately. It stops
+# waiting and does not record a halt.
 #
-# Ends with exit code 9, LeaseLost. See who drives with
+# Ends with exit code 9, LeaseLost. To see which run holds the lease, run:
 #   baoctl status prod -n vault
 name: the lease is lost while a run waits for its image
 to: 2.7.2

@@ -1,11 +1,10 @@
-# The StatefulSet wants a pod to have been Ready for 30 s before it counts as
-# available (minReadySeconds): Kubernetes takes no other pod before.
+# The StatefulSet sets minReadySeconds, so a pod must be Ready for 30 s before it is
+# available. Kubernetes replaces no other pod until then.
 #
-# baoctl waits for that, says so, and does not take it for a pod that nobody
-# replaces.
+# baoctl reports that wait, and does not mistake it for a stalled rollout.
 #
 # Ends with exit code 0.
-name: pods count after 30 s
+name: pods become available after 30 s
 cluster:
   minReadySeconds: 30
 to: 2.7.2

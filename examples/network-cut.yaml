@@ -1,11 +1,11 @@
-# One standby is cut off from the other servers for 40 s, just when it would be
-# the next to be replaced.
+# A standby is cut off from the other servers for 40 s, just before it is due to be
+# replaced.
 #
-# baoctl sees by the node's own answers that it no longer keeps up, and releases
-# nothing until the node is back and has caught up at two readings.
+# baoctl detects from the server's own responses that it has fallen behind. It replaces
+# no pod until two observations show that the server has caught up.
 #
-# Ends with exit code 0, about 30 s later than usual. Nothing to type.
-name: prod-0 is cut off from the others for 40 s
+# Ends with exit code 0, about 30 s later than usual. No action is required.
+name: prod-0 is cut off from the other servers for 40 s
 to: 2.7.2
 faults:
   - when: { event: podDone, pod: prod-2 }

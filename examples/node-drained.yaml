@@ -1,11 +1,11 @@
-# Somebody drains nodes during the upgrade: first the node of a standby, right
-# after the run has begun, then the leader's, while prod-2 is being replaced.
+# Another user drains two nodes during the upgrade: a standby's node just after the run
+# starts, then the leader's node while prod-2 is being replaced.
 #
-# The first drain evicts its pod, and baoctl waits until it is back and has
-# caught up. The second is refused by the disruption budget for as long as
-# another pod is away; kubectl drain would go on asking.
+# The first drain evicts its pod, and baoctl waits for that pod to return and catch up.
+# The second is refused by the disruption budget while another pod is down; kubectl
+# drain would keep retrying.
 #
-# Ends with exit code 0. Nothing to type.
+# Ends with exit code 0. No action is required.
 name: nodes are drained during the upgrade
 to: 2.7.2
 faults:

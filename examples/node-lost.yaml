@@ -1,11 +1,11 @@
-# The node of a standby is gone while its turn has not come yet.
+# The node of a standby is lost before that pod is due to be replaced.
 #
-# Kubernetes says after 40 s that the pod is not Ready, and nothing of why in the
-# pod itself. baoctl takes no other pod meanwhile, waits five minutes for the
-# node, and halts with what to type if it does not come back.
+# After 40 s, Kubernetes marks the pod as not Ready, but the pod's status gives no
+# reason. baoctl replaces no other pod, waits five minutes for the node, then halts and
+# prints the recovery commands.
 #
 # Ends with exit code 5, NodeLost.
-name: a node is gone
+name: a node is lost
 to: 2.7.2
 faults:
   - when: { event: podReplaced }

@@ -1,13 +1,13 @@
-# Only prod-1 runs the new version when baoctl is suspended and the leader hangs;
-# prod-0 is behind, so prod-1 takes over, and with that no 2.6 node can lead again. Nobody is looking
-# when its node is drained, and the partition brings it back with 2.6.2: three
-# healthy voters, none of which can lead.
+# Only prod-1 runs the new version when baoctl is suspended and the leader hangs. prod-0
+# is behind, so prod-1 becomes leader, and no 2.6 server can lead again. While baoctl is
+# still suspended, prod-1's node is drained, and the partition recreates the pod on
+# 2.6.2. The cluster now has three healthy voters, and none of them can lead.
 #
 # When baoctl wakes up, it finds the cause in the servers' logs. Because the
 # irreversible upgrade was accepted, it upgrades one pod, which becomes leader.
 #
 # Ends with exit code 0. No action is required.
-name: the new version has led, and no node of it is left
+name: the new version has led, and no server runs it any more
 cluster: { leader: 2 }
 to: 2.7.2
 faults:

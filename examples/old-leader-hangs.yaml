@@ -1,10 +1,9 @@
-# The target's image cannot be pulled, and then the old leader hangs: two of three
-# votes are missing. Whoever sees it goes back to the version the cluster came from.
-# The pod that never ran is replaced first, so that there is a quorum again long before
-# the leader answers.
+# The target image cannot be pulled, and then the old leader hangs, so two of three
+# voters are down. The user rolls back. baoctl first replaces the pod that never ran,
+# which restores quorum long before the leader responds.
 #
-# Ends with exit code 0: every pod runs the old version again.
-name: the old leader hangs while the way back begins
+# Ends with exit code 0, with every pod on the old version again.
+name: the old leader hangs as a rollback starts
 cluster: { leader: 2 }
 to: 2.7.2
 back: true

@@ -1,9 +1,9 @@
-# One server alone: its new image is in no registry, so nobody leads while its
-# pod waits. Whoever sees the halt goes back to the version it came from. The
-# pod never ran: it is replaced without a leader.
+# The cluster has one server, and its new image does not exist in the registry, so there
+# is no leader. The user responds to the halt by rolling back. The pod never ran, so
+# baoctl replaces it without a leader.
 #
-# Ends with exit code 0: the server runs the old version again.
-name: a single server that cannot come up goes back
+# Ends with exit code 0, with the server on the old version again.
+name: a single server fails to start and is rolled back
 cluster: { replicas: 1, leader: 0 }
 waivers:
   - allowDowntime

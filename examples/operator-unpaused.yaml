@@ -1,13 +1,13 @@
-# Somebody sets spec.paused to false in the middle: from that moment the
-# in-cluster operator may drive the same upgrade, and its workload controller
-# would take the hold off.
+# Another user sets spec.paused to false during the upgrade. The operator could now run
+# the same upgrade, and its workload controller would release the pods that baoctl
+# holds.
 #
-# baoctl holds the pods with a partition, which the operator leaves alone, pauses
-# the operator again, and stops: a person has to say who drives.
+# baoctl holds the pods with a partition, which the operator does not change. It pauses
+# the operator again and halts, so that you can decide which of them continues.
 #
-# Ends with exit code 5, Unpaused. Find out who it was, then finish with
+# Ends with exit code 5, Unpaused. Find out who unpaused the operator, then run:
 #   baoctl resume prod -n vault
-name: somebody un-pauses the operator in the middle
+name: another user unpauses the operator during the upgrade
 cluster: { leader: 2 }
 to: 2.7.2
 faults:

@@ -1,13 +1,13 @@
-# A quota of the namespace is used up: the API server refuses the first pod that
-# has to be made anew.
+# A quota in the namespace is exhausted, so the API server rejects the first recreated
+# pod.
 #
-# Kubernetes says so in an event of the StatefulSet, for there is no pod to say
-# it of. baoctl shows it within seconds, waits a minute, and halts with the
-# server's words: the two other voters go on serving.
+# No pod exists, so Kubernetes reports the error in an event on the StatefulSet. baoctl
+# shows it within seconds, waits a minute, and halts with the API server's message. The
+# other two voters keep serving.
 #
-# Ends with exit code 5, PodRefused. Raise the quota, then type
+# Ends with exit code 5, PodRefused. Raise the quota, then run:
 #   baoctl resume prod -n vault
-name: a quota refuses the new pod
+name: a quota rejects the new pod
 to: 2.7.2
 faults:
   - when: { after: 0s }

@@ -1,8 +1,8 @@
-# A restart of a cluster whose upgrades are blue/green: no second colour is made, the
-# pods of the one that serves are replaced one at a time, the leader last.
+# A cluster with the blue/green strategy is restarted. baoctl creates no second
+# StatefulSet. It replaces the existing pods one at a time, leader last.
 #
-# Ends with exit code 0: no pod of before is left. Nothing to type.
-name: a restart under blue/green
+# Ends with exit code 0, with every pod replaced. No action is required.
+name: a restart of a blue/green cluster
 cluster: { strategy: blueGreen, version: 2.7.2, leader: 1 }
 to: 2.7.2
 restart: true

@@ -1,10 +1,10 @@
-# Every pod is replaced on the version that runs, the leader last. One standby is
-# cut off from the other servers for 40 s, just when it would be the next to go.
+# Every pod is restarted on its current version, leader last. A standby is cut off from
+# the other servers for 40 s, just before it is due to be replaced.
 #
-# baoctl waits until it is back and has caught up, as in an upgrade.
+# As in an upgrade, baoctl waits for that server to return and catch up.
 #
-# Ends with exit code 0: no pod of before is left. Nothing to type.
-name: a restart, and prod-0 is cut off for 40 s
+# Ends with exit code 0, with every pod replaced. No action is required.
+name: a restart while prod-0 is cut off for 40 s
 cluster: { version: 2.7.2, leader: 1 }
 to: 2.7.2
 restart: true

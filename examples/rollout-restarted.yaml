@@ -1,13 +1,14 @@
-# Somebody runs `kubectl rollout restart`, or a reloader does, while a new pod leads
-# and prod-0 is still old: the pods that were done are old again.
+# Another user or a reloader runs `kubectl rollout restart` while an upgraded pod is the
+# leader and prod-0 is still on the old version. The upgraded pods are now outdated
+# again.
 #
-# By the partition Kubernetes would replace them one after the other, caught up or
-# not, the leader without a step-down. It takes the first at once; baoctl holds the
-# others with OnDelete, says who changed the template, and replaces them itself, the
-# leader last.
+# With the partition, Kubernetes would replace them in turn, without waiting for them to
+# catch up or stepping down the leader. It replaces the first one immediately. baoctl
+# holds the others with OnDelete, reports who changed the template, and replaces them
+# itself, leader last.
 #
-# Ends with exit code 0, after two leader moves.
-name: the rollout is restarted in the middle
+# Ends with exit code 0 after two leader changes.
+name: the rollout is restarted during the upgrade
 to: 2.7.2
 cluster: { leader: 0, replicas: 5 }
 faults:

@@ -1,12 +1,11 @@
-# The service of the seal cannot be reached from the new pods: the server ends at
-# its start, again and again.
+# The new pods cannot reach the seal service, so the server repeatedly exits at startup.
 #
-# The halt says so by the server's own log, and does not send anybody to look for
-# another image.
+# The halt identifies the cause from the server's log, and does not suggest a different
+# image.
 #
-# Ends with exit code 5, CrashLoop. Mend the way to the service, then type
+# Ends with exit code 5, CrashLoop. Restore access to the service, then run:
 #   baoctl resume prod -n vault
-name: the service of the seal cannot be reached
+name: the seal service is unreachable
 to: 2.7.2
 faults:
   - when: { after: 0s }

@@ -1,10 +1,11 @@
-# A cluster of the Helm chart whose template nobody else writes: baoctl puts the new image
-# there first. It dies right after that, before it knows which revision came of it.
+# No other tool manages the pod template of this Helm chart cluster, so baoctl sets the
+# new image. It is killed immediately afterwards, before it learns the resulting
+# revision.
 #
-# Run again, it finds its own image in the template and brings the pods to it.
+# When baoctl runs again, it finds its image in the template and upgrades the pods.
 #
-# Ends with exit code 0. To type: the same command again, or `baoctl resume`.
-name: baoctl sets the chart's image, and dies after it
+# Ends with exit code 0. After the crash, run the same command again or `baoctl resume`.
+name: baoctl sets the chart's image and is then killed
 cluster: { version: 2.6.2, leader: 1, strategy: chart }
 to: 2.7.2
 setImage: true

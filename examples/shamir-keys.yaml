@@ -1,11 +1,11 @@
-# A cluster of the plain Helm chart whose seal opens with keys that people hold: at
-# each new pod they come after 20 seconds.
+# A Helm chart cluster uses a Shamir seal. The key holders unseal each new pod after 20
+# seconds.
 #
-# baoctl takes no key. It waits, up to 30 minutes for each pod, says what to type,
-# and lets no other pod go meanwhile.
+# baoctl never handles unseal keys. It prints the unseal command, waits up to 30 minutes
+# for each pod, and replaces no other pod in the meantime.
 #
-# Ends with exit code 0. Nothing to type but the keys.
-name: people unseal each new pod
+# Ends with exit code 0. The only required action is to unseal the pods.
+name: key holders unseal each new pod
 cluster: { strategy: chart, keysAfter: 20s }
 to: 2.7.2
 expect: { exit: 0, leaderMoves: 1 }

@@ -1,11 +1,11 @@
-# The disk of prod-2 is slow after its restart: entries reach it in batches, 3 s
-# apart, for a minute.
+# The disk of prod-2 is slow after its restart. For a minute, Raft entries reach it in
+# batches 3 s apart.
 #
-# Ready is not caught up: baoctl compares the index the node has applied with
-# the one the leader has committed, twice, before it counts the pod as done.
+# A Ready pod may not have caught up. baoctl compares the server's applied index with
+# the leader's committed index twice before it counts the pod as done.
 #
-# Ends with exit code 0. Nothing to type.
-name: entries reach prod-2 slowly after its restart
+# Ends with exit code 0. No action is required.
+name: prod-2 catches up slowly after its restart
 to: 2.7.2
 faults:
   - when: { event: podReplaced, pod: prod-2 }

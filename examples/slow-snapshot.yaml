@@ -1,13 +1,13 @@
-# Somebody downloads a snapshot from the leader, slowly, when it is asked to
-# step down. The step-down is accepted and waits for the download to end, and
-# so does every write of the cluster's clients.
+# A client is slowly downloading a snapshot from the leader when baoctl requests the
+# step-down. The leader accepts the request, but the step-down and all client writes
+# wait for the download.
 #
-# baoctl says what the likely cause is, sends no second step-down, and goes on
-# when the move has happened. The download ends before --step-down-timeout, so
-# baoctl does not evict the leader (compare long-step-down.yaml).
+# baoctl reports the likely cause, sends no second request, and continues when
+# leadership has moved. The download ends before --step-down-timeout, so baoctl does not
+# evict the leader (compare long-step-down.yaml).
 #
-# Ends with exit code 0. To be quicker, end the download.
-name: a snapshot is downloaded slowly across the step-down
+# Ends with exit code 0. To finish sooner, cancel the download.
+name: a slow snapshot download delays the step-down
 to: 2.7.2
 faults:
   - when: { event: podReplaced, pod: prod-0 }

@@ -1,11 +1,11 @@
-# Every new pod takes five minutes longer to start than usual, as one that replays
-# gigabytes of log does.
+# Every new pod takes five minutes longer than usual to start, as it would when
+# replaying gigabytes of log.
 #
-# baoctl knows a pod that is not Ready and does not answer from one that is
-# broken: it is one wait, for as long as --start-timeout says, 12 min by default.
+# baoctl distinguishes a pod that is still starting from a broken one. It waits for up
+# to --start-timeout, which is 12 minutes by default.
 #
-# Ends with exit code 0, five minutes late. Nothing to type.
-name: a start takes five minutes, then works
+# Ends with exit code 0, five minutes later than usual. No action is required.
+name: a pod takes five minutes to start
 to: 2.7.2
 faults:
   - when: { event: podTerminating, pod: prod-2 }

@@ -1,16 +1,17 @@
-# The new nodes cannot write their audit sink, as where the new image's user may
-# not use the directory. They are Ready, unsealed, caught up and voters all the
-# same, and autopilot is content.
+# The new servers cannot write to their audit sink, for example because the new image's
+# user has no access to the directory. They are still Ready, unsealed and in sync as
+# voters, and autopilot reports them as healthy.
 #
-# baoctl asks each of them for one read that it must not forward before it steps
-# the leader down: a node whose setup failed redirects it. It halts while the old
-# leader still serves, and shows that node's log. A step-down would have left
-# nobody to lead, on either version: the first activation that fails shuts the
-# one-way door behind it.
+# Before it steps down the leader, baoctl sends each of them a read that must not be
+# forwarded. A server whose setup failed redirects that read. baoctl halts while the old
+# leader is still serving, and shows that server's log. After a step-down, neither
+# version could have led, because even a failed activation makes the upgrade
+# irreversible.
 #
-# Ends with exit code 5, CannotLead. Mend the sink, restart the pod named, type
+# Ends with exit code 5, CannotLead. Fix the audit sink, restart the named pod, then
+# run:
 #   baoctl resume prod -n vault
-name: the new nodes are Ready, and none of them could lead
+name: the new servers are Ready but cannot lead
 to: 2.7.2
 faults:
   - when: { after: 0s }

@@ -1,12 +1,12 @@
-# The leader accepts every step-down and never steps down, as a server of 2.6.1
-# did that had been without its quorum and was elected again.
+# The leader accepts every step-down request but never steps down. This was observed on
+# a 2.6.1 server that had lost quorum and was re-elected.
 #
-# baoctl asks three times, then halts: the leader serves on, and its own log says
-# that a step-down is still queued. A restart of that server moves leadership as a
-# step-down does.
+# baoctl halts after three requests. The leader keeps serving, and its log shows that a
+# step-down is still queued. Restarting that server moves leadership, as a step-down
+# would.
 #
-# Ends with exit code 5, StepDownIgnored. Type the two lines that it prints.
-name: the leader accepts step-downs and keeps the lead
+# Ends with exit code 5, StepDownIgnored. Run the two commands that baoctl prints.
+name: the leader accepts step-downs but remains leader
 to: 2.7.2
 faults:
   - when: { after: 0s }

@@ -1,11 +1,11 @@
-# The volume of the first pod that is made anew stays attached to another node.
+# The volume of the first recreated pod stays attached to another node.
 #
-# The pod says no more than ContainerCreating; its events tell of the volume.
-# baoctl shows them, and waits for eight minutes: Kubernetes itself takes a
-# volume away by force after six.
+# The pod's status shows only ContainerCreating, but its events name the volume. baoctl
+# shows the events and waits eight minutes, because Kubernetes force-detaches a volume
+# after six.
 #
 # Ends with exit code 5, VolumeFailed.
-name: a volume is not let go
+name: a volume stays attached to another node
 to: 2.7.2
 faults:
   - when: { after: 0s }

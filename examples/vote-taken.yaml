@@ -1,11 +1,11 @@
-# Somebody makes prod-1 a permanent non-voter while prod-2 is being replaced.
+# Another user makes prod-1 a permanent non-voter while prod-2 is being replaced.
 #
-# Its node answers and follows, and carries no quorum: baoctl does not count it
-# among those that serve, and waits for its vote.
+# The server responds and replicates, but does not count toward quorum. baoctl does not
+# count it as serving, and waits for it to become a voter.
 #
-# Ends with exit code 5, NotVoter. Give the vote back with the command that the
-# halt prints, then `baoctl resume`.
-name: a node loses its vote in the middle
+# Ends with exit code 5, NotVoter. Promote the server with the command that the halt
+# prints, then run `baoctl resume`.
+name: a server is demoted during the upgrade
 to: 2.7.2
 faults:
   - when: { event: podReplaced, pod: prod-2 }

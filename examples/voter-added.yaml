@@ -1,12 +1,12 @@
-# Somebody adds a voter that is no pod while prod-2 is being replaced: three nodes
-# now have to carry a quorum of four voters.
+# Another user adds a voter that has no pod while prod-2 is being replaced. With four
+# voters, quorum now requires all three servers.
 #
-# baoctl finishes the pod that is on its way and takes no further one: with one
-# more away, nothing could be written. After a minute it halts.
+# baoctl finishes the current pod and replaces no other, because that would block all
+# writes. It halts after a minute.
 #
-# Ends with exit code 5, VotersAreNoPods. Remove the voter with the command that
-# the halt prints, then `baoctl resume`.
-name: a voter that is no pod joins in the middle
+# Ends with exit code 5, VotersAreNoPods. Remove the voter with the command that the
+# halt prints, then run `baoctl resume`.
+name: a voter without a pod is added during the upgrade
 to: 2.7.2
 faults:
   - when: { event: podReady, pod: prod-2 }

@@ -1,9 +1,9 @@
-# The raft configuration lists two voters more than there are pods: they were
-# scaled away and never removed. The quorum is three, and the three pods are all
-# of it: each restart would stop every write.
+# The Raft configuration has two voters whose pods were removed by a scale-down. Quorum
+# requires all three remaining servers, so each restart would block all writes.
 #
-# Ends with exit code 3: preflight names the two, and what to type for each.
-name: voters that no pod is left of
+# Ends with exit code 3. Preflight names both voters and prints the command that removes
+# each.
+name: two voters have no pod
 cluster:
   leader: 1
   deadVoters:

@@ -1,11 +1,11 @@
-# Every write of baoctl's arrives twice, as through a proxy that sends again
-# what it has had no answer to.
+# Each of baoctl's writes arrives twice, as it can through a proxy that retries
+# requests.
 #
-# Each write names what it was decided on (a resourceVersion, a UID, the value
-# it replaces): the second is refused or changes nothing, which the oracle
-# checks write by write.
+# Every write has a precondition: a resourceVersion, a UID or the value that it
+# replaces. The duplicate is rejected or has no effect, and the invariant checker
+# verifies this for each write.
 #
-# Ends with exit code 0. Nothing to type.
+# Ends with exit code 0. No action is required.
 name: every write arrives twice
 to: 2.7.2
 faults:

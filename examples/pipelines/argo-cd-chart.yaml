@@ -1,16 +1,16 @@
-# Argo CD, and OpenBao of the plain Helm chart: a sync ends once every pod runs what was
-# merged. Without this it ends as soon as the template is changed, and every pod is as old
-# as before.
+# Argo CD with the OpenBao Helm chart: the sync finishes when every pod runs the merged
+# version. Without this Job, the sync finishes as soon as the pod template changes, and
+# no pod is upgraded.
 #
-# It goes beside the chart in the Application, or into the chart's `extraObjects`. The
-# cluster is the StatefulSet `prod` in the namespace `vault`. It needs:
-# - An image of your own with baoctl, best named by its digest.
-# - The Role, once:
+# Add this file next to the chart in the Application, or to the chart's `extraObjects`.
+# The cluster is the StatefulSet `prod` in the namespace `vault`. You need:
+# - Your own image with baoctl, preferably pinned by digest.
+# - The Role, which you create once:
 #     baoctl rbac prod -n vault --kind statefulset --subject serviceaccount:baoctl | kubectl apply -f -
-# - A token for OpenBao with the policy of `baoctl rbac --openbao-policy`, under `token` in
-#   the Secret `baoctl-token`.
-# Where the servers have no TLS, the chart's default, the token is sent only with
-# --allow-plain-http; otherwise --ca-cert names their CA.
+# - An OpenBao token with the policy from `baoctl rbac --openbao-policy`, under the key
+#   `token` in the Secret `baoctl-token`.
+# If the servers have no TLS (the chart's default), pass --allow-plain-http so that
+# baoctl sends the token. Otherwise, pass their CA with --ca-cert.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -27,8 +27,8 @@ metadata:
     argocd.argoproj.io/hook: PostSync
     argocd.argoproj.io/hook-delete-policy: BeforeHookCreation
 spec:
-  # What is begun is finished by the next pod after these exit codes, and after a lost pod.
-  # After any other a person looks first (docs/runbook.md), and the sync has failed.
+  # After a lost pod or these exit codes, the next pod finishes the upgrade. Any other
+  # exit code fails the sync; investigate it first (docs/runbook.md).
   backoffLimit: 3
   podFailurePolicy:
     rules:
@@ -68,9 +68,10 @@ spec:
         - name: baoctl
           image: registry.example.com/baoctl:0.1.0
           command: [baoctl]
-          # The template says which version is meant. Where no pod is behind it this ends with
-          # 0 at once. A one-way door needs --accept-one-way as well, and --snapshot with a
-          # file on a volume that outlives the pod.
+          # The pod template specifies the target version. If every pod is up to date,
+          # this exits with code 0 immediately. An irreversible upgrade also requires
+          # --accept-one-way, and --snapshot with a file on a volume that outlives the
+          # pod.
           args:
             - upgrade
             - rolling

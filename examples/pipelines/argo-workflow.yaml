@@ -1,18 +1,18 @@
 # Argo Workflows: upgrades the cluster `prod` in the namespace `vault`, from inside the
-# Kubernetes cluster that it runs on.
+# same Kubernetes cluster.
 #
-# On a pull request, where the exit code of the command is that of the check:
+# On a pull request (the command exits with the result of the check):
 #   argo submit -n vault --from workflowtemplate/openbao --entrypoint preflight --wait
-# After the merge; it waits for an approval, which is `argo resume`:
+# After the merge (the workflow waits until you approve it with `argo resume`):
 #   argo submit -n vault --from workflowtemplate/openbao
-# After a halt, once its cause is mended:
+# After you fix the cause of a halt:
 #   argo submit -n vault --from workflowtemplate/openbao --entrypoint resume
 #
-# It needs:
-# - An image of your own with baoctl and a shell, best named by its digest.
-# - The ServiceAccount and the RoleBinding of examples/job.yaml, the account with
-#   `automountServiceAccountToken: true`: the pods are made by Argo, which leaves that to
-#   it. The same account needs what Argo asks of every pod: create and patch
+# You need:
+# - Your own image with baoctl and a shell, preferably pinned by digest.
+# - The ServiceAccount and RoleBinding from examples/job.yaml. Set
+#   `automountServiceAccountToken: true` on the ServiceAccount, because Argo creates the
+#   pods and relies on that setting. Argo also requires permission to create and patch
 #   `workflowtaskresults`.
 # - An artifact repository.
 apiVersion: argoproj.io/v1alpha1
@@ -30,10 +30,10 @@ spec:
     seccompProfile: { type: RuntimeDefault }
   arguments:
     parameters:
-      # Preflight and upgrade take the same flags. A one-way door needs more:
+      # Preflight and upgrade take the same flags. An irreversible upgrade needs more:
       #   --to 2.7.2 --accept-one-way --snapshot /backup/prod.snap
-      # The snapshot needs a volume that outlives the pod: a run that is resumed within
-      # the hour takes no second one.
+      # Save the snapshot on storage that outlives the pod: a run that is resumed within
+      # an hour does not take another.
       - name: upgrade
         value: --to 2.6.2
   templates:
@@ -58,7 +58,7 @@ spec:
         env:
           - name: UPGRADE
             value: "{{workflow.parameters.upgrade}}"
-          # The operator's NetworkPolicy lets no other pods reach the servers directly.
+          # The operator's NetworkPolicy blocks direct connections from other pods.
           - name: BAOCTL_CONNECT
             value: port-forward
         resources:
@@ -80,8 +80,8 @@ spec:
             path: /out/preflight.json
 
     - name: change
-      # The same command finishes the upgrade that it finds begun: after a lost pod, and
-      # after these exit codes. After any other a person looks first (docs/runbook.md).
+      # After a lost pod or these exit codes, a retry finishes the upgrade. Investigate
+      # any other exit code first (docs/runbook.md).
       retryStrategy: &retryStrategy
         limit: "2"
         retryPolicy: Always

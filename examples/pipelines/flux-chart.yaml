@@ -1,9 +1,10 @@
-# Flux, and OpenBao of the plain Helm chart: whatever depends on `openbao-pods` waits until
-# every pod runs what was merged. The HelmRelease alone is ready as soon as the template is
-# changed, and every pod is as old as before.
+# Flux with the OpenBao Helm chart: anything that depends on `openbao-pods` waits until
+# every pod runs the merged version. The HelmRelease alone is ready as soon as the pod
+# template changes, before any pod is upgraded.
 #
-# `./openbao` has the HelmRelease, `./openbao-pods` the Job at the end of this file. The Job
-# needs what argo-cd-chart.yaml says of its own: an image, a ServiceAccount, a token.
+# `./openbao` contains the HelmRelease, and `./openbao-pods` contains the Job at the end
+# of this file. The Job needs an image, a ServiceAccount and a token, as described in
+# argo-cd-chart.yaml.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata:
@@ -28,9 +29,9 @@ spec:
   interval: 10m
   prune: true
   wait: true
-  # A changed Job takes the place of the old one.
+  # Replace the Job when its manifest changes.
   force: true
-  # Longer than the Job may take.
+  # Longer than the Job's deadline.
   timeout: 4h10m
 ---
 apiVersion: batch/v1
@@ -58,9 +59,9 @@ spec:
         - name: baoctl
           image: registry.example.com/baoctl:0.1.0
           command: [baoctl]
-          # Flux runs a Job again only where the Job itself has changed. So it says the
-          # version too, and one pull request changes both: where the template asks for
-          # another one, baoctl refuses.
+          # Flux reruns a Job only if the Job changes, so the Job also names the
+          # version. Change both in one pull request: baoctl refuses to run if the pod
+          # template specifies a different version.
           args:
             - upgrade
             - rolling

@@ -1,22 +1,22 @@
 # GitHub Actions: upgrades the cluster `prod` in the namespace `vault`.
 #
-# An upgrade is a pull request that changes UPGRADE below. Its preflight runs on the
-# pull request; the upgrade runs after the merge, once somebody has approved it.
+# To upgrade, open a pull request that changes UPGRADE below. Preflight runs on the pull
+# request. The upgrade runs after the merge, when a reviewer approves it.
 #
-# Save this as .github/workflows/openbao.yaml. It needs:
-# - An image of your own with baoctl and bash, best named by its digest.
-# - A runner that reaches the API server.
-# - The environments `openbao-preflight` and `openbao`, each with required reviewers,
-#   the second for the branch main only. Preflight tries every write as a dry run, so
-#   its account may upgrade as well: look at a pull request before you let it run.
-# - In both environments the secret KUBECONFIG: a kubeconfig with the token of a
-#   ServiceAccount that has the Role of examples/rbac.yaml and nothing else. Give the
-#   token an end: kubectl create token baoctl -n vault --duration 720h
+# Save this file as .github/workflows/openbao.yaml. You need:
+# - Your own image with baoctl and bash, preferably pinned by digest.
+# - A runner that can reach the API server.
+# - The environments `openbao-preflight` and `openbao`, each with required reviewers.
+#   Restrict `openbao` to the main branch. Preflight tests every write as a dry run, so
+#   its account can also upgrade: review a pull request before you let it run.
+# - The secret KUBECONFIG in both environments: a kubeconfig with the token of a
+#   ServiceAccount that has only the Role from examples/rbac.yaml. Use an expiring
+#   token:
+#     kubectl create token baoctl -n vault --duration 720h
 #
-# When the runner is lost, re-run the failed job: the same command finishes the upgrade
-# that it finds begun. So it does after the exit codes 10, 124, 130 and 143. After any
-# other a person looks first (docs/runbook.md); once the cause is mended, run this
-# workflow by hand, which resumes.
+# If the runner is lost, or after the exit codes 10, 124, 130 and 143, re-run the failed
+# job to finish the upgrade. Investigate any other exit code first (docs/runbook.md).
+# After you fix the cause, run this workflow manually to resume.
 name: openbao
 
 on:
@@ -28,17 +28,17 @@ on:
   workflow_dispatch:
 
 env:
-  # Preflight and upgrade take the same flags. A one-way door needs more:
+  # Preflight and upgrade take the same flags. An irreversible upgrade needs more:
   #   --to 2.7.2 --accept-one-way --snapshot /backup/prod.snap
-  # The snapshot has to lie where it outlives the runner: a run that is resumed within
-  # the hour takes no second one.
+  # Save the snapshot on storage that outlives the runner: a run that is resumed within
+  # an hour does not take another.
   UPGRADE: --to 2.6.2
 
 permissions: {}
 
 defaults:
   run:
-    # With pipefail, so that the exit code is baoctl's.
+    # Uses pipefail, so that the step exits with baoctl's exit code.
     shell: bash
 
 jobs:

@@ -1,22 +1,24 @@
 # GitLab CI: upgrades the cluster `prod` in the namespace `vault`.
 #
-# An upgrade is a merge request that changes UPGRADE below. Its preflight runs on the
-# merge request; the upgrade waits after the merge until somebody starts it.
+# To upgrade, open a merge request that changes UPGRADE below. Preflight runs on the
+# merge request. After the merge, start the upgrade job manually.
 #
-# Save this as .gitlab-ci.yml. It needs GitLab 16.11 or newer, and:
-# - An image of your own with baoctl and a shell, best named by its digest.
-# - A runner that reaches the API server.
-# - The protected environments `openbao-preflight` and `openbao`. Preflight tries every
-#   write as a dry run, so its account may upgrade as well: let only those deploy to
-#   either who may upgrade. Where the edition has none, the same goes for the project.
-# - For both environments the variable KUBECONFIG of the type File: a kubeconfig with
-#   the token of a ServiceAccount that has the Role of examples/rbac.yaml and nothing
-#   else. Give the token an end: kubectl create token baoctl -n vault --duration 720h
+# Save this file as .gitlab-ci.yml. You need GitLab 16.11 or later, and:
+# - Your own image with baoctl and a shell, preferably pinned by digest.
+# - A runner that can reach the API server.
+# - The protected environments `openbao-preflight` and `openbao`. Preflight tests every
+#   write as a dry run, so its account can also upgrade. Allow only users who may
+#   upgrade to deploy to either. If your edition has no protected environments, restrict
+#   the project instead.
+# - The File variable KUBECONFIG for both environments: a kubeconfig with the token of a
+#   ServiceAccount that has only the Role from examples/rbac.yaml. Use an expiring
+#   token:
+#     kubectl create token baoctl -n vault --duration 720h
 variables:
-  # Preflight and upgrade take the same flags. A one-way door needs more:
+  # Preflight and upgrade take the same flags. An irreversible upgrade needs more:
   #   --to 2.7.2 --accept-one-way --snapshot /backup/prod.snap
-  # The snapshot has to lie where it outlives the runner: a run that is resumed within
-  # the hour takes no second one.
+  # Save the snapshot on storage that outlives the runner: a run that is resumed within
+  # an hour does not take another.
   UPGRADE: --to 2.6.2
 
 default:
@@ -39,13 +41,14 @@ preflight:
 .change:
   stage: deploy
   environment: openbao
-  # The lease keeps two runs apart in any case; this spares the second its exit code 9.
+  # The lease already prevents concurrent runs. This makes a second run wait instead of
+  # exiting with code 9.
   resource_group: openbao-prod
   interruptible: false
   # Longer than --timeout, so that baoctl stops at a safe point and is not killed.
   timeout: 150 minutes
-  # The same command finishes the upgrade that it finds begun: after a lost runner, and
-  # after these exit codes. After any other a person looks first (docs/runbook.md).
+  # After a lost runner or these exit codes, a retry finishes the upgrade. Investigate
+  # any other exit code first (docs/runbook.md).
   retry:
     max: 2
     when: [runner_system_failure, stuck_or_timeout_failure]
@@ -64,7 +67,7 @@ upgrade:
   script:
     - baoctl upgrade rolling prod -n vault $UPGRADE --yes --timeout 2h -o ndjson > upgrade.ndjson
 
-# After a halt, once its cause is mended.
+# Run this job after you fix the cause of a halt.
 resume:
   extends: .change
   rules:

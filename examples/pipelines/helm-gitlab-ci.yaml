@@ -1,14 +1,15 @@
-# GitLab CI, and OpenBao of the plain Helm chart: `helm upgrade` changes the template, and
-# baoctl brings every pod to it. The release and its StatefulSet are called `openbao`.
+# GitLab CI with the OpenBao Helm chart: `helm upgrade` changes the pod template, and
+# baoctl replaces the pods. The release and its StatefulSet are named `openbao`.
 #
-# It needs what gitlab-ci.yaml says, with an image that has helm as well, the Role of
-# `baoctl rbac openbao -n vault --kind statefulset` and what Helm itself writes, and the
-# protected variable BAO_TOKEN: a token with the policy of `baoctl rbac --openbao-policy`.
-# Where the servers have no TLS, the chart's default, the token is sent only with
-# --allow-plain-http; otherwise --ca-cert names their CA.
+# In addition to the requirements in gitlab-ci.yaml, you need helm in the image, the
+# Role from `baoctl rbac openbao -n vault --kind statefulset`, permissions for Helm's
+# own writes, and the protected variable BAO_TOKEN with a token that has the policy from
+# `baoctl rbac --openbao-policy`.
+# If the servers have no TLS (the chart's default), pass --allow-plain-http so that
+# baoctl sends the token. Otherwise, pass their CA with --ca-cert.
 #
-# Not as a hook of the chart, and not under `helm upgrade --rollback-on-failure`: where the
-# pods fail, that puts the old template back while some of them are new.
+# Do not run baoctl as a chart hook or under `helm upgrade --rollback-on-failure`. If
+# the pods fail, Helm restores the old template while some pods are already upgraded.
 upgrade:
   image: registry.example.com/baoctl-and-helm:0.1.0
   stage: deploy
@@ -25,8 +26,9 @@ upgrade:
     exit_codes: [10, 124, 137, 143]
   script:
     - helm upgrade openbao openbao/openbao -n vault --version 0.29.2 -f values.yaml
-    # Where no pod is behind the template it ends with 0 at once. A one-way door needs
-    # --accept-one-way as well, and --snapshot with a file that outlives the runner.
+    # If every pod is up to date, this exits with code 0 immediately. An irreversible
+    # upgrade also requires --accept-one-way, and --snapshot with a file that outlives
+    # the runner.
     - baoctl upgrade rolling openbao -n vault --yes --timeout 2h -o ndjson > upgrade.ndjson
   artifacts:
     when: always
