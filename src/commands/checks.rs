@@ -4,7 +4,7 @@ use crate::{
     cli::{Command, change::WaiverArgs},
     decide::preflight,
     error::Error,
-    model::{exit_code::ExitCode, finding::Finding, nearest::nearest},
+    model::{command, exit_code::ExitCode, finding::Finding, nearest::nearest},
     ui::{
         Screen,
         document::{Check, CheckList, Document},
@@ -85,7 +85,8 @@ fn unknown(flag: &str, id: &str) -> Error {
         Some(check) => error.hint(format!("did you mean {check}?")),
         None => error,
     };
-    error.hint("`baoctl preflight --list-checks` lists them")
+    let list = command::Command::new(command::Command::BAOCTL, "preflight --list-checks");
+    error.run("To list the checks", list)
 }
 
 #[cfg(test)]

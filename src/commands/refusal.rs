@@ -36,14 +36,11 @@ pub(super) fn refusal(findings: &[Finding]) -> Option<Error> {
         format!("preflight failed{of}: {}: {}", first.id, first.message),
     );
     for finding in &stopping {
-        // All of it stands beside the check.
-        if let Some(first) = finding.remedy.iter().flat_map(|text| text.lines()).next() {
-            error = error.hint(if alone {
-                first.to_owned()
-            } else {
-                format!("{}: {first}", finding.id)
-            });
+        let mut steps = finding.next_steps.clone();
+        if let Some(step) = steps.first_mut().filter(|_| !alone) {
+            step.description = format!("{}: {}", finding.id, step.description);
         }
+        error = error.steps(steps);
     }
     Some(error.hint("this command changed nothing"))
 }

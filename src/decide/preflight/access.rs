@@ -8,7 +8,7 @@ use crate::model::{
     survey::{DryRun, Permission},
 };
 
-use super::{Preflight, deferred, judge, services, workload};
+use super::{Preflight, deferred, judge, print_role, services, workload};
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let survey = preflight.survey;
@@ -111,7 +111,7 @@ fn permissions(preflight: &Preflight<'_>) -> Finding {
         .any(|it| !workload::is_optional(preflight, it) && !services::is_optional(preflight, it))
     {
         return Finding::fail(ID, format!("not allowed: {}", list(&missing)))
-            .remedy("grant the verbs named; `baoctl rbac` prints the least Role");
+            .steps([print_role(preflight)]);
     }
     let unknown: Vec<&Permission> = answers
         .iter()
@@ -123,7 +123,8 @@ fn permissions(preflight: &Preflight<'_>) -> Finding {
     }
     if !missing.is_empty() {
         return Finding::warn(ID, format!("not allowed: {}", list(&missing)))
-            .remedy("the upgrade can run without this; `baoctl rbac` prints the current Role");
+            .remedy("The upgrade can run without these permissions")
+            .steps([print_role(preflight)]);
     }
     Finding::pass(ID, format!("{} verbs allowed", answers.len()))
 }
@@ -194,15 +195,18 @@ fn ways_through(preflight: &Preflight<'_>) -> String {
     let mut ways = Vec::new();
     if !preflight.as_operator {
         ways.push(
-            "--as-operator sends only the locked writes as the operator's ServiceAccount (needs the \
+            "--as-operator sends only the locked writes as the operator's ServiceAccount (needs \
+             the \
              verb impersonate on that one serviceaccount)"
                 .to_owned(),
         );
     }
     if !preflight.maintenance {
         ways.push(
-            "--maintenance-override puts openbao.org/maintenance=true into the same writes (needs group \
-             system:masters, or where the policy honours it the verb maintenance on this openbaocluster)"
+            "--maintenance-override puts openbao.org/maintenance=true into the same writes \
+             (needs group \
+             system:masters, or where the policy honours it the verb maintenance on this \
+             openbaocluster)"
                 .to_owned(),
         );
     }

@@ -1,7 +1,7 @@
 //! Checks of what autopilot says and does.
 
 use crate::{
-    decide::{in_the_way::give_vote, quorum},
+    decide::{in_the_way::promotion, quorum},
     model::{fact::Fact, finding::Finding, names::PodName},
 };
 
@@ -73,9 +73,8 @@ fn non_voter_list(preflight: &Preflight<'_>) -> Finding {
         .collect();
     if !losing.is_empty() {
         let pods = losing.iter().map(|id| PodName((*id).to_owned()));
-        let back: Vec<String> = pods.map(|pod| give_vote(&pod, Some(members))).collect();
         return Finding::fail(ID, format!("{} will lose its vote", losing.join(", ")))
-            .remedy(format!("somebody took it away; {}", back.join("\n")));
+            .steps(pods.map(|pod| promotion(&pod, Some(members))));
     }
     let gone: Vec<&str> = listed
         .iter()

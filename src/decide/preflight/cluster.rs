@@ -2,13 +2,26 @@
 
 use crate::{
     decide::{at_rest::asks_for_target, pinned_target},
-    model::{cluster::Cluster, fact::Fact, finding::Finding, node::NodeView},
+    model::{
+        cluster::Cluster, command::Command, fact::Fact, finding::Finding, next_step::NextStep,
+        node::NodeView,
+    },
 };
 
 use super::{Preflight, judge};
 
-const TAKE_OVER: &str = "wait for the operator, or pass --take-over to pause it and continue from \
-    here. `baoctl status` shows why it is stuck and how to roll back";
+/// What to do about an upgrade that the operator has not finished.
+fn take_over(cluster: &Cluster) -> [NextStep; 2] {
+    [
+        NextStep::note(
+            "Wait for the operator, or pass --take-over to pause it and continue its upgrade",
+        ),
+        NextStep::run(
+            "To see why the upgrade is stuck and how to roll back",
+            Command::baoctl("status", &cluster.reference),
+        ),
+    ]
+}
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let fact = &preflight.survey.observed.cluster;
@@ -105,30 +118,36 @@ fn gitops_owner(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     if asks_for_target(run, cluster) {
         return Finding::pass(ID, format!("{owners} already declares the target"));
     }
-    let on = format!(
-        "{} -n {}",
-        cluster.reference.name, cluster.reference.namespace
-    );
-    let commit = format!(
-        "commit spec.version {} and spec.image {} to Git",
+
+    let target = format!(
+        "spec.version {} and spec.image {} to Git",
         run.target.version, run.target.image
     );
-    let strategy = run.blue_green.as_ref().map_or("rolling", |_| "bluegreen");
+    let strategy = run
+        .blue_green
+        .as_ref()
+        .map_or("upgrade rolling", |_| "upgrade bluegreen");
     let message = format!(
         "{owners} owns spec.version and declares {}. Its next sync would revert the target and \
          halt the upgrade with mixed versions",
         cluster.spec.version
     );
-    Finding::warn(ID, message).remedy(if preflight.resuming {
-        format!("suspend the sync until this run has finished, and {commit}")
-    } else {
-        format!(
-            "declare the version in Git first:\n\
-             1. baoctl pause {on} --wait\n\
-             2. {commit}, and sync\n\
-             3. baoctl upgrade {strategy} {on}"
+    let finding = Finding::warn(ID, message);
+    if preflight.resuming {
+        return finding.remedy(format!(
+            "Suspend the sync until this run has finished, and commit {target}"
+        ));
+    }
+    finding
+        .run(
+            "To declare the version in Git, first pause the operator",
+            Command::baoctl("pause", &cluster.reference).arg("--wait"),
         )
-    })
+        .remedy(format!("Commit {target}, and sync"))
+        .run(
+            "Then start the upgrade",
+            Command::baoctl(strategy, &cluster.reference),
+        )
 }
 
 fn paused_by(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
@@ -139,7 +158,8 @@ fn paused_by(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
             Finding::warn(ID, format!("paused by {request}; the run ends that pause"))
         }
         Some(request) => Finding::fail(ID, format!("paused by {request}")).remedy(
-            "wait until they have resumed it; --end-pause takes the pause over, and the run ends it",
+            "wait until they have resumed it; --end-pause takes the pause over, and the run ends \
+             it",
         ),
     }
 }
@@ -149,10 +169,11 @@ fn strategy(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     let coloured = preflight.run.blue_green.is_some();
     let restarts = preflight.run.is_restart();
     if cluster.spec.blue_green && !coloured && !restarts {
-        return Finding::fail(ID, "spec.upgrade.strategy is BlueGreen").remedy(format!(
-            "a rolling upgrade would fight its operator; for this cluster: baoctl upgrade bluegreen {} -n {} --to {}",
-            cluster.reference.name, cluster.reference.namespace, preflight.run.target.version
-        ));
+        return Finding::fail(ID, "spec.upgrade.strategy is BlueGreen").run(
+            "A rolling upgrade would conflict with the operator. To upgrade this cluster",
+            Command::baoctl("upgrade bluegreen", &cluster.reference)
+                .flag("--to", &preflight.run.target.version),
+        );
     }
     if coloured && !cluster.spec.blue_green {
         return Finding::fail(ID, "spec.upgrade.strategy is not BlueGreen any more")
@@ -196,11 +217,16 @@ fn operation_lock(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
                     .unwrap_or_default()
             ),
         )
-        .remedy(if lock.may_be_taken_over() {
-            "wait until it is done; if the operator is stuck, `baoctl resume --take-over`"
+        .steps([if lock.may_be_taken_over() {
+            NextStep::run(
+                "Wait for the operation to finish. If the operator is stuck, take over",
+                Command::baoctl("resume", &cluster.reference).arg("--take-over"),
+            )
         } else {
-            "wait until it is done: it replaces the data of the servers"
-        }),
+            NextStep::note(
+                "Wait for the operation to finish, because it replaces the servers' data",
+            )
+        }]),
     }
 }
 
@@ -214,9 +240,10 @@ fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
         && let Some(what) = pinned_target::version_changed(run, cluster)
             .or_else(|| pinned_target::taken_back(run, cluster))
     {
-        let asked = pinned_target::ask_for_target(run, &cluster.reference);
+        let patch = pinned_target::patch_to_target(run, &cluster.reference);
         return Finding::fail(ID, what)
-            .remedy(format!("to go on: {asked}\nthen the same command again"));
+            .run("To continue, restore the target version", patch)
+            .remedy("Then repeat this command");
     }
     let blue_green = cluster
         .status
@@ -230,7 +257,7 @@ fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     }
     if let Some(phase) = blue_green {
         let message = format!("the operator's blue/green upgrade is in phase {phase}");
-        return Finding::fail(ID, message).remedy(TAKE_OVER);
+        return Finding::fail(ID, message).steps(take_over(cluster));
     }
     match &cluster.status.upgrade {
         None => Finding::pass(ID, "none"),
@@ -248,7 +275,7 @@ fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
                 upgrade.from_version, upgrade.target_version, upgrade.current_partition
             ),
         )
-        .remedy(TAKE_OVER),
+        .steps(take_over(cluster)),
     }
 }
 

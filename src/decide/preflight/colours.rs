@@ -1,6 +1,8 @@
 //! Checks of what a blue/green run needs beside the rest.
 
-use crate::model::{blue_green_run::BlueGreenRun, fact::Fact, finding::Finding, names::PodName};
+use crate::model::{
+    blue_green_run::BlueGreenRun, command::Command, fact::Fact, finding::Finding, names::PodName,
+};
 
 use super::{Preflight, judge, room};
 
@@ -79,10 +81,10 @@ fn hook(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
                     ID,
                     format!("the Job {} is there and not of this run", job.name),
                 )
-                .remedy(format!(
-                    "once nobody needs it: kubectl -n {} delete job {}",
-                    cluster.reference.namespace, job.name
-                ))
+                .run(
+                    "If the Job is no longer needed, delete it",
+                    Command::kubectl(&cluster.reference.namespace, "delete job").arg(&job.name),
+                )
             }
             _ => Finding::pass(
                 ID,

@@ -2,7 +2,10 @@
 
 use crate::{
     decide::downtime,
-    model::{budget::DisruptionBudget, fact::Fact, finding::Finding, intent::Order},
+    model::{
+        budget::DisruptionBudget, command::Command, fact::Fact, finding::Finding, intent::Order,
+        next_step::NextStep,
+    },
 };
 
 use super::Preflight;
@@ -42,16 +45,17 @@ fn exhausted(preflight: &Preflight<'_>) -> Finding {
     match &observed.budget {
         _ if needs_deletion => finding
             .remedy("pass --allow-downtime, and baoctl deletes each pod instead of evicting it"),
-        Some(budget) => finding.remedy(remedy(preflight, budget)),
+        Some(budget) => finding.steps([remedy(preflight, budget)]),
         None => finding,
     }
 }
 
-fn remedy(preflight: &Preflight<'_>, budget: &DisruptionBudget) -> String {
+fn remedy(preflight: &Preflight<'_>, budget: &DisruptionBudget) -> NextStep {
     let (namespace, name) = (&preflight.intent.cluster.namespace, &budget.name);
     if !budget.never_allows {
-        return format!(
-            "see which pods the budget selects: kubectl -n {namespace} describe pdb {name}"
+        return NextStep::run(
+            "To see which pods the budget selects",
+            Command::kubectl(namespace, "describe pdb").arg(name),
         );
     }
     let value = if preflight.run.follows_template() {
@@ -59,7 +63,8 @@ fn remedy(preflight: &Preflight<'_>, budget: &DisruptionBudget) -> String {
     } else {
         ""
     };
-    format!(
-        "let the budget allow one unavailable pod{value}: kubectl -n {namespace} edit pdb {name}"
+    NextStep::run(
+        format!("Change the budget to allow one unavailable pod{value}"),
+        Command::kubectl(namespace, "edit pdb").arg(name),
     )
 }

@@ -25,9 +25,11 @@ mod workload;
 use crate::{
     decide::one_way_door,
     model::{
+        command::Command,
         fact::Fact,
         finding::{Finding, Verdict},
         intent::Intent,
+        next_step::NextStep,
         record::RunRecord,
         survey::Survey,
         waiver::Waiver,
@@ -315,6 +317,24 @@ fn deferred(preflight: &Preflight<'_>, id: &str) -> Option<Finding> {
             "the account to log in with does not exist yet; asked again before the first change",
         )
     })
+}
+
+/// The step that prints the Role for this kind of run.
+fn print_role(preflight: &Preflight<'_>) -> NextStep {
+    let run = preflight.run;
+    let command = Command::baoctl("rbac", &preflight.intent.cluster)
+        .optional("--for", run.blue_green.as_ref().map(|_| "bluegreen"))
+        .args(run.template_image.is_some().then_some("--set-image"))
+        .args(preflight.as_operator.then_some("--as-operator"));
+    NextStep::run("To print a Role with the permissions to grant", command)
+}
+
+/// The step that prints the OpenBao policy for baoctl's token.
+fn print_policy() -> NextStep {
+    NextStep::run(
+        "To print the OpenBao policy that the token needs",
+        Command::new(Command::BAOCTL, "rbac --openbao-policy"),
+    )
 }
 
 /// A fact as a finding: judged when known, unknown otherwise.

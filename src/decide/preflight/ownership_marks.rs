@@ -1,6 +1,6 @@
 //! Checks of who else decides about the resource.
 
-use crate::model::{cluster::Cluster, finding::Finding};
+use crate::model::{cluster::Cluster, command::Command, finding::Finding};
 
 use super::{Preflight, judge};
 
@@ -18,11 +18,12 @@ fn restore(cluster: &Cluster) -> Finding {
     const ID: &str = "cluster.restore";
     if let Some(hold) = &cluster.ownership_marks.restore_hold {
         let message = format!("a restore holds the cluster: {hold}");
-        return Finding::fail(ID, message).remedy(format!(
-            "wait until it has ended; one that ended unknown is acknowledged by an administrator: \
-             kubectl get openbaorestores -n {}",
-            cluster.reference.namespace
-        ));
+        return Finding::fail(ID, message).run(
+            "Wait for the restore to finish. If its outcome is \
+         unknown, an administrator must acknowledge it. To list the \
+         restores",
+            Command::kubectl(&cluster.reference.namespace, "get openbaorestores"),
+        );
     }
     match &cluster.ownership_marks.restore_origin {
         Some(origin) => Finding::fail(

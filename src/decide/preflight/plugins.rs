@@ -7,14 +7,16 @@ use crate::{
     },
     model::{
         backends::{Backend, Backends},
+        command::Command,
         fact::Fact,
         finding::Finding,
+        next_step::NextStep,
         server_config::Server,
         version::Version,
     },
 };
 
-use super::Preflight;
+use super::{Preflight, print_policy};
 
 const ID: &str = "version.removed-plugins";
 
@@ -25,7 +27,7 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
         return Finding::pass(ID, "none");
     }
     let unread = |why: &str| format!("{to} no longer includes: {removed}; {why}");
-    let by_hand = "check `bao auth list` and `bao secrets list` in every namespace";
+
     let backends = match &preflight.survey.backends {
         Some(Fact::Known(backends)) => backends,
         Some(Fact::Unknown(why))
@@ -34,9 +36,10 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
             return Finding::unknown(ID, unread(&format!("reading the mounts failed: {why}")));
         }
         _ => {
-            return Finding::warn(ID, unread("the mounts were not read")).remedy(format!(
-                "{by_hand}, or use a token with the policy that `baoctl rbac --openbao-policy` prints"
-            ));
+            return Finding::warn(ID, unread("the mounts were not read"))
+                .steps(list_mounts())
+                .remedy("Alternatively, use a token that can read the mounts")
+                .steps([print_policy()]);
         }
     };
     let affected = affected(preflight, backends, from, to);
@@ -50,16 +53,32 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
                 format!("path {path:?} {{ capabilities = [{capability:?}] }}")
             })
             .collect();
-        return Finding::warn(ID, unread("the token cannot read all mounts")).remedy(format!(
-            "{by_hand}, or add to the token's policy: {}",
-            grants.join(" ")
-        ));
+        return Finding::warn(ID, unread("the token cannot read all mounts"))
+            .steps(list_mounts())
+            .remedy(format!(
+                "Alternatively, add this to the token's policy: {}",
+                grants.join(" ")
+            ));
     }
     if let Some((namespace, why)) = backends.unavailable.first() {
         let why = format!("namespace {namespace} could not be read: {why}");
-        return Finding::warn(ID, unread(&why)).remedy(by_hand);
+        return Finding::warn(ID, unread(&why)).steps(list_mounts());
     }
     affected.unwrap_or_else(|| Finding::pass(ID, "no mount depends on a removed plugin"))
+}
+
+/// How to check the mounts manually.
+fn list_mounts() -> [NextStep; 2] {
+    [
+        NextStep::run(
+            "Check the auth methods in every OpenBao namespace",
+            Command::new("bao", "auth list"),
+        ),
+        NextStep::run(
+            "Check the secrets engines in every OpenBao namespace",
+            Command::new("bao", "secrets list"),
+        ),
+    ]
 }
 
 /// After the point of no return, a refusal would only leave the upgrade unfinished.
@@ -133,9 +152,18 @@ fn affected(
             "a plugin is provided for {}, but not in use yet",
             names(&provided)
         );
-        Finding::warn(ID, message).remedy(
-            "switch each mount to it with `bao auth tune` or `bao secrets tune` and \
-             -plugin-version=VERSION, then run `bao plugin reload`",
-        )
+        Finding::warn(ID, message)
+            .run(
+                "Switch each auth method to its plugin",
+                Command::new("bao", "auth tune -plugin-version=VERSION PATH"),
+            )
+            .run(
+                "Switch each secrets engine to its plugin",
+                Command::new("bao", "secrets tune -plugin-version=VERSION PATH"),
+            )
+            .run(
+                "Then reload each plugin",
+                Command::new("bao", "plugin reload -plugin NAME"),
+            )
     })
 }

@@ -1,11 +1,13 @@
 //! Checks of the raft cluster.
 
 use crate::{
-    decide::{downtime, in_the_way::give_vote, leadership, quorum},
+    decide::{downtime, in_the_way::promotion, leadership, quorum},
     model::{
         blocker::Blocker,
+        command::Command,
         finding::Finding,
         names::PodName,
+        next_step::NextStep,
         node::NodeView,
         observation::Observation,
         raft::{Membership, quorum as majority},
@@ -159,14 +161,16 @@ fn compare(id: &str, membership: &Membership, workload: &Workload) -> Finding {
     let demoted = missing
         .iter()
         .filter(|name| membership.peer(name).is_some());
-    let mut remedy: Vec<String> = demoted
-        .map(|pod| give_vote(pod, Some(membership)))
+    let mut remedy: Vec<NextStep> = demoted
+        .map(|pod| promotion(pod, Some(membership)))
         .collect();
     if remedy.is_empty() {
-        remedy.push("a removed peer looks healthy; see `bao operator raft list-peers`".to_owned());
+        remedy.push(NextStep::run(
+            "A server that was removed from Raft can still look healthy. To list the members",
+            Command::new("bao", "operator raft list-peers"),
+        ));
     }
-    Finding::fail(id, format!("pods that do not vote: {}", names.join(", ")))
-        .remedy(remedy.join("\n"))
+    Finding::fail(id, format!("pods that do not vote: {}", names.join(", "))).steps(remedy)
 }
 
 /// A voter that is no pod counts for the quorum and never answers again: no run
@@ -186,7 +190,7 @@ fn no_strangers(preflight: &Preflight<'_>) -> Finding {
             ID,
             format!("voters that are no pods: {}", strangers.join(", ")),
         )
-        .remedy(quorum::removals(membership, observed).join("; "))
+        .steps(quorum::removal_steps(membership, observed))
     })
 }
 

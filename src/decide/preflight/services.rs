@@ -14,7 +14,7 @@ use crate::{
     },
 };
 
-use super::Preflight;
+use super::{Preflight, print_role};
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     findings.push(selectors(preflight));
@@ -78,7 +78,7 @@ fn unread(preflight: &Preflight<'_>, why: &str) -> Finding {
                 "the run cannot verify that Services reach the leader: you cannot {permission}"
             ),
         )
-        .remedy("grant this permission; `baoctl rbac` prints the current Role"),
+        .steps([print_role(preflight)]),
         _ => Finding::unknown(CHECK, format!("the Services could not be read: {why}")),
     }
 }

@@ -1,6 +1,7 @@
 //! Whether the Raft data survives the replacement of each pod.
 
 use crate::model::{
+    command::Command,
     finding::Finding,
     server_config::{Server, ServerConfig},
     storage::Backing,
@@ -44,10 +45,14 @@ fn data_loss(server: &Server) -> Option<Finding> {
     let pod = &server.pod;
     if let Some(why) = server.running.as_ref().and_then(ephemeral) {
         let message = format!("{pod} {why}, so replacing the pod deletes its data");
-        return Some(Finding::fail(ID, message).remedy(
-            "do not delete or restart the pods. Save the data with `bao operator raft snapshot \
-             save FILE`, move the Raft path to a persistent volume, and restore the snapshot",
-        ));
+        return Some(
+            Finding::fail(ID, message)
+                .run(
+                    "Do not delete or restart the pods. First save the data",
+                    Command::new("bao", "operator raft snapshot save FILE"),
+                )
+                .remedy("Then move the Raft path to a persistent volume, and restore the snapshot"),
+        );
     }
     let next = &server.next;
     let running = server

@@ -5,7 +5,7 @@ use crate::{
         another_target, downtime, image_version, one_way_door, restore_path,
         versions::{is_one_way, known_bad, removed_storage, stops_before_the_door, vulnerable},
     },
-    model::{finding::Finding, version::Version, waiver::Waiver},
+    model::{finding::Finding, next_step::NextStep, version::Version, waiver::Waiver},
 };
 
 use super::{Preflight, config::judge_replaced, is_door_ahead, plugins, seal};
@@ -25,7 +25,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
             "version.no-downgrade",
             format!("a node of version {newest} leads or has led; {to} cannot lead again"),
         )
-        .remedy(beyond_the_door(preflight))
+        .steps(beyond_the_door(preflight))
     } else {
         Finding::pass(
             "version.no-downgrade",
@@ -78,7 +78,7 @@ fn downgrade(preflight: &Preflight<'_>) -> Finding {
     let (from, to) = (&run.from, &run.target.version);
     if !run.follows_template() || run.template_image.is_some() {
         return Finding::fail(ID, format!("{to} is older than {from}"))
-            .remedy(by_snapshot(preflight, to).join("\n"));
+            .steps(by_snapshot(preflight, to));
     }
     let message = format!(
         "the template has {to} and the pods run {from}, so any pod that restarts is downgraded"
@@ -136,27 +136,26 @@ fn one_way(preflight: &Preflight<'_>, from: &Version, to: &Version) -> Finding {
         Finding::warn(ID, format!("{what}; that is asked for by name"))
     } else {
         Finding::fail(ID, what).remedy(
-            "accept it with --accept-one-way, or type the answer where the upgrade asks at a terminal; \
+            "accept it with --accept-one-way, or type the answer where the upgrade asks at a \
+             terminal; \
              --yes is no answer to this",
         )
     }
 }
 
 /// Forward to what was given up, or by a snapshot.
-fn beyond_the_door(preflight: &Preflight<'_>) -> String {
+fn beyond_the_door(preflight: &Preflight<'_>) -> Vec<NextStep> {
     let run = preflight.run;
-    let cluster = &preflight.intent.cluster;
-    let on = format!("{} -n {}", cluster.name, cluster.namespace);
-    let forward = another_target::forward(run, &on, &run.resume_line(cluster));
-    let lines = forward.into_iter().chain(by_snapshot(preflight, &run.from));
-    lines.collect::<Vec<String>>().join("\n")
+    let mut steps = another_target::forward(run, &preflight.intent.cluster);
+    steps.extend(by_snapshot(preflight, &run.from));
+    steps
 }
 
 /// The data is not backward compatible: an older version gets that of a
 /// snapshot, or none.
-fn by_snapshot(preflight: &Preflight<'_>, older: &Version) -> Vec<String> {
+fn by_snapshot(preflight: &Preflight<'_>, older: &Version) -> Vec<NextStep> {
     let snapshot = preflight.run.snapshot.as_ref();
-    restore_path::steps(older, snapshot, &preflight.intent.cluster)
+    restore_path::next_steps(older, snapshot, &preflight.intent.cluster)
 }
 
 /// Whether a check is not waived by its id: it has a flag of its own, or there

@@ -3,6 +3,7 @@
 use crate::{
     decide::gates,
     model::{
+        command::Command,
         fact::Fact,
         finding::Finding,
         kube_node::KubeNode,
@@ -13,7 +14,7 @@ use crate::{
     },
 };
 
-use super::{Preflight, disruption_budget, judge};
+use super::{Preflight, disruption_budget, judge, print_role};
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let observed = &preflight.survey.observed;
@@ -192,7 +193,11 @@ fn revisions_clean(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
                 odd.join(", ")
             ),
         )
-        .remedy("let the present roll-out finish, or finish it with `baoctl resume --take-over`")
+        .remedy("Wait for the current rollout to finish")
+        .run(
+            "To finish it with baoctl instead",
+            Command::baoctl("resume", &preflight.intent.cluster).arg("--take-over"),
+        )
     }
 }
 
@@ -285,7 +290,7 @@ fn volumes(preflight: &Preflight<'_>) -> Finding {
             Some(reason) => Finding::fail(ID, format!("{message}; {reason}")),
             None => Finding::warn(ID, message),
         };
-        return finding.remedy("grant this permission; `baoctl rbac` prints the current Role");
+        return finding.steps([print_role(preflight)]);
     }
     judge(ID, "the volumes' claims", &survey.claims, |claims| {
         let wrong: Vec<String> = claims
