@@ -60,8 +60,8 @@ pub(super) fn all_found(findings: &[Finding], only: &[String]) -> Result<(), Err
         findings.iter().any(|one| is_asked_for(&one.id, id))
     };
     only.iter().find(|id| !is_there(id)).map_or(Ok(()), |id| {
-        let message = format!("--only: no check {id} is made of this kind of upgrade");
-        Err(Error::new(ExitCode::Usage, message).hint("say which kind with --strategy"))
+        let message = format!("--only: check {id} does not apply to this kind of upgrade");
+        Err(Error::new(ExitCode::Usage, message).hint("Select the kind of upgrade with --strategy"))
     })
 }
 
@@ -82,7 +82,7 @@ fn category(check: &str) -> &str {
 fn unknown(flag: &str, id: &str) -> Error {
     let error = Error::new(ExitCode::Usage, format!("{flag}: there is no check {id:?}"));
     let error = match nearest(id, all().map(|(check, _)| *check)) {
-        Some(check) => error.hint(format!("did you mean {check}?")),
+        Some(check) => error.hint(format!("Did you mean {check}?")),
         None => error,
     };
     let list = command::Command::new(command::Command::BAOCTL, "preflight --list-checks");
@@ -120,7 +120,7 @@ mod tests {
                 None
             );
             let wrong = refused(&format!("{line} --ignore-check raft.insync")).expect(line);
-            assert!(wrong.contains("did you mean raft.in-sync?"), "{wrong}");
+            assert!(wrong.contains("Did you mean raft.in-sync?"), "{wrong}");
             // A waiver of a whole category would waive more than anybody has read.
             assert!(refused(&format!("{line} --ignore-check raft")).is_some());
         }

@@ -42,7 +42,7 @@ pub(super) fn refusal(findings: &[Finding]) -> Option<Error> {
         }
         error = error.steps(steps);
     }
-    Some(error.hint("this command changed nothing"))
+    Some(error.hint("This command changed nothing"))
 }
 
 /// Whether any check warns.

@@ -19,7 +19,7 @@ pub(super) fn list(screen: Screen, cluster: Cluster) -> Result<ExitCode, Error> 
     let from: Version = running.parse().map_err(|error| {
         Error::new(
             ExitCode::Unreachable,
-            format!("the cluster's version {running:?} cannot be understood"),
+            format!("the cluster's version {running:?} is not a valid version"),
         )
         .because(error)
     })?;
@@ -36,13 +36,13 @@ fn target(from: &Version, version: Version) -> Target {
     let mut known: Vec<String> = refused.into_iter().map(str::to_owned).collect();
     if versions::is_one_way(from, &version) {
         known.push(format!(
-            "no way back once a node of {version} has led: needs --accept-one-way"
+            "irreversible once a {version} server becomes leader; requires --accept-one-way"
         ));
     }
     known.extend(versions::vulnerable(&version).map(str::to_owned));
     for (what, gone) in [
-        ("the seals ", versions::removed_seals(from, &version)),
-        ("the storage ", versions::removed_storage(from, &version)),
+        ("seal types ", versions::removed_seals(from, &version)),
+        ("storage type ", versions::removed_storage(from, &version)),
         ("", versions::removed_plugins(from, &version)),
     ] {
         if !gone.is_empty() {

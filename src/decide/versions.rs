@@ -52,12 +52,15 @@ pub fn known_bad(from: &Version, to: &Version) -> Option<&'static str> {
     let echo_broken = Version::new(2, 6, 0)..=Version::new(2, 6, 2);
     if from.line() < (2, 6) && echo_broken.contains(to) {
         return Some(
-            "a 2.6.0-2.6.2 standby under an older leader sends no echo, is never healthy and \
-             cannot forward (openbao#3899); go to 2.6.3 or newer",
+            "under an older leader, a 2.6.0-2.6.2 standby sends no echo heartbeats, never \
+             becomes healthy and cannot forward requests (openbao#3899); upgrade to 2.6.3 or \
+             newer instead",
         );
     }
     if *to == Version::new(2, 5, 0) {
-        return Some("2.5.0 does not auto-unseal with cloud KMS seals; go to 2.5.5 or newer");
+        return Some(
+            "2.5.0 does not auto-unseal with cloud KMS seals; upgrade to 2.5.5 or newer instead",
+        );
     }
     None
 }
@@ -140,8 +143,8 @@ pub(crate) fn removed_backends(
 #[must_use]
 pub fn vulnerable(to: &Version) -> Option<&'static str> {
     (*to < Version::new(2, 6, 3)).then_some(
-        "versions before 2.6.3 can be made to run an attacker's code (GHSA-j6wc-jpvg-xfxq); \
-         2.6.3 and 2.7.0 have that mended",
+        "versions before 2.6.3 have a code execution vulnerability (GHSA-j6wc-jpvg-xfxq), which \
+         is fixed in 2.6.3 and 2.7.0",
     )
 }
 

@@ -61,7 +61,7 @@ pub async fn survey<K: Kube, B: BaoNodes, C: Clock>(
     let config = async {
         match cluster {
             Some(cluster) => kube.config(cluster).await.into(),
-            None => Fact::Unknown("the resource was not seen".to_owned()),
+            None => Fact::Unknown("the cluster resource could not be read".to_owned()),
         }
     };
     let made = made(&observed, run);
@@ -204,7 +204,7 @@ async fn token<K: Kube, B: BaoNodes, C: Clock>(
     let login = ports.nodes.login(&leader, &paths).await;
     let idle_entry = match &login {
         // It is refused; nothing is written with it.
-        Ok(login) if login.is_root() => Fact::Unknown("it is a root token".to_owned()),
+        Ok(login) if login.is_root() => Fact::Unknown("the token is a root token".to_owned()),
         Ok(_) => match ports.nodes.touch(&leader).await {
             Ok(()) => Fact::Known(true),
             Err(PortError::Forbidden(_) | PortError::Invalid(_)) => Fact::Known(false),
@@ -218,7 +218,7 @@ async fn token<K: Kube, B: BaoNodes, C: Clock>(
             Err(PortError::Forbidden(_)) => Fact::Known(None),
             Err(error) => Fact::Unknown(error.to_string()),
         },
-        Ok(_) => Fact::Unknown("it is a root token".to_owned()),
+        Ok(_) => Fact::Unknown("the token is a root token".to_owned()),
         Err(error) => Fact::Unknown(error.to_string()),
     };
     let forwards = match idle_entry {

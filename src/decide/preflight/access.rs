@@ -8,7 +8,7 @@ use crate::model::{
     survey::{DryRun, Permission},
 };
 
-use super::{Preflight, deferred, judge, print_role, services, workload};
+use super::{Preflight, deferred, judge, print_policy, print_role, services, workload};
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let survey = preflight.survey;
@@ -24,10 +24,13 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
         }
         Fact::Known(skew) => Finding::warn(
             "kube.clock-skew",
-            format!("the API server's clock is {skew} s ahead of this one"),
+            format!("the API server's clock is {skew} s ahead of the local clock"),
         )
-        .remedy("set this machine's clock; baoctl's own waits do not depend on it"),
-        Fact::Unknown(why) => Finding::warn("kube.clock-skew", format!("not known: {why}")),
+        .remedy("Synchronize the local clock. baoctl's timeouts do not depend on it"),
+        Fact::Unknown(why) => Finding::warn(
+            "kube.clock-skew",
+            format!("the clock skew is unknown: {why}"),
+        ),
     });
     findings.push(permissions(preflight));
     findings.push(admission(preflight));
@@ -42,18 +45,23 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
         }
         return;
     }
-    findings.push(judge("auth.login", "the login", &survey.login, |login| {
-        Finding::pass("auth.login", format!("{}, {} s", login.source, login.ttl_s))
-    }));
+    findings.push(login(preflight));
     findings.push(judge(
         "auth.not-root",
         "the token",
         &survey.login,
         |login| {
             if login.is_root() {
-                Finding::fail("auth.not-root", "the token given is a root token").remedy(
-                    "give a token of a role that may step down and read autopilot state, or none",
+                Finding::fail(
+                    "auth.not-root",
+                    "the token is a root token, which baoctl never \
+                 uses",
                 )
+                .remedy(
+                    "Use a token that can step down the leader and read the autopilot state, or \
+                     omit the token so that baoctl logs in itself",
+                )
+                .steps([print_policy()])
             } else {
                 Finding::pass("auth.not-root", login.policies.join(", "))
             }
@@ -63,14 +71,24 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     findings.push(idle_entry(preflight));
 }
 
+fn login(preflight: &Preflight<'_>) -> Finding {
+    const ID: &str = "auth.login";
+    match &preflight.survey.login {
+        Fact::Known(login) => Finding::pass(ID, format!("{}, TTL {} s", login.source, login.ttl_s)),
+        Fact::Unknown(why) => {
+            Finding::unknown(ID, format!("baoctl cannot log in to OpenBao: {why}"))
+        }
+    }
+}
+
 /// On a cluster without clients nothing else shows that a restarted node is sent
 /// entries: a run would wait for its first pod until it halts.
 fn idle_entry(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = "auth.idle-entry";
-    let what = "whether an entry that changes nothing can be committed";
+    let what = "the result of the no-op write";
     judge(ID, what, &preflight.survey.idle_entry, |can| {
         if *can {
-            return Finding::pass(ID, "an entry that changes nothing can be committed");
+            return Finding::pass(ID, "the token can commit a no-op Raft entry");
         }
         // Its pods have come back so far: it goes on.
         let finding = if preflight.resuming {
@@ -80,12 +98,12 @@ fn idle_entry(preflight: &Preflight<'_>) -> Finding {
         };
         finding(
             ID,
-            "the token can neither renew itself nor wrap, so nothing shows on a cluster without \
-             clients whether a restarted node follows",
+            "the token can neither renew itself nor wrap a response, so on an idle cluster \
+             baoctl cannot verify that a restarted server replicates",
         )
         .remedy(format!(
-            "add to the policy of the role baoctl logs in with: {}; where clients write all the \
-                 time, --ignore-check auth.idle-entry will do",
+            "Add this to the policy of the role that baoctl logs in with: {}\nIf clients write \
+             continuously, you can pass --ignore-check auth.idle-entry instead",
             line("sys/wrapping/wrap")
         ))
     })
@@ -110,7 +128,7 @@ fn permissions(preflight: &Preflight<'_>) -> Finding {
         .iter()
         .any(|it| !workload::is_optional(preflight, it) && !services::is_optional(preflight, it))
     {
-        return Finding::fail(ID, format!("not allowed: {}", list(&missing)))
+        return Finding::fail(ID, format!("missing permissions: {}", list(&missing)))
             .steps([print_role(preflight)]);
     }
     let unknown: Vec<&Permission> = answers
@@ -119,14 +137,20 @@ fn permissions(preflight: &Preflight<'_>) -> Finding {
         .map(|(permission, _)| permission)
         .collect();
     if !unknown.is_empty() || answers.is_empty() {
-        return Finding::unknown(ID, format!("could not be reviewed: {}", list(&unknown)));
+        return Finding::unknown(
+            ID,
+            format!("the permissions could not be checked: {}", list(&unknown)),
+        );
     }
     if !missing.is_empty() {
-        return Finding::warn(ID, format!("not allowed: {}", list(&missing)))
+        return Finding::warn(ID, format!("missing permissions: {}", list(&missing)))
             .remedy("The upgrade can run without these permissions")
             .steps([print_role(preflight)]);
     }
-    Finding::pass(ID, format!("{} verbs allowed", answers.len()))
+    Finding::pass(
+        ID,
+        format!("all {} required permissions are granted", answers.len()),
+    )
 }
 
 fn admission(preflight: &Preflight<'_>) -> Finding {
@@ -171,14 +195,20 @@ fn admission(preflight: &Preflight<'_>) -> Finding {
         } else {
             format!(" by {}", policies.join(", "))
         };
-        let mut finding = Finding::fail(ID, format!("denied{named}: {}", trouble.join("; ")));
+        let mut finding = Finding::fail(
+            ID,
+            format!("the dry run was denied{named}: {}", trouble.join("; ")),
+        );
         if !policies.is_empty() {
             finding = finding.remedy(ways_through(preflight));
         }
         return finding;
     }
     if !untried.is_empty() || preflight.survey.dry_runs.is_empty() {
-        return Finding::unknown(ID, format!("could not be tried: {}", untried.join("; ")));
+        return Finding::unknown(
+            ID,
+            format!("the dry run could not be performed: {}", untried.join("; ")),
+        );
     }
     Finding::pass(
         ID,
@@ -195,22 +225,20 @@ fn ways_through(preflight: &Preflight<'_>) -> String {
     let mut ways = Vec::new();
     if !preflight.as_operator {
         ways.push(
-            "--as-operator sends only the locked writes as the operator's ServiceAccount (needs \
-             the \
-             verb impersonate on that one serviceaccount)"
+            "Pass --as-operator to send only the locked writes as the operator's ServiceAccount. \
+             This requires the impersonate verb on that ServiceAccount"
                 .to_owned(),
         );
     }
     if !preflight.maintenance {
         ways.push(
-            "--maintenance-override puts openbao.org/maintenance=true into the same writes \
-             (needs group \
-             system:masters, or where the policy honours it the verb maintenance on this \
-             openbaocluster)"
+            "Pass --maintenance-override to add openbao.org/maintenance=true to the locked \
+             writes. This requires the group system:masters or, if the policy supports it, the \
+             maintenance verb on this OpenBaoCluster"
                 .to_owned(),
         );
     }
-    ways.join("; or ")
+    ways.join("\n")
 }
 
 fn capabilities(preflight: &Preflight<'_>) -> Finding {
@@ -246,13 +274,16 @@ fn capabilities(preflight: &Preflight<'_>) -> Finding {
                 .map(|need| line(need.path))
                 .collect();
             if missing.is_empty() {
-                Finding::pass(ID, "step-down and membership")
+                Finding::pass(ID, "the token has the required capabilities")
             } else {
                 Finding::fail(
                     ID,
-                    format!("the role's policy lacks: {}", missing.join(" ")),
+                    format!(
+                        "the token's policy is missing these rules: {}",
+                        missing.join(" ")
+                    ),
                 )
-                .remedy("add these lines to the policy of the role baoctl logs in with")
+                .remedy("Add these rules to the policy of the role that baoctl logs in with")
             }
         },
     )

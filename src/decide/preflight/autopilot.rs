@@ -31,15 +31,20 @@ fn health(preflight: &Preflight<'_>) -> Finding {
             let why = if lost.is_empty() {
                 "baoctl checks each server itself".to_owned()
             } else {
-                format!("no pod answers as {}", lost.join(", "))
+                format!("no pod matches Raft voter {}", lost.join(", "))
             };
             Finding::warn(
                 ID,
-                format!("says unhealthy, failure tolerance {tolerance}; {why}"),
+                format!(
+                    "autopilot reports that the cluster is unhealthy, with failure tolerance \
+                     {tolerance}; {why}"
+                ),
             )
         }
-        Fact::Known(None) => Finding::skipped(ID, "its state may not be read"),
-        Fact::Unknown(why) => Finding::warn(ID, format!("not known: {why}")),
+        Fact::Known(None) => Finding::skipped(ID, "the token cannot read the autopilot state"),
+        Fact::Unknown(why) => {
+            Finding::warn(ID, format!("the autopilot state could not be read: {why}"))
+        }
     }
 }
 
@@ -55,15 +60,18 @@ fn non_voter_list(preflight: &Preflight<'_>) -> Finding {
     let (members, autopilot) = match (&survey.observed.membership, &survey.autopilot) {
         (Fact::Known(members), Fact::Known(Some(autopilot))) => (members, autopilot),
         (_, Fact::Known(None)) => {
-            return Finding::skipped(ID, "autopilot's state may not be read");
+            return Finding::skipped(ID, "the token cannot read the autopilot state");
         }
         (Fact::Unknown(why), _) | (_, Fact::Unknown(why)) => {
-            return Finding::unknown(ID, format!("not known: {why}"));
+            return Finding::unknown(
+                ID,
+                format!("the list of non-voters could not be read: {why}"),
+            );
         }
     };
     // A run of this kind puts ids on the list, and takes them off.
     if preflight.run.blue_green.is_some() && preflight.resuming {
-        return Finding::skipped(ID, "an unfinished upgrade changes votes");
+        return Finding::skipped(ID, "the unfinished upgrade is changing the voters");
     }
     let listed = &autopilot.non_voters;
     let losing: Vec<&str> = members
@@ -73,8 +81,14 @@ fn non_voter_list(preflight: &Preflight<'_>) -> Finding {
         .collect();
     if !losing.is_empty() {
         let pods = losing.iter().map(|id| PodName((*id).to_owned()));
-        return Finding::fail(ID, format!("{} will lose its vote", losing.join(", ")))
-            .steps(pods.map(|pod| promotion(&pod, Some(members))));
+        return Finding::fail(
+            ID,
+            format!(
+                "these voters were demoted and will become non-voters: {}",
+                losing.join(", ")
+            ),
+        )
+        .steps(pods.map(|pod| promotion(&pod, Some(members))));
     }
     let gone: Vec<&str> = listed
         .iter()
@@ -82,11 +96,14 @@ fn non_voter_list(preflight: &Preflight<'_>) -> Finding {
         .filter(|id| !members.peers.iter().any(|peer| peer.id == *id))
         .collect();
     if gone.is_empty() {
-        return Finding::pass(ID, format!("{} members have no vote", listed.len()));
+        return Finding::pass(ID, format!("permanent non-voters: {}", listed.len()));
     }
     Finding::warn(
         ID,
-        format!("on the list, and no members: {}", gone.join(", ")),
+        format!(
+            "these IDs are listed as permanent non-voters but are not Raft members: {}",
+            gone.join(", ")
+        ),
     )
-    .remedy("a server of that name will join without a vote until it is promoted")
+    .remedy("A server that joins with one of these IDs stays a non-voter until you promote it")
 }

@@ -31,11 +31,14 @@ fn in_progress(preflight: &Preflight<'_>) -> Finding {
     let jobs = &preflight.survey.observed.active_jobs;
     judge(ID, "the operator's Jobs", jobs, |jobs| {
         if jobs.is_empty() {
-            Finding::pass(ID, "no Job of the operator's runs")
+            Finding::pass(ID, "no operator Job is running")
         } else {
             Finding::warn(
                 ID,
-                format!("{} runs; the run waits for it", jobs.join(", ")),
+                format!(
+                    "the run waits for these operator Jobs to finish: {}",
+                    jobs.join(", ")
+                ),
             )
         }
     })
@@ -58,26 +61,28 @@ fn snapshot(preflight: &Preflight<'_>) -> Finding {
     if let Some(record) = &preflight.run.snapshot {
         return Finding::pass(
             ID,
-            format!("taken: {} at index {}", record.file, record.index),
+            format!("already saved to {} at index {}", record.file, record.index),
         );
     }
     // Its file is not taken from the record: that is for whoever resumes to say.
     let begun_with = preflight.run.snapshot_wanted.is_some();
     let demand = if demanded {
-        "spec.upgrade.preUpgradeSnapshot demands a snapshot"
+        "spec.upgrade.preUpgradeSnapshot requires a snapshot"
     } else if begun_with {
-        "the run was begun with a snapshot, which was not taken yet"
+        "the run was started with --snapshot and has not taken the snapshot yet"
     } else {
-        "restoring a snapshot is the only way back through a one-way door"
+        "this upgrade is irreversible, so you can undo it only by restoring a snapshot"
     };
     match &preflight.intent.snapshot {
-        Some(file) => Finding::pass(ID, format!("to {}", file.display())),
+        Some(file) => Finding::pass(ID, format!("will be saved to {}", file.display())),
         None if !demanded && !begun_with && !is_door_ahead(preflight) => {
-            Finding::new(ID, Verdict::Skipped, "not asked for")
+            Finding::new(ID, Verdict::Skipped, "no snapshot was requested")
         }
         None if waived => Finding::new(ID, Verdict::Ignored, format!("{demand}; waived")),
-        None => Finding::fail(ID, demand)
-            .remedy("say where with --snapshot FILE, or --allow-no-snapshot"),
+        None => Finding::fail(ID, demand).remedy(
+            "Pass --snapshot FILE to take a snapshot, or --allow-no-snapshot to upgrade \
+             without one",
+        ),
     }
 }
 
@@ -85,12 +90,12 @@ fn recent(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = "backup.recent";
     let taken = preflight.run.snapshot.is_some() || preflight.intent.snapshot.is_some();
     let cluster = &preflight.survey.observed.cluster;
-    judge(ID, "the resource", cluster, |cluster| {
+    judge(ID, "the cluster resource", cluster, |cluster| {
         let finding = last_backup(preflight, cluster);
         if taken && finding.verdict == Verdict::Warn {
             return Finding::pass(
                 ID,
-                format!("{}; the run takes a snapshot of its own", finding.message),
+                format!("{}; the run takes its own snapshot", finding.message),
             );
         }
         finding
@@ -99,18 +104,18 @@ fn recent(preflight: &Preflight<'_>) -> Finding {
 
 fn last_backup(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     const ID: &str = "backup.recent";
-    const REMEDY: &str = "--snapshot FILE takes one before the first change";
+    const REMEDY: &str = "Pass --snapshot FILE to take a snapshot before the first change";
     let Some(schedule) = &cluster.spec.backup_schedule else {
         return Finding::skipped(ID, "the operator takes no backups of this cluster");
     };
     let Some(backup) = &cluster.status.backup else {
-        let message = format!("none was ever taken; scheduled: {schedule}");
+        let message = format!("the operator has not taken a backup yet (schedule: {schedule})");
         return Finding::warn(ID, message).remedy(REMEDY);
     };
     let hours = backup.hours(preflight.survey.observed.at);
-    let message = format!("the last is of {} ({hours} h ago)", backup.at);
+    let message = format!("the last backup was taken at {} ({hours} h ago)", backup.at);
     if backup.failures > 0 {
-        let failed = backup.failed.as_deref().unwrap_or("no reason is given");
+        let failed = backup.failed.as_deref().unwrap_or("no reason was reported");
         let message = format!(
             "{message}, and {} have failed since: {failed}",
             backup.failures
@@ -134,29 +139,30 @@ fn space(preflight: &Preflight<'_>) -> Finding {
         Fact::Known(Some(free)) => *free,
         Fact::Known(None) => return Finding::skipped(ID, "no snapshot is taken"),
         Fact::Unknown(why) => {
-            return Finding::unknown(ID, format!("the space left could not be read: {why}"));
+            return Finding::unknown(ID, format!("the free disk space could not be read: {why}"));
         }
     };
     let mib = |bytes: u64| bytes / (1024 * 1024);
     let Some(needed) = needed else {
         let message = format!(
-            "{} MiB free; how large the snapshot will be is not known",
+            "{} MiB is free, and the size of the snapshot is unknown",
             mib(free)
         );
         return if mib(free) < SMALL_MIB {
-            Finding::warn(ID, message).remedy("give --snapshot a file on a larger disk")
+            Finding::warn(ID, message)
+                .remedy("Pass --snapshot a path on a disk with more free space")
         } else {
             Finding::pass(ID, message)
         };
     };
     let message = format!(
-        "{} MiB free, the last backup has {} MiB",
+        "{} MiB is free, and the last backup was {} MiB",
         mib(free),
         mib(needed)
     );
     // What has been written since comes on top.
     if free < needed.saturating_add(needed / 4) {
-        Finding::fail(ID, message).remedy("give --snapshot a file on a larger disk")
+        Finding::fail(ID, message).remedy("Pass --snapshot a path on a disk with more free space")
     } else {
         Finding::pass(ID, message)
     }

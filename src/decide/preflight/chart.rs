@@ -14,12 +14,15 @@ use super::{Preflight, judge};
 pub const CHECKS: &[(&str, &str)] = &[
     (
         "chart.strategy",
-        "the StatefulSet leaves it to others which pod goes when",
+        "the StatefulSet uses the OnDelete update strategy",
     ),
-    ("chart.owner", "who writes the template is known"),
+    (
+        "chart.owner",
+        "the tool that manages the pod template is known",
+    ),
     (
         "chart.behind",
-        "no pod has been made from the new template yet",
+        "no pod has been created from the new template yet",
     ),
 ];
 
@@ -47,7 +50,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     for finding in findings.iter_mut() {
         if OF_THE_OPERATOR.contains(&finding.id.as_str()) {
             let id = finding.id.clone();
-            *finding = Finding::skipped(&id, "no operator looks after this cluster");
+            *finding = Finding::skipped(&id, "this cluster is not managed by the operator");
         }
     }
     let observed = &preflight.survey.observed;
@@ -72,7 +75,7 @@ fn strategy(_: &Preflight<'_>, set: &Workload) -> Finding {
         UpdateStrategy::OnDelete => Finding::pass(ID, "OnDelete"),
         other @ UpdateStrategy::RollingUpdate { .. } => {
             Finding::fail(ID, format!("updateStrategy is {other}"))
-                .remedy("set server.updateStrategyType to OnDelete, which is the chart's default")
+                .remedy("Set server.updateStrategyType to OnDelete, which is the chart's default")
         }
     }
 }
@@ -85,8 +88,11 @@ fn owner(preflight: &Preflight<'_>, chart: Option<&Chart>) -> Finding {
     }
     match owner {
         Some(owner) => Finding::pass(ID, owner.to_string()),
-        None => Finding::warn(ID, "nobody has left a mark on the template")
-            .remedy("whoever changes it while the run is at work stops the run"),
+        None => Finding::warn(
+            ID,
+            "baoctl cannot determine which tool manages the pod template",
+        )
+        .remedy("Do not change the template during the upgrade, because that halts the run"),
     }
 }
 
@@ -95,15 +101,16 @@ fn owner(preflight: &Preflight<'_>, chart: Option<&Chart>) -> Finding {
 fn not_overruled(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Finding {
     const ID: &str = "chart.owner";
     let Some(owner) = owner else {
-        return Finding::pass(ID, "nobody but whoever types --set-image");
+        return Finding::pass(ID, "no other tool manages the pod template");
     };
     let image = &preflight.run.target.image;
     Finding::fail(
         ID,
-        format!("{owner} writes the template, and --set-image goes past it"),
+        format!("{owner} manages the pod template, and --set-image would bypass it"),
     )
     .remedy(format!(
-        "change the image there and leave out --set-image; or add --ignore-check {ID}, and {}",
+        "Change the image there and omit --set-image. Alternatively, pass --ignore-check {ID} \
+         and {}",
         owner.values_to_change(image)
     ))
 }
@@ -115,7 +122,7 @@ fn behind(preflight: &Preflight<'_>, set: &Workload) -> Finding {
     if preflight.run.template_image == Some(TemplateImage::Pending) {
         return Finding::pass(
             ID,
-            "all of them will be: the run changes the template first",
+            "the run changes the template first, then replaces every pod",
         );
     }
     if preflight.run.is_restart() {
@@ -124,7 +131,11 @@ fn behind(preflight: &Preflight<'_>, set: &Workload) -> Finding {
     let is_new = |pod: &&Pod| pod.revision == set.update_revision;
     let new: Vec<&Pod> = set.pods.iter().filter(is_new).collect();
     let node = |pod: &Pod| preflight.survey.observed.node(&pod.pod.name);
-    let behind = format!("{} of {} pods", set.pods.len() - new.len(), set.replicas);
+    let behind = format!(
+        "{} of {} pods need to be replaced",
+        set.pods.len() - new.len(),
+        set.replicas
+    );
     let names = |pods: &[&Pod]| {
         let names: Vec<&str> = pods.iter().map(|pod| pod.pod.name.as_str()).collect();
         names.join(", ")
@@ -136,9 +147,18 @@ fn behind(preflight: &Preflight<'_>, set: &Workload) -> Finding {
         _ if new.is_empty() || preflight.resuming => Finding::pass(ID, behind),
         Some(leader) => Finding::warn(
             ID,
-            format!("{behind}; {} is new already, and leads", leader.pod.name),
+            format!(
+                "{behind}; {} already runs the new template and is the leader",
+                leader.pod.name
+            ),
         ),
-        None => Finding::warn(ID, format!("{behind}; new already: {}", names(&new))),
+        None => Finding::warn(
+            ID,
+            format!(
+                "{behind}; these already run the new template: {}",
+                names(&new)
+            ),
+        ),
     }
 }
 

@@ -26,13 +26,13 @@ fn take_over(cluster: &Cluster) -> [NextStep; 2] {
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let fact = &preflight.survey.observed.cluster;
     let mut ask = |id: &str, question: fn(&Preflight<'_>, &Cluster) -> Finding| {
-        findings.push(judge(id, "the resource", fact, |cluster| {
+        findings.push(judge(id, "the cluster resource", fact, |cluster| {
             question(preflight, cluster)
         }));
     };
     ask("cluster.exists", |_, cluster| {
         if cluster.deleting {
-            Finding::fail("cluster.exists", "the resource is being deleted")
+            Finding::fail("cluster.exists", "the cluster is being deleted")
         } else {
             Finding::pass("cluster.exists", cluster.reference.to_string())
         }
@@ -49,11 +49,11 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
             // Somebody has cleared the status, and a paused operator writes none.
             Finding::warn(
                 "cluster.initialized",
-                "status.initialized is not true, and the servers say that they are",
+                "status.initialized is not true, but the servers report that they are initialized",
             )
         } else {
             Finding::fail("cluster.initialized", "status.initialized is not true")
-                .remedy("let the operator initialize the cluster first")
+                .remedy("Wait for the operator to initialize the cluster")
         }
     });
     ask("cluster.profile-set", |_, cluster| {
@@ -61,9 +61,9 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
             Some(profile) => Finding::pass("cluster.profile-set", profile),
             None => Finding::fail(
                 "cluster.profile-set",
-                "spec.profile is empty: the operator does nothing",
+                "spec.profile is empty, so the operator does not reconcile the cluster",
             )
-            .remedy("set spec.profile to Hardened or Development"),
+            .remedy("Set spec.profile to Hardened or Development"),
         }
     });
     ask("cluster.strategy", strategy);
@@ -75,13 +75,13 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
                 "cluster.break-glass",
                 "the operator is in break-glass mode, and stays in it after this run",
             )
-            .remedy("when the run has finished, set spec.breakGlassAck")
+            .remedy("After the run has finished, set spec.breakGlassAck")
         } else if cluster.status.break_glass {
             Finding::fail(
                 "cluster.break-glass",
-                "the operator is in break-glass mode and waits for a person",
+                "the operator is in break-glass mode and requires manual recovery",
             )
-            .remedy("follow status.breakGlass.steps, then set spec.breakGlassAck")
+            .remedy("Follow status.breakGlass.steps, then set spec.breakGlassAck")
         } else {
             Finding::pass("cluster.break-glass", "not active")
         }
@@ -92,10 +92,10 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
         if cluster.spec.paused == Some(true) && !preflight.resuming && !told {
             Finding::warn(
                 "cluster.not-paused-by-other",
-                "spec.paused is true already; it stays true afterwards",
+                "spec.paused is already true, and stays true after the run",
             )
         } else {
-            Finding::pass("cluster.not-paused-by-other", "not paused by another")
+            Finding::pass("cluster.not-paused-by-other", "not paused outside baoctl")
         }
     });
     ask("cluster.gitops-owner", gitops_owner);
@@ -153,13 +153,13 @@ fn gitops_owner(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
 fn paused_by(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     const ID: &str = "cluster.paused-by";
     match &cluster.pause_requested {
-        None => Finding::pass(ID, "nobody asked for a pause"),
+        None => Finding::pass(ID, "no pause was requested"),
         Some(request) if request.is_for(preflight.invoker.user, preflight.intent.end_pause) => {
             Finding::warn(ID, format!("paused by {request}; the run ends that pause"))
         }
         Some(request) => Finding::fail(ID, format!("paused by {request}")).remedy(
-            "wait until they have resumed it; --end-pause takes the pause over, and the run ends \
-             it",
+            "Wait for that user to resume the cluster, or pass --end-pause to let this run take \
+             over the pause and end it",
         ),
     }
 }
@@ -176,8 +176,9 @@ fn strategy(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
         );
     }
     if coloured && !cluster.spec.blue_green {
-        return Finding::fail(ID, "spec.upgrade.strategy is not BlueGreen any more")
-            .remedy("there is no way from one strategy to the other: put it back");
+        return Finding::fail(ID, "spec.upgrade.strategy is no longer BlueGreen").remedy(
+            "Set spec.upgrade.strategy back to BlueGreen. An upgrade cannot switch strategies",
+        );
     }
     let wanted = if cluster.spec.blue_green {
         "BlueGreen"
@@ -189,9 +190,9 @@ fn strategy(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
         Some(accepted) if accepted == wanted => Finding::pass(ID, wanted),
         Some(other) => Finding::fail(
             ID,
-            format!("spec says {wanted}, the operator has accepted {other}"),
+            format!("spec.upgrade.strategy is {wanted}, but the operator has accepted {other}"),
         )
-        .remedy("wait until the operator accepts the change of strategy"),
+        .remedy("Wait for the operator to accept the new strategy"),
     }
 }
 
@@ -202,13 +203,17 @@ fn operation_lock(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
         Some(lock) if lock.holder == preflight.run.holder() || lock.is_baoctl() => {
             Finding::pass(ID, format!("held by {}", lock.holder))
         }
-        Some(lock) if preflight.intent.take_over && lock.may_be_taken_over() => {
-            Finding::warn(ID, format!("held by {}, will be taken over", lock.holder))
-        }
+        Some(lock) if preflight.intent.take_over && lock.may_be_taken_over() => Finding::warn(
+            ID,
+            format!(
+                "the operation lock is held by {}; the run takes it over",
+                lock.holder
+            ),
+        ),
         Some(lock) => Finding::fail(
             ID,
             format!(
-                "held by {} for {}{}",
+                "the operation lock is held by {} for {}{}",
                 lock.holder,
                 lock.operation,
                 lock.message
@@ -253,7 +258,10 @@ fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
         .and_then(|status| status.phase.as_ref());
     let ours = preflight.resuming && preflight.run.blue_green.is_some();
     if let Some(phase) = blue_green.filter(|_| ours) {
-        return Finding::pass(ID, format!("phase {phase}, to be finished"));
+        return Finding::pass(
+            ID,
+            format!("the run continues the upgrade from phase {phase}"),
+        );
     }
     if let Some(phase) = blue_green {
         let message = format!("the operator's blue/green upgrade is in phase {phase}");
@@ -264,14 +272,15 @@ fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
         Some(upgrade) if preflight.resuming || preflight.intent.take_over => Finding::pass(
             ID,
             format!(
-                "{} to {}, to be finished",
+                "the run continues the upgrade from {} to {}",
                 upgrade.from_version, upgrade.target_version
             ),
         ),
         Some(upgrade) => Finding::fail(
             ID,
             format!(
-                "{} to {} was begun by the operator and is not finished (partition {})",
+                "the operator started an upgrade from {} to {} and has not finished it \
+                 (partition {})",
                 upgrade.from_version, upgrade.target_version, upgrade.current_partition
             ),
         )
@@ -282,13 +291,16 @@ fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
 fn lease(preflight: &Preflight<'_>) -> Finding {
     judge(
         "cluster.lease",
-        "the lease",
+        "the Lease",
         &preflight.survey.lease_holder,
         |holder| match holder {
             None => Finding::pass("cluster.lease", "free"),
             // Whether its holder is alive is decided by watching it, when the run
             // starts.
-            Some(holder) => Finding::warn("cluster.lease", format!("last held by {holder}")),
+            Some(holder) => Finding::warn(
+                "cluster.lease",
+                format!("the Lease was last held by {holder}"),
+            ),
         },
     )
 }

@@ -10,21 +10,21 @@ use super::{Preflight, judge, room};
 pub const CHECKS: &[(&str, &str)] = &[
     (
         "colours.blue",
-        "the voters are the pods of the colour that serves",
+        "the voters belong to the blue or green StatefulSet of this run",
     ),
     (
         "colours.volumes",
-        "no volumes of green's name lie there from before",
+        "no green volumes are left over from an earlier attempt",
     ),
-    ("colours.room", "the namespace's quotas have room for green"),
+    (
+        "colours.room",
+        "the namespace's quotas allow the green pods",
+    ),
     (
         "colours.certificate",
-        "the servers' certificate has names for green's pods",
+        "the server certificate covers the names of the green pods",
     ),
-    (
-        "colours.hook",
-        "the hook that runs before promotion can be run",
-    ),
+    ("colours.hook", "the pre-promotion hook can run"),
 ];
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
@@ -52,10 +52,13 @@ fn blue(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
                 .find(|revision| revision.statefulset(name) == voters.name)
         });
         match named {
-            Some(revision) => Finding::pass(ID, format!("{revision} serves")),
+            Some(revision) => Finding::pass(ID, format!("revision {revision} is serving")),
             None => Finding::fail(
                 ID,
-                format!("{} is of neither colour of the run", voters.name),
+                format!(
+                    "{} is neither the blue nor the green StatefulSet of this run",
+                    voters.name
+                ),
             ),
         }
     })
@@ -65,9 +68,9 @@ fn hook(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
     const ID: &str = "colours.hook";
     let observed = &preflight.survey.observed;
     if preflight.run.abandoned.is_some() {
-        return Finding::skipped(ID, "none runs on the way back");
+        return Finding::skipped(ID, "the hook does not run during an abort or rollback");
     }
-    judge(ID, "the resource", &observed.cluster, |cluster| {
+    judge(ID, "the cluster resource", &observed.cluster, |cluster| {
         let Some(hook) = &cluster.spec.blue_green_spec.pre_promotion_hook else {
             return Finding::pass(ID, "none");
         };
@@ -79,7 +82,10 @@ fn hook(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
             Some(job) if !job.is_of(&preflight.run.id) && !preflight.run.took_over => {
                 Finding::fail(
                     ID,
-                    format!("the Job {} is there and not of this run", job.name),
+                    format!(
+                        "Job {} already exists and does not belong to this run",
+                        job.name
+                    ),
                 )
                 .run(
                     "If the Job is no longer needed, delete it",
@@ -89,7 +95,8 @@ fn hook(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
             _ => Finding::pass(
                 ID,
                 format!(
-                    "{} runs as a Job before green gets votes, for {} s at most",
+                    "{} runs as a Job before the green servers are promoted, with a timeout of \
+                     {} s",
                     hook.image,
                     hook.timeout.as_secs()
                 ),
@@ -103,7 +110,7 @@ fn certificate(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = "colours.certificate";
     let cluster = preflight.survey.observed.cluster.known();
     if cluster.is_some_and(|cluster| cluster.spec.plain_http) {
-        return Finding::pass(ID, "the servers have no TLS");
+        return Finding::pass(ID, "the servers do not use TLS");
     }
     judge(
         ID,
@@ -112,12 +119,20 @@ fn certificate(preflight: &Preflight<'_>) -> Finding {
         |certificate| {
             let names: Vec<&str> = certificate.not_for.iter().map(PodName::as_str).collect();
             if names.is_empty() {
-                return Finding::pass(ID, "it has names for green's pods");
+                return Finding::pass(ID, "the certificate covers the green pods");
             }
-            Finding::fail(ID, format!("it has no name for {}", names.join(", "))).remedy(
-                "neither baoctl nor the other servers would believe them: add a wildcard for the \
-                 headless Service, or each of these names with its Service and namespace \
-                 (spec.tls.extraSANs where the operator makes the certificate)",
+            Finding::fail(
+                ID,
+                format!(
+                    "the server certificate does not cover \
+             {}",
+                    names.join(", ")
+                ),
+            )
+            .remedy(
+                "Neither baoctl nor the other servers would trust these pods. Add a wildcard for \
+                 the headless Service to the certificate, or add each name with its Service and \
+                 namespace (in spec.tls.extraSANs if the operator issues the certificate)",
             )
         },
     )
@@ -126,12 +141,14 @@ fn certificate(preflight: &Preflight<'_>) -> Finding {
 fn volumes(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
     const ID: &str = "colours.volumes";
     if preflight.resuming {
-        return Finding::skipped(ID, "green's volumes are the run's own by now");
+        return Finding::skipped(ID, "the green volumes belong to this run");
     }
     let parts = match &preflight.survey.observed.colour_parts {
         Fact::Known(Some(parts)) => parts,
-        Fact::Known(None) => return Finding::unknown(ID, "green's volumes were not read"),
-        Fact::Unknown(why) => return Finding::unknown(ID, format!("green's volumes: {why}")),
+        Fact::Known(None) => return Finding::unknown(ID, "the green volumes were not read"),
+        Fact::Unknown(why) => {
+            return Finding::unknown(ID, format!("the green volumes could not be read: {why}"));
+        }
     };
     let names: Vec<&str> = parts
         .green_volumes
@@ -141,12 +158,15 @@ fn volumes(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
     if names.is_empty() {
         return Finding::pass(ID, "none");
     }
-    let found = format!("{} lie there from an earlier try", names.join(", "));
+    let found = format!(
+        "these volumes are left over from an earlier attempt: {}",
+        names.join(", ")
+    );
     if run.delete_leftover_volumes {
-        return Finding::warn(ID, format!("{found}; they are deleted"));
+        return Finding::warn(ID, format!("{found}; the run deletes them"));
     }
     Finding::fail(ID, found).remedy(
-        "a node on an old volume looks sound and never joins; --delete-leftover-volumes deletes \
-         them with what is on them",
+        "A server on an old volume looks healthy but never joins the cluster. Pass \
+         --delete-leftover-volumes to delete these volumes and their data",
     )
 }

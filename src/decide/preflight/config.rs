@@ -54,11 +54,12 @@ pub(super) fn unverified(preflight: &Preflight<'_>, id: &str, what: &str, gap: &
     let message = format!("cannot verify {what}: {gap}");
     let is_tolerated = matches!(gap, Gap::Inaccessible(_)) || preflight.run.abandoned.is_some();
     if is_tolerated && !downtime::is_unavoidable(preflight.run) {
-        return Finding::warn(id, message)
-            .remedy("check it yourself. The run halts at the first new pod if it is wrong");
+        return Finding::warn(id, message).remedy(
+            "Check the setting yourself. If it is wrong, the run halts at the first new pod",
+        );
     }
     Finding::unknown(id, message).remedy(format!(
-        "make the configuration readable, or check it yourself and pass --ignore-check {id}"
+        "Make the configuration readable, or check it yourself and pass --ignore-check {id}"
     ))
 }
 

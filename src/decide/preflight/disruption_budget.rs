@@ -14,13 +14,19 @@ const ID: &str = "workload.disruption-budget";
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     match &preflight.survey.observed.disruptions_allowed {
-        Fact::Unknown(why) => Finding::unknown(ID, format!("the budget could not be read: {why}")),
+        Fact::Unknown(why) => Finding::unknown(
+            ID,
+            format!("the PodDisruptionBudget could not be read: {why}"),
+        ),
         Fact::Known(None) if preflight.run.target.replicas >= 3 => {
-            Finding::warn(ID, "there is no disruption budget for the cluster's pods")
+            Finding::warn(ID, "the cluster's pods have no PodDisruptionBudget")
         }
-        Fact::Known(None) => Finding::skipped(ID, "no budget below three replicas"),
+        Fact::Known(None) => Finding::skipped(
+            ID,
+            "no PodDisruptionBudget is expected with fewer than three replicas",
+        ),
         Fact::Known(Some(allowed)) if *allowed >= 1 => {
-            Finding::pass(ID, format!("{allowed} disruption allowed"))
+            Finding::pass(ID, format!("allowed disruptions: {allowed}"))
         }
         Fact::Known(Some(_)) => exhausted(preflight),
     }
@@ -30,8 +36,8 @@ fn exhausted(preflight: &Preflight<'_>) -> Finding {
     let (run, observed) = (preflight.run, &preflight.survey.observed);
     let message = match &observed.budget {
         Some(budget) if budget.never_allows => budget.to_string(),
-        Some(budget) => format!("the budget allows no disruption now: {budget}"),
-        None => "the budget allows no disruption now".to_owned(),
+        Some(budget) => format!("no pod can be evicted now: {budget}"),
+        None => "the PodDisruptionBudget allows no disruption now".to_owned(),
     };
     let needs_deletion = downtime::needs_deletion(run, observed);
     if needs_deletion && downtime::is_accepted(run) {
@@ -43,8 +49,9 @@ fn exhausted(preflight: &Preflight<'_>) -> Finding {
     }
     let finding = Finding::fail(ID, message);
     match &observed.budget {
-        _ if needs_deletion => finding
-            .remedy("pass --allow-downtime, and baoctl deletes each pod instead of evicting it"),
+        _ if needs_deletion => {
+            finding.remedy("Pass --allow-downtime to delete each pod instead of evicting it")
+        }
         Some(budget) => finding.steps([remedy(preflight, budget)]),
         None => finding,
     }

@@ -88,7 +88,9 @@ pub fn check(preflight: &Preflight<'_>) -> Vec<Finding> {
     for finding in &mut findings {
         if (preflight.resuming || preflight.intent.take_over) && is_waited_for(finding) {
             finding.verdict = Verdict::Warn;
-            finding.message.push_str("; a run waits for it");
+            finding
+                .message
+                .push_str("; the run waits until this is resolved");
         }
         let waived = preflight
             .run
@@ -141,29 +143,41 @@ fn is_waited_for(finding: &Finding) -> bool {
 
 /// Every check's id with one line of what it asks, in the order of the report.
 pub const CHECKS: &[(&str, &str)] = &[
-    ("kube.reachable", "the API server answers"),
-    ("kube.clock-skew", "its clock and ours agree"),
-    ("kube.permissions", "every verb the run uses is allowed"),
+    ("kube.reachable", "the Kubernetes API server responds"),
+    (
+        "kube.clock-skew",
+        "the API server's clock matches the local clock",
+    ),
+    (
+        "kube.permissions",
+        "you have every Kubernetes permission that the run needs",
+    ),
     (
         "kube.admission",
         "every planned write passes a server-side dry run",
     ),
-    ("auth.login", "the run's identity can log in to OpenBao"),
-    ("auth.not-root", "it is no root token"),
-    ("auth.capabilities", "it may do what the run needs"),
+    ("auth.login", "baoctl can log in to OpenBao"),
+    ("auth.not-root", "the token is not a root token"),
     (
-        "auth.idle-entry",
-        "it can have an entry committed that changes nothing",
+        "auth.capabilities",
+        "the token has the capabilities that the run needs",
     ),
+    ("auth.idle-entry", "the token can commit a no-op Raft entry"),
     (
         "cluster.exists",
-        "the resource is there and not being deleted",
+        "the cluster exists and is not being deleted",
     ),
     ("cluster.initialized", "the cluster is initialized"),
     ("cluster.profile-set", "spec.profile is set"),
-    ("cluster.strategy", "the cluster upgrades by rolling"),
-    ("cluster.operation-lock", "no other driver holds the lock"),
-    ("cluster.lease", "no other baoctl is at work"),
+    (
+        "cluster.strategy",
+        "spec.upgrade.strategy matches the requested upgrade",
+    ),
+    (
+        "cluster.operation-lock",
+        "no other operation holds the operation lock",
+    ),
+    ("cluster.lease", "no other baoctl process holds the Lease"),
     (
         "cluster.unfinished-upgrade",
         "no other upgrade is unfinished",
@@ -174,77 +188,92 @@ pub const CHECKS: &[(&str, &str)] = &[
     ),
     (
         "cluster.paused-by",
-        "nobody else asked for a pause, or it is ended by name",
+        "no other user requested a pause, or you passed --end-pause",
     ),
     (
         "cluster.not-paused-by-other",
-        "nobody else has paused the operator",
+        "spec.paused was not set outside baoctl",
     ),
     (
         "cluster.restore",
-        "no restore holds the cluster, or made it",
+        "the cluster is not locked by a restore and was not created by one",
     ),
-    ("cluster.claim", "the cluster belongs to no claim"),
+    ("cluster.claim", "the cluster is not managed by a claim"),
     (
         "cluster.policies",
-        "the operator's policies are as it wants them",
+        "the operator's OpenBao policies are reconciled",
     ),
     ("cluster.gitops-owner", "no GitOps tool owns spec.version"),
-    ("version.semver", "both versions can be read"),
-    ("version.image-tag", "the image carries the target version"),
-    ("version.no-downgrade", "the target is not older"),
-    ("version.known-bad-pair", "the pair is not known to fail"),
+    (
+        "version.semver",
+        "the current and target versions are valid",
+    ),
+    (
+        "version.image-tag",
+        "the image tag matches the target version",
+    ),
+    (
+        "version.no-downgrade",
+        "the target version is not older than the current version",
+    ),
+    (
+        "version.known-bad-pair",
+        "the upgrade between these versions is not known to fail",
+    ),
     (
         "version.one-way-pair",
-        "the pair can be undone, or that was accepted",
+        "the upgrade is reversible, or you accepted that it is not",
     ),
     (
         "version.removed-seal",
-        "the target still has the cluster's seal",
+        "the target version supports the cluster's seal",
     ),
     (
         "version.removed-storage",
-        "the target still has the cluster's storage",
+        "the target version supports the cluster's storage type",
     ),
     (
         "version.removed-plugins",
-        "no auth method or secrets engine is lost that was built in",
+        "no auth method or secrets engine depends on a removed built-in plugin",
     ),
     (
         "version.vulnerable",
-        "the target has no hole that a later release has mended",
+        "the target version has no known vulnerability that a later release fixes",
     ),
     ("version.skipped-minor", "no minor version is skipped"),
-    ("version.major", "the major version stays"),
+    ("version.major", "the major version does not change"),
     (
         "workload.statefulset",
-        "the StatefulSet has the expected shape",
+        "the StatefulSet's settings support a safe upgrade",
     ),
     ("workload.replicas-ready", "all pods are Ready"),
-    ("workload.revisions-clean", "all pods are of one revision"),
+    (
+        "workload.revisions-clean",
+        "all pods run the current revision of the template",
+    ),
     (
         "workload.disruption-budget",
-        "the budget allows one pod at a time",
+        "the PodDisruptionBudget allows one pod to be evicted",
     ),
     (
         "workload.termination-grace",
-        "the grace period covers a leader's exit",
+        "the termination grace period is long enough for a leader to exit",
     ),
     (
         "workload.node-drain",
-        "no pod is being evicted, and no node is cordoned or away",
+        "no pod is being evicted, and every node is Ready and not cordoned",
     ),
     (
         "workload.volumes",
-        "every server's volume is there and stays when its pod goes",
+        "every server's volume exists and survives the deletion of its pod",
     ),
     (
         "workload.downtime",
-        "the cluster keeps serving, or downtime was accepted",
+        "the cluster stays available, or you accepted downtime",
     ),
     (
         "workload.storage",
-        "the Raft data is on a persistent volume, at the same place in the new pods",
+        "the Raft data is on a persistent volume, at the same path in the new pods",
     ),
     (
         "config.changes",
@@ -259,14 +288,23 @@ pub const CHECKS: &[(&str, &str)] = &[
         "service.not-ready-addresses",
         "no Service sends clients to sealed pods",
     ),
-    ("bao.unsealed", "every node is unsealed"),
-    ("bao.auto-unseal", "a restarted node unseals by itself"),
-    ("bao.tls", "the nodes' certificates are verified and last"),
-    ("bao.versions-uniform", "all nodes run one version"),
-    ("bao.one-cluster-id", "all nodes belong to one cluster"),
+    ("bao.unsealed", "every server responds and is unsealed"),
+    (
+        "bao.auto-unseal",
+        "a restarted server unseals automatically",
+    ),
+    (
+        "bao.tls",
+        "the servers' certificates are trusted and not about to expire",
+    ),
+    ("bao.versions-uniform", "all servers run the same version"),
+    (
+        "bao.one-cluster-id",
+        "all servers belong to the same cluster",
+    ),
     (
         "bao.standby-reads",
-        "each standby can show whether it could lead",
+        "standbys serve reads, which shows that they can become leader",
     ),
     (
         "bao.standby-forwards",
@@ -274,38 +312,44 @@ pub const CHECKS: &[(&str, &str)] = &[
     ),
     (
         "raft.one-leader",
-        "exactly one node is active, agreed by the rest",
+        "exactly one server is the leader, and the others agree",
     ),
     ("raft.voters-are-pods", "every pod is a voter"),
-    ("raft.no-strangers", "every voter is a pod"),
-    ("raft.quorum-margin", "one voter may be missing"),
+    ("raft.no-strangers", "every Raft voter has a matching pod"),
     (
-        "raft.in-sync",
-        "every node has applied what the leader committed",
+        "raft.quorum-margin",
+        "the cluster keeps quorum without one voter",
     ),
+    ("raft.in-sync", "every server has caught up with the leader"),
     (
         "raft.addresses",
-        "nodes advertise addresses that lead to their own pods",
+        "each server advertises an address of its own pod",
     ),
     (
         "raft.node-id",
         "each new pod gets the node ID that Raft lists",
     ),
-    ("raft.autopilot", "autopilot sees no trouble"),
+    (
+        "raft.autopilot",
+        "autopilot reports that the cluster is healthy",
+    ),
     (
         "raft.non-voter-list",
-        "nobody is kept from voting who is to vote",
+        "no voter is on autopilot's list of permanent non-voters",
     ),
     (
         "raft.snapshot-in-progress",
-        "no backup of the operator's runs, which holds back step-downs",
+        "no operator backup is running, which would delay step-downs",
     ),
     (
         "backup.snapshot",
-        "a snapshot that the resource demands will be taken",
+        "a snapshot will be taken if one is required",
     ),
-    ("backup.recent", "the operator's last backup is not old"),
-    ("backup.space", "the snapshot has room where it goes"),
+    ("backup.recent", "the operator's last backup is recent"),
+    (
+        "backup.space",
+        "there is enough disk space for the snapshot",
+    ),
 ];
 
 /// A finding that needs a login that cannot be made without writing: judged
@@ -314,7 +358,8 @@ fn deferred(preflight: &Preflight<'_>, id: &str) -> Option<Finding> {
     preflight.survey.login_deferred.then(|| {
         Finding::skipped(
             id,
-            "the account to log in with does not exist yet; asked again before the first change",
+            "the ServiceAccount for the login does not exist yet; this check runs again before \
+             the first change",
         )
     })
 }

@@ -30,18 +30,20 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut [Finding]) {
         *finding = match id.as_str() {
             "auth.login" => Finding::warn(
                 &id,
-                "no token is used: every pod is taken for a voter, and the leader is not asked to step down",
+                "without a token, baoctl assumes that every pod is a voter and does not ask the \
+                 leader to step down",
             ),
             "auth.idle-entry" => Finding::warn(
                 &id,
-                "only clients' writes show that a restarted node follows: without any the run waits at each pod",
-            ).remedy(idle::remedy()),
-            "auth.capabilities" if wants_snapshot => Finding::fail(
-                &id,
-                "a snapshot is asked for, and only a token may take one",
+                "only client writes show that a restarted server replicates; on an idle cluster, \
+                 the run waits at each pod",
             )
-            .remedy("give a token with --token-file, or leave out --snapshot"),
-            id if NEEDS_ONE.contains(&id) => Finding::skipped(id, "it takes a token to see"),
+            .remedy(idle::remedy()),
+            "auth.capabilities" if wants_snapshot => {
+                Finding::fail(&id, "the requested snapshot requires a token")
+                    .remedy("Pass a token with --token-file, or omit --snapshot")
+            }
+            id if NEEDS_ONE.contains(&id) => Finding::skipped(id, "this check requires a token"),
             _ => continue,
         };
     }

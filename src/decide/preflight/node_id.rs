@@ -72,8 +72,8 @@ fn of_server(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
         return Some(Finding::warn(ID, message));
     }
     Some(Finding::fail(ID, message).remedy(
-        "restore the previous node ID setting before any pod restarts: server.ha.raft.setNodeId in \
-         the Helm chart, BAO_RAFT_NODE_ID, or node_id in the storage stanza",
+        "Restore the previous node ID setting before any pod restarts: server.ha.raft.setNodeId \
+         in the Helm chart, BAO_RAFT_NODE_ID, or node_id in the storage stanza",
     ))
 }
 

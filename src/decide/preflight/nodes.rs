@@ -48,7 +48,7 @@ fn silent(preflight: &Preflight<'_>) -> Option<String> {
         .filter_map(|(name, node)| match node.map(|node| &node.health) {
             Some(Fact::Known(_)) => None,
             Some(Fact::Unknown(why)) => Some(format!("{name}: {why}")),
-            None => Some(format!("{name}: not asked")),
+            None => Some(format!("{name}: not contacted")),
         })
         .collect();
     (!silent.is_empty()).then(|| silent.join("; "))
@@ -66,25 +66,40 @@ fn unsealed(preflight: &Preflight<'_>) -> Finding {
     };
     let empty = pods_with(|health| !health.initialized);
     if !empty.is_empty() {
-        return Finding::fail(ID, format!("empty (not initialized): {}", empty.join(", ")))
-            .remedy("check the Raft path and volume of each. If the data is gone, join the server to the cluster");
+        return Finding::fail(
+            ID,
+            format!(
+                "these servers have no data (not initialized): \
+         {}",
+                empty.join(", ")
+            ),
+        )
+        .remedy(
+            "Check each server's Raft path and volume. If the data is lost, join the \
+             server to the cluster again",
+        );
     }
     let sealed = pods_with(|health| health.sealed);
     if !sealed.is_empty() {
-        return Finding::fail(ID, format!("sealed: {}", sealed.join(", ")))
-            .remedy("unseal them, or find out why auto-unseal did not");
+        return Finding::fail(
+            ID,
+            format!("these servers are sealed: {}", sealed.join(", ")),
+        )
+        .remedy("Unseal the servers, or find out why auto-unseal failed");
     }
     match silent(preflight) {
         Some(why) => Finding::unknown(ID, why),
-        None if all.is_empty() => Finding::unknown(ID, "no node is known"),
-        None => Finding::pass(ID, format!("{} nodes", all.len())),
+        None if all.is_empty() => Finding::unknown(ID, "no servers were found"),
+        None => Finding::pass(ID, format!("{} servers", all.len())),
     }
 }
 
 fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = "bao.auto-unseal";
     let servers = match &preflight.survey.servers {
-        Fact::Known(servers) if servers.is_empty() => return Finding::skipped(ID, "no server"),
+        Fact::Known(servers) if servers.is_empty() => {
+            return Finding::skipped(ID, "no servers were found");
+        }
         Fact::Known(servers) => servers,
         Fact::Unknown(why) => {
             return Finding::unknown(
@@ -100,10 +115,17 @@ fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
         Some(_) if waits => by_people(preflight),
         Some(_) => Finding::fail(
             ID,
-            "no auto-unseal is configured: a restarted node stays sealed",
+            "auto-unseal is not configured, so a restarted server stays sealed",
         )
-        .remedy("configure auto-unseal, or pass --wait-for-unseal and have the unseal key holders ready"),
-        None => Finding::unknown(ID, "neither the configuration nor a server states the seal type"),
+        .remedy(
+            "Configure auto-unseal, or pass --wait-for-unseal and have the unseal key \
+         holders ready",
+        ),
+        None => Finding::unknown(
+            ID,
+            "neither the configuration nor a server reports the seal \
+         type",
+        ),
     }
 }
 
@@ -114,39 +136,46 @@ fn by_people(preflight: &Preflight<'_>) -> Finding {
     match voters.map(|workload| &workload.spares_sealed) {
         Some(Fact::Known(true)) => Finding::warn(
             ID,
-            "each new pod stays sealed, and one voter is missing, until its keys are given",
+            "each new pod stays sealed until you unseal it, and the cluster is missing one voter \
+             during that time",
         )
-        .remedy("have those who hold them at hand; what to type is told at each pod"),
+        .remedy("Have the unseal key holders ready. baoctl prints the unseal command for each pod"),
         Some(Fact::Known(false)) => Finding::fail(
             ID,
-            "the liveness probe restarts a sealed server, and the keys given so far are lost",
+            "the liveness probe restarts a sealed server, which discards the unseal keys entered \
+             so far",
         )
         .remedy(
-            "let the probe's path end in &sealedcode=204 (server.livenessProbe.path in the \
-             chart's values), or switch the probe off",
+            "Append &sealedcode=204 to the probe's path (server.livenessProbe.path in the Helm \
+             chart), or disable the probe",
         ),
         Some(Fact::Unknown(why)) => Finding::unknown(
             ID,
-            format!("whether a server that waits for its keys is left running: {why}"),
+            format!("cannot determine whether the liveness probe restarts a sealed server: {why}"),
         ),
-        None => Finding::unknown(ID, "the StatefulSet is not known"),
+        None => Finding::unknown(ID, "the StatefulSet could not be read"),
     }
 }
 
 fn tls(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = "bao.tls";
     if let Some(why) = &preflight.survey.no_trust {
-        return Finding::fail(ID, format!("no node was asked: {why}"))
-            .remedy("give the nodes' CA with --ca-cert FILE");
+        return Finding::fail(
+            ID,
+            format!(
+                "baoctl cannot verify the servers' certificates, so it did not contact them: {why}"
+            ),
+        )
+        .remedy("Pass the servers' CA certificate with --ca-cert FILE");
     }
     let spec = preflight.survey.observed.cluster.known().map(|it| &it.spec);
     if let Some(why) = silent(preflight) {
         let finding = Finding::unknown(ID, why);
         return match spec.and_then(|spec| spec.proxy_protocol.as_deref()) {
             Some("deny_unauthorized") => finding.remedy(
-                "the listeners take connections only from the proxies they are told of \
-                 (proxyProtocolBehavior: deny_unauthorized): let them take those of \
-                 127.0.0.1, where a port-forward comes from",
+                "The listeners accept connections only from authorized proxies \
+                 (proxyProtocolBehavior: deny_unauthorized). Also authorize 127.0.0.1, which is \
+                 the source address of a port-forward",
             ),
             _ => finding,
         };
@@ -154,14 +183,14 @@ fn tls(preflight: &Preflight<'_>) -> Finding {
     if spec.is_some_and(|spec| spec.plain_http) {
         return Finding::warn(
             ID,
-            "the servers have no TLS: what is sent to them can be read, and changed, by whoever \
-             can listen between the kubelet and the pod, a token included",
+            "the servers do not use TLS, so requests, including the token, can be read or \
+             modified between the kubelet and the pod",
         );
     }
     match preflight.survey.certificate.as_ref().map(|it| &it.expires) {
         Fact::Unknown(why) => Finding::unknown(
             ID,
-            format!("the certificate's end could not be read: {why}"),
+            format!("the certificate's expiry time could not be read: {why}"),
         ),
         Fact::Known(expires) => {
             let left = expires
@@ -169,9 +198,9 @@ fn tls(preflight: &Preflight<'_>) -> Finding {
                 .as_secs();
             if left < 3600 {
                 Finding::fail(ID, format!("the server certificate expires at {expires}"))
-                    .remedy("renew it first")
+                    .remedy("Renew the certificate before you upgrade")
             } else {
-                Finding::pass(ID, format!("verified, until {expires}"))
+                Finding::pass(ID, format!("verified, valid until {expires}"))
             }
         }
     }
@@ -188,7 +217,7 @@ fn versions_uniform(preflight: &Preflight<'_>) -> Finding {
         return Finding::unknown(ID, why);
     }
     match versions.len() {
-        0 => Finding::unknown(ID, "no node says its version"),
+        0 => Finding::unknown(ID, "no server reports its version"),
         1 if versions
             .iter()
             .all(|version| is(version, &preflight.run.from))
@@ -200,18 +229,21 @@ fn versions_uniform(preflight: &Preflight<'_>) -> Finding {
         1 => Finding::fail(
             ID,
             format!(
-                "all nodes run {list}, status.currentVersion is {}",
+                "all servers run {list}, but status.currentVersion is {}",
                 preflight.run.from
             ),
         )
-        .remedy("let the operator reconcile the status first"),
+        .remedy("Wait for the operator to reconcile the status"),
         _ if preflight.resuming
             || preflight.intent.take_over
             || preflight.run.follows_template() =>
         {
-            Finding::skipped(ID, format!("an unfinished upgrade: {list}"))
+            Finding::skipped(
+                ID,
+                format!("mixed versions are expected during an unfinished upgrade: {list}"),
+            )
         }
-        _ => Finding::fail(ID, format!("nodes run different versions: {list}")),
+        _ => Finding::fail(ID, format!("the servers run different versions: {list}")),
     }
 }
 
@@ -224,9 +256,17 @@ fn one_cluster_id(preflight: &Preflight<'_>) -> Finding {
     match (silent(preflight), ids.len()) {
         (Some(why), _) => Finding::unknown(ID, why),
         (None, 1) => Finding::pass(ID, ids.iter().copied().collect::<String>()),
-        (None, 0) => Finding::unknown(ID, "no node says which cluster it belongs to"),
-        (None, count) => Finding::fail(ID, format!("the nodes belong to {count} clusters")).remedy(
-            "a pod that lost its volume may have founded one of its own; do not upgrade it away",
+        (None, 0) => Finding::unknown(ID, "no server reports its cluster ID"),
+        (None, count) => Finding::fail(
+            ID,
+            format!(
+                "the servers belong to {count} different \
+         clusters"
+            ),
+        )
+        .remedy(
+            "A pod that lost its volume may have initialized a separate cluster. Investigate \
+             this before you upgrade",
         ),
     }
 }
@@ -245,23 +285,24 @@ fn standby_reads(preflight: &Preflight<'_>) -> Finding {
         .known()
         .and_then(|all| Some(&all.first()?.next))
     else {
-        return Finding::skipped(ID, "the configuration is not known, see bao.auto-unseal");
+        return Finding::skipped(ID, "the configuration is unknown; see bao.auto-unseal");
     };
     let is_off = next.standby_reads_disabled;
     if let Some(gap) = next.gap.as_ref().filter(|_| !is_off) {
         return Finding::skipped(ID, format!("disable_standby_reads is unknown: {gap}"));
     }
-    let told = "disable_standby_reads is set: no standby can show that it could lead";
+    let told =
+        "disable_standby_reads is set, so baoctl cannot verify that a standby can become leader";
     if !is_off {
-        return Finding::pass(ID, "standbys answer reads");
+        return Finding::pass(ID, "standbys serve reads");
     }
     if preflight.resuming {
         // The way back may need none.
         return Finding::warn(ID, told);
     }
     Finding::fail(ID, told).remedy(format!(
-        "to upgrade without that proof, pass --ignore-check {ID}. A new server whose setup failed \
-         is then noticed only after it is elected"
+        "To upgrade without this verification, pass --ignore-check {ID}. A new server whose \
+         setup failed is then detected only after it is elected"
     ))
 }
 
@@ -276,8 +317,10 @@ fn standby_forwards(preflight: &Preflight<'_>) -> Finding {
     match &survey.idle_entry {
         Fact::Known(true) => {}
         // `auth.idle-entry` fails, and says what to do.
-        Fact::Known(false) => return Finding::skipped(ID, "no write can be tried with the token"),
-        Fact::Unknown(why) => return Finding::unknown(ID, format!("no write was tried: {why}")),
+        Fact::Known(false) => return Finding::skipped(ID, "the token cannot make a test write"),
+        Fact::Unknown(why) => {
+            return Finding::unknown(ID, format!("no test write was made: {why}"));
+        }
     }
     let refused: Vec<String> = survey
         .forwards
@@ -286,19 +329,23 @@ fn standby_forwards(preflight: &Preflight<'_>) -> Finding {
         .collect();
     if !refused.is_empty() {
         let message = format!(
-            "a write was not sent on to the leader by {}",
+            "a test write was not forwarded to the leader by {}",
             refused.join("; ")
         );
         return if preflight.resuming || preflight.intent.take_over {
             Finding::warn(ID, message)
         } else {
-            Finding::fail(ID, message)
-                .remedy("let the pods reach each other's port 8201; clients fail through these")
+            Finding::fail(ID, message).remedy(
+                "Allow traffic between the pods on port 8201. Client writes through \
+                 these standbys fail too",
+            )
         };
     }
     match (silent(preflight), survey.forwards.len()) {
         (Some(why), _) => Finding::unknown(ID, why),
         (None, 0) => Finding::pass(ID, "there is no standby"),
-        (None, count) => Finding::pass(ID, format!("a write through each of {count}")),
+        (None, count) => {
+            Finding::pass(ID, format!("all standbys ({count}) forwarded a test write"))
+        }
     }
 }

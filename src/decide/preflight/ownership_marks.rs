@@ -7,7 +7,7 @@ use super::{Preflight, judge};
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let cluster = &preflight.survey.observed.cluster;
     let mut ask = |id: &str, question: fn(&Cluster) -> Finding| {
-        findings.push(judge(id, "the resource", cluster, question));
+        findings.push(judge(id, "the cluster resource", cluster, question));
     };
     ask("cluster.restore", restore);
     ask("cluster.claim", claim);
@@ -17,7 +17,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
 fn restore(cluster: &Cluster) -> Finding {
     const ID: &str = "cluster.restore";
     if let Some(hold) = &cluster.ownership_marks.restore_hold {
-        let message = format!("a restore holds the cluster: {hold}");
+        let message = format!("the cluster is locked by a restore: {hold}");
         return Finding::fail(ID, message).run(
             "Wait for the restore to finish. If its outcome is \
          unknown, an administrator must acknowledge it. To list the \
@@ -28,10 +28,16 @@ fn restore(cluster: &Cluster) -> Finding {
     match &cluster.ownership_marks.restore_origin {
         Some(origin) => Finding::fail(
             ID,
-            format!("made by a restore ({origin}): only the operator may change its spec"),
+            format!(
+                "the cluster was created by a restore ({origin}), so only the operator can \
+             change its spec"
+            ),
         )
-        .remedy("upgrade it through the operator, which alone can declare its version"),
-        None => Finding::pass(ID, "no restore holds it"),
+        .remedy(
+            "Upgrade the cluster through the operator, because only the operator can set its \
+         version",
+        ),
+        None => Finding::pass(ID, "not locked by a restore"),
     }
 }
 
@@ -40,12 +46,12 @@ fn claim(cluster: &Cluster) -> Finding {
     if cluster.ownership_marks.claimed {
         Finding::fail(
             ID,
-            "it belongs to a claim (openbao.org/ownership-mode=ClaimManaged), which sets \
-             spec.version back",
+            "the cluster is managed by a claim (openbao.org/ownership-mode=ClaimManaged), which \
+             would revert spec.version",
         )
-        .remedy("change the version on the claim")
+        .remedy("Change the version on the claim")
     } else {
-        Finding::pass(ID, "it belongs to no claim")
+        Finding::pass(ID, "not managed by a claim")
     }
 }
 
@@ -55,7 +61,7 @@ fn policies(cluster: &Cluster) -> Finding {
     const ID: &str = "cluster.policies";
     const CONDITION: &str = "PolicyReconciliationReady";
     if !cluster.ownership_marks.reconciles_policies {
-        return Finding::skipped(ID, "the operator leaves its policies alone");
+        return Finding::skipped(ID, "the operator does not reconcile its policies");
     }
     let condition = cluster.status.condition(CONDITION);
     match condition.filter(|condition| condition.status != "True") {
@@ -67,9 +73,9 @@ fn policies(cluster: &Cluster) -> Finding {
             ),
         )
         .remedy(
-            "the operator takes edits of its own policies back: put what baoctl needs into a \
-             policy and a role of their own",
+            "The operator reverts changes to its own policies. Create a separate policy and role \
+             for baoctl",
         ),
-        None => Finding::pass(ID, "the operator's policies are its own"),
+        None => Finding::pass(ID, "the operator's policies are reconciled"),
     }
 }

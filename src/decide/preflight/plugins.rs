@@ -143,13 +143,13 @@ fn affected(
             Finding::warn(ID, message)
         };
         return Some(finding.remedy(format!(
-            "install each plugin first, for example with a {} stanza, or disable the mount",
+            "Install each plugin first, for example with a {} stanza, or disable the mount",
             first.plugin
         )));
     }
     (!provided.is_empty()).then(|| {
         let message = format!(
-            "a plugin is provided for {}, but not in use yet",
+            "a plugin is installed for {}, but is not in use yet",
             names(&provided)
         );
         Finding::warn(ID, message)

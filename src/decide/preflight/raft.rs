@@ -43,7 +43,8 @@ fn one_leader(preflight: &Preflight<'_>) -> Finding {
             )
         }
         Err(blocker) => Finding::fail(ID, blocker.to_string()).remedy(
-            "find out why before anything is restarted; a change may be settling: try again",
+            "An election may be in progress, so try again. If the problem persists, find the \
+             cause before you restart any pod",
         ),
     }
 }
@@ -81,17 +82,20 @@ fn addresses(preflight: &Preflight<'_>) -> Finding {
         // Standbys go on naming a leader whose pod is gone until another leads.
         if !foreign.is_empty() && !observed.nodes.values().any(NodeView::is_active) {
             let gone = foreign.join(", ");
-            return Finding::unknown(ID, format!("no pod leads, and standbys still name {gone}"));
+            return Finding::unknown(
+                ID,
+                format!("no pod is the leader, and the standbys still report {gone} as the leader"),
+            );
         }
         if !foreign.is_empty() {
             return Finding::fail(
                 ID,
                 format!(
-                    "the leader is advertised as {}, which is no pod of the cluster",
+                    "the leader is advertised as {}, which does not match any pod of the cluster",
                     foreign.join(", ")
                 ),
             )
-            .remedy("set cluster_addr to each pod's own DNS name");
+            .remedy("Set cluster_addr to each pod's own DNS name");
         }
         let loopback: Vec<&str> = observed
             .membership
@@ -106,11 +110,14 @@ fn addresses(preflight: &Preflight<'_>) -> Finding {
             })
             .collect();
         if loopback.is_empty() {
-            Finding::pass(ID, "each leads to its pod")
+            Finding::pass(ID, "each address matches its pod")
         } else {
             Finding::fail(
                 ID,
-                format!("raft addresses on the loopback: {}", loopback.join(", ")),
+                format!(
+                    "these Raft addresses are loopback addresses: {}",
+                    loopback.join(", ")
+                ),
             )
         }
     })
@@ -122,7 +129,7 @@ fn voters_are_pods(preflight: &Preflight<'_>) -> Finding {
         return finding;
     }
     if preflight.resuming && preflight.run.blue_green.is_some() {
-        return Finding::skipped(ID, "between two colours each vote is the run's own matter");
+        return Finding::skipped(ID, "the run manages the voters during a blue/green upgrade");
     }
     listed(preflight, ID, |membership, workload| {
         compare(ID, membership, workload)
@@ -138,7 +145,7 @@ fn listed(
     let observed = &preflight.survey.observed;
     judge(
         id,
-        "the raft membership",
+        "the Raft configuration",
         &observed.membership,
         |membership| {
             judge(id, "the StatefulSet", &observed.voters, |workload| {
@@ -170,7 +177,11 @@ fn compare(id: &str, membership: &Membership, workload: &Workload) -> Finding {
             Command::new("bao", "operator raft list-peers"),
         ));
     }
-    Finding::fail(id, format!("pods that do not vote: {}", names.join(", "))).steps(remedy)
+    Finding::fail(
+        id,
+        format!("these pods are not Raft voters: {}", names.join(", ")),
+    )
+    .steps(remedy)
 }
 
 /// A voter that is no pod counts for the quorum and never answers again: no run
@@ -184,11 +195,14 @@ fn no_strangers(preflight: &Preflight<'_>) -> Finding {
     listed(preflight, ID, |membership, _| {
         let strangers = quorum::strangers(membership, observed);
         if strangers.is_empty() {
-            return Finding::pass(ID, "every voter is a pod of its own");
+            return Finding::pass(ID, "every Raft voter has a matching pod");
         }
         Finding::fail(
             ID,
-            format!("voters that are no pods: {}", strangers.join(", ")),
+            format!(
+                "these Raft voters have no matching pod: {}",
+                strangers.join(", ")
+            ),
         )
         .steps(quorum::removal_steps(membership, observed))
     })
@@ -227,12 +241,15 @@ fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
         if serving > needed {
             Finding::pass(
                 ID,
-                format!("{serving} of {voters} serve, {needed} are needed"),
+                format!("{serving} of {voters} voters are serving, and quorum requires {needed}"),
             )
         } else if preflight.resuming {
             Finding::warn(
                 ID,
-                format!("{serving} of {voters} serve, {needed} are needed; the run waits"),
+                format!(
+                    "{serving} of {voters} voters are serving, and quorum requires {needed}; the \
+                     run waits for the others"
+                ),
             )
         } else if serving + unheard(observed).count() > needed {
             let unheard: Vec<String> = unheard(observed).collect();
@@ -240,12 +257,15 @@ fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
         } else {
             Finding::fail(
                 ID,
-                format!("{serving} of {voters} serve and {needed} are needed: none may be missing"),
+                format!(
+                    "{serving} of {voters} voters are serving, and quorum requires {needed}, \
+                 so no voter can be restarted"
+                ),
             )
             .remedy(if serving == voters {
-                "add a third voter first"
+                "Add a third voter before you upgrade"
             } else {
-                "bring every voter back first"
+                "Bring every voter back online before you upgrade"
             })
         }
     })
@@ -263,7 +283,7 @@ fn in_sync(preflight: &Preflight<'_>) -> Finding {
         .known()
         .and_then(|answer| answer.committed_index)
     else {
-        return Finding::unknown(ID, "the leader does not say its committed index");
+        return Finding::unknown(ID, "the leader does not report its committed index");
     };
     let mut behind = Vec::new();
     let mut worst = 0;
@@ -273,17 +293,28 @@ fn in_sync(preflight: &Preflight<'_>) -> Finding {
                 let lag = committed.saturating_sub(applied);
                 worst = worst.max(lag);
                 if lag > LAG {
-                    behind.push(format!("{name} by {lag}"));
+                    behind.push(format!("{name} by {lag} entries"));
                 }
             }
             None if preflight.resuming => {}
-            None => return Finding::unknown(ID, format!("{name} does not say its applied index")),
+            None => {
+                return Finding::unknown(ID, format!("{name} does not report its applied index"));
+            }
         }
     }
     match (behind.is_empty(), preflight.resuming) {
-        (true, _) => Finding::pass(ID, format!("index {committed}, at most {worst} behind")),
-        (false, true) => Finding::warn(ID, format!("behind: {}", behind.join(", "))),
-        (false, false) => Finding::fail(ID, format!("behind: {}", behind.join(", ")))
-            .remedy("wait until they have caught up"),
+        (true, _) => Finding::pass(
+            ID,
+            format!("committed index {committed}, maximum lag {worst}"),
+        ),
+        (false, true) => Finding::warn(
+            ID,
+            format!("these servers are behind the leader: {}", behind.join(", ")),
+        ),
+        (false, false) => Finding::fail(
+            ID,
+            format!("these servers are behind the leader: {}", behind.join(", ")),
+        )
+        .remedy("Wait for the servers to catch up"),
     }
 }

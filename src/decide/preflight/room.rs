@@ -19,7 +19,7 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
         "the quotas",
         &preflight.survey.room,
         |room| match room {
-            None => Finding::skipped(ID, "no pods are to be made"),
+            None => Finding::skipped(ID, "no pods need to be created"),
             Some(room) => judged(room, preflight.run.target.replicas.into()),
         },
     )
@@ -43,15 +43,15 @@ fn judged(room: &Room, pods: i64) -> Finding {
             ID,
             match room.quotas.len() {
                 0 => "no quotas".to_owned(),
-                _ => format!("the quotas leave room for {pods} more pods"),
+                _ => format!("the quotas allow {pods} more pods"),
             },
         );
     }
     let text = short.join("; ");
     if !counts {
-        return Finding::warn(ID, format!("{text}, if it counts them"));
+        return Finding::warn(ID, format!("{text}, if the quota's scope includes them"));
     }
-    Finding::fail(ID, text).remedy("raise the quota for the time of the upgrade")
+    Finding::fail(ID, text).remedy("Raise the quota for the duration of the upgrade")
 }
 
 fn is_short(room: &Room, limit: &Limit, pods: i64) -> bool {

@@ -19,7 +19,7 @@ pub(super) fn removed(preflight: &Preflight<'_>) -> Finding {
     let to = &preflight.run.target.version;
     let removed = removed_seals(&preflight.run.from, to);
     if removed.is_empty() {
-        return Finding::pass(ID, "nothing was removed between the two");
+        return Finding::pass(ID, "the target version removes no seal type");
     }
     judge_replaced(preflight, ID, |servers| {
         let next = &servers[0].next;
@@ -41,7 +41,7 @@ pub(super) fn removed(preflight: &Preflight<'_>) -> Finding {
                     ),
                 };
                 finding.remedy(format!(
-                    "declare {plugin} in the server configuration. Without it, the server exits \
+                    "Declare {plugin} in the server configuration. Without it, the server exits \
                      with `unknown wrapper`"
                 ))
             }
@@ -63,7 +63,7 @@ pub(super) fn unchanged(preflight: &Preflight<'_>) -> Finding {
                 ID,
                 format!("the seal changes from {from} to {to}, so the new pods would not unseal"),
             )
-            .remedy("restore the previous seal for this upgrade, and migrate the seal separately"),
+            .remedy("Restore the previous seal for this upgrade, and migrate the seal separately"),
         }
     })
 }

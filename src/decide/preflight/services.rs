@@ -58,7 +58,7 @@ fn selectors(preflight: &Preflight<'_>) -> Finding {
             )
         };
         return finding.remedy(format!(
-            "restore the setting. If clients do not use this Service, pass --ignore-check {CHECK}"
+            "Restore the setting. If clients do not use this Service, pass --ignore-check {CHECK}"
         ));
     }
     let names: Vec<&str> = tracked.iter().map(|it| it.name.as_str()).collect();
@@ -110,8 +110,8 @@ fn not_ready_addresses(survey: &Survey) -> Finding {
     let Some(message) = sent_to_sealed_pods(survey) else {
         return Finding::pass(ID, "no Service sends clients to pods that are not Ready");
     };
-    let setting = "set publishNotReadyAddresses to false (server.service.publishNotReadyAddresses \
-                   in the Helm chart)";
+    let setting = "publishNotReadyAddresses to false (server.service.publishNotReadyAddresses in \
+     the Helm chart)";
     let active = services.iter().find(|service| {
         service
             .selector
@@ -120,8 +120,8 @@ fn not_ready_addresses(survey: &Survey) -> Finding {
             && reaches_a_server(service, survey)
     });
     Finding::warn(ID, message).remedy(match active {
-        Some(active) => format!("point clients to Service {}, or {setting}", active.name),
-        None => setting.to_owned(),
+        Some(active) => format!("Point clients to Service {}, or set {setting}", active.name),
+        None => format!("Set {setting}"),
     })
 }
 

@@ -33,10 +33,10 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
                 ID,
                 format!("the Raft data is at {at}, which stays on its node"),
             )
-            .remedy("make sure that each new pod is scheduled to the same node"),
+            .remedy("Make sure that each new pod is scheduled to the same node"),
             Some(at) => Finding::pass(ID, at.to_string()),
             None => Finding::fail(ID, "the new template configures no Raft path")
-                .remedy("restore the storage \"raft\" stanza with its path"),
+                .remedy("Restore the storage \"raft\" stanza with its path"),
         }
     })
 }
@@ -76,7 +76,7 @@ fn data_loss(server: &Server) -> Option<Finding> {
     };
     let message = format!("with the new template, {pod} {why}, so it would start without its data");
     Some(Finding::fail(ID, message).remedy(
-        "restore the previous storage settings before any pod restarts. In the Helm chart, the \
+        "Restore the previous storage settings before any pod restarts. In the Helm chart, the \
          path in server.ha.raft.config must be under server.dataStorage.mountPath",
     ))
 }

@@ -23,52 +23,59 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     } else if let Some(newest) = one_way_door::shut_by(to, run, &preflight.survey.observed) {
         Finding::fail(
             "version.no-downgrade",
-            format!("a node of version {newest} leads or has led; {to} cannot lead again"),
+            format!(
+                "a {newest} server has been the leader, so a {to} server can no longer \
+             become leader"
+            ),
         )
         .steps(beyond_the_door(preflight))
     } else {
         Finding::pass(
             "version.no-downgrade",
             if back {
-                "back to where the run came from"
+                "the run rolls back to its original version"
             } else if from == to {
-                "the same"
+                "the version does not change"
             } else {
-                "newer"
+                "the target version is newer"
             },
         )
     });
     findings.push(match known_bad(from, to) {
         Some(why) => Finding::fail("version.known-bad-pair", why),
-        None => Finding::pass("version.known-bad-pair", "nothing known against it"),
+        None => Finding::pass("version.known-bad-pair", "no known problem"),
     });
     findings.push(one_way(preflight, from, to));
     findings.push(seal::removed(preflight));
     findings.push(storage(preflight));
     findings.push(plugins::check(preflight));
     findings.push(match vulnerable(to).filter(|_| !back) {
-        Some(why) => Finding::warn("version.vulnerable", why).remedy("go to a later release"),
-        None => Finding::pass("version.vulnerable", "none is known"),
+        Some(why) => Finding::warn("version.vulnerable", why).remedy("Upgrade to a later release"),
+        None => Finding::pass("version.vulnerable", "no known vulnerability"),
     });
     // A server may say any number.
     let steps = to.line().1.saturating_sub(from.line().1);
     findings.push(if to.major() == from.major() && steps > 1 {
         Finding::warn(
             "version.skipped-minor",
-            format!("{steps} minor versions in one step"),
+            format!("the upgrade spans {steps} minor versions"),
         )
-        .remedy("read the upgrade notes of every version in between")
+        .remedy("Read the upgrade notes of every version in between")
     } else {
         Finding::pass("version.skipped-minor", "none")
     });
     findings.push(if to.major() > from.major() {
         Finding::warn(
             "version.major",
-            format!("{} to {}", from.major(), to.major()),
+            format!(
+                "the major version changes from {} to {}",
+                from.major(),
+                to.major()
+            ),
         )
-        .remedy("read the upgrade notes")
+        .remedy("Read the upgrade notes")
     } else {
-        Finding::pass("version.major", "same")
+        Finding::pass("version.major", "unchanged")
     });
 }
 
@@ -84,8 +91,8 @@ fn downgrade(preflight: &Preflight<'_>) -> Finding {
         "the template has {to} and the pods run {from}, so any pod that restarts is downgraded"
     );
     Finding::fail(ID, message).remedy(format!(
-        "set the image back to {from} now, for example with `helm rollback` to that revision. \
-         Returning to {to} requires a snapshot from before the upgrade"
+        "Set the image back to {from} now, for example by rolling the Helm release back to that \
+         revision. Returning to {to} requires a snapshot from before the upgrade"
     ))
 }
 
@@ -95,50 +102,69 @@ fn image_tag(preflight: &Preflight<'_>, to: &Version) -> Finding {
     if image.is_empty() {
         return Finding::fail(
             ID,
-            "the target image cannot be derived from the present one",
+            "the target image cannot be derived from the current image",
         )
-        .remedy("name it with --image");
+        .remedy("Specify the image with --image");
     }
     let observed = &preflight.survey.observed;
     if let Some(tag) = image_version::contradiction(image, to, observed) {
-        return Finding::fail(ID, format!("{image} is tagged {tag}, the target is {to}"))
-            .remedy("give the image of the target version with --image");
+        return Finding::fail(
+            ID,
+            format!("{image} is tagged {tag}, but the target version is {to}"),
+        )
+        .remedy("Specify the image of the target version with --image");
     }
     match image_version::by_tag(image, observed) {
         Some(_) => Finding::pass(ID, image.clone()),
-        None => Finding::warn(ID, format!("{image} does not say which version it carries"))
-            .remedy("each node's own answer is checked when it comes up"),
+        None => Finding::warn(
+            ID,
+            format!("the tag of {image} does not indicate a version"),
+        )
+        .remedy("baoctl checks the version that each server reports after it starts"),
     }
 }
 
 fn one_way(preflight: &Preflight<'_>, from: &Version, to: &Version) -> Finding {
     const ID: &str = "version.one-way-pair";
     if !is_one_way(from, to) {
-        return Finding::pass(ID, "the versions can lead in either order");
+        return Finding::pass(ID, "the upgrade is reversible");
     }
     if stops_before_the_door(preflight.run) {
-        return Finding::pass(ID, "the run stops before it; going on is asked for then");
+        return Finding::pass(
+            ID,
+            "the run stops before the irreversible step, which you confirm when you continue",
+        );
     }
     if !is_door_ahead(preflight) {
-        return Finding::pass(ID, format!("passed already; {from} cannot lead again"));
+        return Finding::pass(
+            ID,
+            format!(
+                "the upgrade is already irreversible: a {from} server can no longer become leader"
+            ),
+        );
     }
     let accepted = preflight.run.waivers.contains(&Waiver::AcceptOneWay)
         || preflight.intent.waives(&Waiver::AcceptOneWay);
     let when = if downtime::is_unavoidable(preflight.run) {
         "with fewer than three servers, that can happen at the first new pod"
     } else {
-        "baoctl makes that the last step-down"
+        "baoctl delays that until the last step-down"
     };
-    let what = format!("once a {to} node has been active, no {from} node can be again; {when}");
+    let what = format!(
+        "the upgrade is irreversible once a {to} server becomes leader, because no {from} server \
+         can lead after that; {when}"
+    );
     if accepted {
-        Finding::warn(ID, format!("{what}; accepted"))
+        Finding::warn(ID, format!("{what}; you accepted this"))
     } else if preflight.invoker.asked {
-        Finding::warn(ID, format!("{what}; that is asked for by name"))
+        Finding::warn(
+            ID,
+            format!("{what}; baoctl asks you to confirm this separately"),
+        )
     } else {
         Finding::fail(ID, what).remedy(
-            "accept it with --accept-one-way, or type the answer where the upgrade asks at a \
-             terminal; \
-             --yes is no answer to this",
+            "Pass --accept-one-way, or run the upgrade in a terminal and confirm at the prompt. \
+             --yes does not confirm an irreversible upgrade",
         )
     }
 }
@@ -177,7 +203,7 @@ fn storage(preflight: &Preflight<'_>) -> Finding {
     let to = &preflight.run.target.version;
     let removed = removed_storage(&preflight.run.from, to);
     if removed.is_empty() {
-        return Finding::pass(ID, "nothing was removed between the two");
+        return Finding::pass(ID, "the target version removes no storage type");
     }
     judge_replaced(preflight, ID, |servers| {
         let reported = servers
@@ -186,7 +212,8 @@ fn storage(preflight: &Preflight<'_>) -> Finding {
         match servers[0].next.storage.as_deref().or(reported) {
             Some(kind) if removed.contains(&kind) => {
                 Finding::fail(ID, format!("{to} does not include {kind} storage")).remedy(
-                    "migrate to Raft first, or the server exits with `unknown storage type`",
+                    "Migrate to Raft storage first. Otherwise, the server exits with `unknown \
+                     storage type`",
                 )
             }
             Some(kind) => Finding::pass(ID, format!("storage {kind}")),

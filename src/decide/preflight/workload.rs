@@ -34,21 +34,30 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
         match (workload.replicas, allowed) {
             // Green serves before blue goes.
             _ if preflight.run.blue_green.is_some() => {
-                Finding::pass("workload.downtime", "the cluster keeps serving")
+                Finding::pass("workload.downtime", "the cluster stays available")
             }
             (1, false) => Finding::fail(
                 "workload.downtime",
-                "one voter only: the cluster is down while it restarts",
+                "the cluster has only one voter, so it is unavailable while that voter restarts",
             )
-            .remedy("accept it with --allow-downtime"),
-            (1, true) => Finding::warn("workload.downtime", "one voter only: downtime accepted"),
+            .remedy("Pass --allow-downtime to accept the downtime"),
+            (1, true) => Finding::warn(
+                "workload.downtime",
+                "the cluster has only one voter; you \
+             accepted the downtime",
+            ),
             (2, false) => Finding::fail(
                 "workload.downtime",
-                "two voters only: quorum requires both, so the cluster is down while each restarts",
+                "the cluster has only two voters and quorum requires both, so it is unavailable \
+                 while each restarts",
             )
-            .remedy("pass --allow-downtime, or scale the cluster to three replicas first"),
-            (2, true) => Finding::warn("workload.downtime", "two voters only: downtime accepted"),
-            _ => Finding::pass("workload.downtime", "the cluster keeps serving"),
+            .remedy("Pass --allow-downtime, or scale the cluster to three replicas first"),
+            (2, true) => Finding::warn(
+                "workload.downtime",
+                "the cluster has only two voters; \
+             you accepted the downtime",
+            ),
+            _ => Finding::pass("workload.downtime", "the cluster stays available"),
         }
     });
     findings.push(node_drain(preflight));
@@ -74,22 +83,32 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
         return Finding::fail(
             ID,
             format!(
-                "{} has {} replicas, spec.replicas is {}",
+                "StatefulSet {} has {} replicas, but spec.replicas is {}",
                 workload.name, workload.replicas, preflight.run.target.replicas
             ),
         )
-        .remedy("let scaling finish first");
+        .remedy("Wait for the scaling to finish");
     }
     // Where pods go by eviction alone they go one at a time.
     if !workload.ordered_ready && !preflight.run.follows_template() {
-        return Finding::fail(ID, format!("{} is not OrderedReady", workload.name))
-            .remedy("with parallel pod management one write may take several pods");
+        return Finding::fail(
+            ID,
+            format!(
+                "the podManagementPolicy of StatefulSet {} is not \
+         OrderedReady",
+                workload.name
+            ),
+        )
+        .remedy(
+            "Use OrderedReady. With parallel pod management, one update can replace \
+             several pods at once",
+        );
     }
     if !workload.is_observed() {
         return Finding::fail(
             ID,
             format!(
-                "the controller has not acted on the latest spec of {}",
+                "the StatefulSet controller has not observed the latest spec of {}",
                 workload.name
             ),
         );
@@ -102,7 +121,7 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
             ID,
             "updateStrategy.rollingUpdate.maxUnavailable is larger than 1",
         )
-        .remedy("set it to 1: one partition step would take several pods"),
+        .remedy("Set maxUnavailable to 1. Otherwise, one step would replace several pods at once"),
         // So the operator makes every StatefulSet of a colour.
         UpdateStrategy::OnDelete if has_colours || preflight.run.follows_template() => {
             Finding::pass(ID, format!("{}, OnDelete", workload.name))
@@ -116,7 +135,7 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
             Finding::pass(
                 ID,
                 format!(
-                    "{}, {} by the unfinished run",
+                    "{}, {} (set by the unfinished upgrade)",
                     workload.name, workload.strategy
                 ),
             )
@@ -124,7 +143,7 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
         UpdateStrategy::RollingUpdate { .. } | UpdateStrategy::OnDelete => Finding::warn(
             ID,
             format!(
-                "{} is held back already: {}",
+                "updates to StatefulSet {} are already held back: {}",
                 workload.name, workload.strategy
             ),
         ),
@@ -157,30 +176,33 @@ fn replicas_ready(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
     } else if preflight.resuming {
         Finding::warn(
             ID,
-            format!("{}; the run waits for them", waiting.join(", ")),
+            format!("{}; the run waits for these pods", waiting.join(", ")),
         )
     } else {
         Finding::fail(ID, waiting.join(", "))
-            .remedy("bring every pod up before an upgrade takes one down")
+            .remedy("Make sure that every pod is Ready before you upgrade")
     }
 }
 
 fn revisions_clean(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
     const ID: &str = "workload.revisions-clean";
     if preflight.resuming || preflight.intent.take_over {
-        return Finding::skipped(ID, "an unfinished upgrade has two revisions");
+        return Finding::skipped(
+            ID,
+            "two revisions are expected during an unfinished upgrade",
+        );
     }
     if preflight.run.blue_green.is_some() {
         return Finding::skipped(
             ID,
-            "green is created from the template, and replaces every pod",
+            "the green StatefulSet is created from the template and replaces every pod",
         );
     }
     let odd: Vec<String> = workload
         .pods
         .iter()
         .filter(|pod| pod.revision != workload.update_revision)
-        .map(|pod| format!("{} is of {}", pod.pod, pod.revision))
+        .map(|pod| format!("{} is at {}", pod.pod, pod.revision))
         .collect();
     if odd.is_empty() {
         Finding::pass(ID, workload.update_revision.clone())
@@ -188,7 +210,7 @@ fn revisions_clean(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
         Finding::fail(
             ID,
             format!(
-                "the template is {}, {}",
+                "the template is at revision {}, but {}",
                 workload.update_revision,
                 odd.join(", ")
             ),
@@ -212,11 +234,11 @@ fn grace(_: &Preflight<'_>, workload: &Workload) -> Finding {
         Finding::warn(
             ID,
             format!(
-                "{} s; an unplanned failover may end in SIGKILL",
+                "the termination grace period is {} s, so an unplanned failover may end in SIGKILL",
                 workload.grace_seconds
             ),
         )
-        .remedy("30 s or more")
+        .remedy("Set terminationGracePeriodSeconds to 30 or more")
     }
 }
 
@@ -236,13 +258,16 @@ fn node_drain(preflight: &Preflight<'_>) -> Finding {
             })
             .collect();
         if !evicted.is_empty() && !preflight.resuming {
-            return Finding::fail(ID, format!("being taken away: {}", evicted.join(", ")))
-                .remedy("let the drain finish first");
+            return Finding::fail(
+                ID,
+                format!("these pods are being evicted: {}", evicted.join(", ")),
+            )
+            .remedy("Wait for the drain to finish");
         }
         let nodes = match &survey.kube_nodes {
             Fact::Known(Some(nodes)) => nodes,
             Fact::Known(None) => {
-                return Finding::skipped(ID, "nodes may not be read");
+                return Finding::skipped(ID, "you do not have permission to read nodes");
             }
             Fact::Unknown(why) => {
                 return Finding::unknown(ID, format!("the nodes could not be read: {why}"));
@@ -254,19 +279,25 @@ fn node_drain(preflight: &Preflight<'_>) -> Finding {
             (!names.is_empty()).then(|| names.join(", "))
         };
         if let Some(away) = told(|node| !node.ready) {
-            let message = format!("not Ready: {away}");
+            let message = format!("these nodes are not Ready: {away}");
             if preflight.resuming {
                 return Finding::warn(ID, message);
             }
             return Finding::fail(ID, message)
-                .remedy("bring the node back, or move its pod, before this upgrade");
+                .remedy("Recover each node, or move its pods, before you upgrade");
         }
         match told(|node| node.cordoned) {
             Some(cordoned) => Finding::warn(
                 ID,
-                format!("cordoned: {cordoned}; a pod from there has to find another node"),
+                format!(
+                    "these nodes are cordoned, so their pods must be scheduled elsewhere: \
+                 {cordoned}"
+                ),
             )
-            .remedy("uncordon it, or see that the pods' volumes can move"),
+            .remedy(
+                "Uncordon the nodes, or make sure that the pods' volumes can attach to \
+             another node",
+            ),
             None => Finding::pass(ID, format!("{} nodes Ready, none cordoned", nodes.len())),
         }
     })
@@ -292,32 +323,37 @@ fn volumes(preflight: &Preflight<'_>) -> Finding {
         };
         return finding.steps([print_role(preflight)]);
     }
-    judge(ID, "the volumes' claims", &survey.claims, |claims| {
+    judge(ID, "the PersistentVolumeClaims", &survey.claims, |claims| {
         let wrong: Vec<String> = claims
             .iter()
             .filter_map(|claim| {
                 let what = match &claim.found {
                     None => "does not exist",
-                    Some(found) if found.terminating => "was deleted, and goes with its pod",
+                    Some(found) if found.terminating => {
+                        "is terminating and is deleted with the pod"
+                    }
                     Some(found) if found.owned_by_pod => {
                         "is owned by the pod (metadata.ownerReferences) and is deleted with it"
                     }
                     Some(found) if found.phase != "Bound" => "is not Bound",
                     Some(_) => return None,
                 };
-                Some(format!("{} of {} {what}", claim.name, claim.pod))
+                Some(format!(
+                    "PersistentVolumeClaim {} of pod {} {what}",
+                    claim.name, claim.pod
+                ))
             })
             .collect();
         if wrong.is_empty() {
-            return Finding::pass(ID, format!("{} Bound", claims.len()));
+            return Finding::pass(ID, format!("{} claims are Bound", claims.len()));
         }
         let message = wrong.join(", ");
         if preflight.resuming && !is_the_only_copy(preflight) {
             return Finding::warn(ID, message);
         }
         Finding::fail(ID, message).remedy(
-            "each such server would come back without data: replace them one at a time by hand, \
-             with a snapshot at hand, before this upgrade",
+            "These servers would restart without their data. Before you upgrade, take a snapshot \
+             and replace them manually, one at a time",
         )
     })
 }

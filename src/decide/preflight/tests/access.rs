@@ -172,7 +172,7 @@ fn an_admission_lock_is_named_with_the_ways_through_that_were_not_taken_yet() {
     let unnamed = Fine::new().finding("kube.admission", |f| f.survey.dry_runs[0].1 = denied(None));
     assert_eq!(unnamed.remedy, None, "no lock of the operator's");
     assert!(
-        unnamed.message.starts_with("denied: "),
+        unnamed.message.starts_with("the dry run was denied: "),
         "{}",
         unnamed.message
     );

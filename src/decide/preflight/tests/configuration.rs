@@ -455,5 +455,5 @@ fn an_uninitialized_server_is_empty_and_not_sealed() {
             (health.initialized, health.sealed) = (false, true);
         }
     });
-    assert!(finding.message.starts_with("empty"), "{finding:?}");
+    assert!(finding.message.contains("not initialized"), "{finding:?}");
 }

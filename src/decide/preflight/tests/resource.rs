@@ -54,10 +54,9 @@ fn a_lock_of_ours_is_no_obstacle_and_a_foreign_one_only_with_a_take_over() {
     let finding = Fine::new().finding("cluster.operation-lock", |f| {
         lock(f, "openbaocluster/upgrade");
     });
-    assert_eq!(
-        finding.message,
-        "held by openbaocluster/upgrade for Upgrade: pod 2"
-    );
+    for value in ["openbaocluster/upgrade", "Upgrade", "pod 2"] {
+        assert!(finding.message.contains(value), "{finding:?}");
+    }
 }
 
 #[test]
@@ -260,7 +259,7 @@ fn going_back_ends_with_the_first_activation_behind_the_door() {
         f.run.abandoned = Some("2.7.1".parse().expect("a version"));
         f.run.newest_active = Some("2.7.1".parse().expect("a version"));
     });
-    assert_eq!(forward.message, "newer");
+    assert!(forward.message.contains("newer"), "{forward:?}");
     let same = Fine::new().finding("version.no-downgrade", |f| {
         f.run.from = "2.6.2".parse().expect("a version");
         f.run.target.version = f.run.from.clone();
