@@ -4,43 +4,30 @@ use crate::{
     error::Error,
     model::{
         exit_code::ExitCode,
-        finding::{Finding, Verdict},
+        finding::{Finding, Verdict, reported},
     },
 };
 
-/// The first check that asks every server.
-const SERVERS_ANSWER: &str = "bao.unsealed";
-
-/// The error of a preflight that stops the upgrade.
+/// The error of a preflight that stops the upgrade: each cause once, with its remedy.
+///
+/// It is complete on its own, because a dry run and `--quiet` print no findings.
 pub(super) fn refusal(findings: &[Finding]) -> Option<Error> {
-    let stopping: Vec<&Finding> = findings
-        .iter()
-        .filter(|finding| finding.verdict.stops())
-        .collect();
-    // What failed says more than what is unknown, and servers that do not answer are
-    // why a login at the leader is unknown.
-    let first = stopping
-        .iter()
-        .find(|finding| finding.verdict == Verdict::Fail)
-        .or_else(|| stopping.iter().find(|finding| finding.id == SERVERS_ANSWER))
-        .or(stopping.first())?;
-    let ids: Vec<&str> = stopping.iter().map(|finding| finding.id.as_str()).collect();
-    let alone = stopping.len() == 1;
-    let of = if alone {
-        String::new()
-    } else {
-        format!(" ({})", ids.join(", "))
-    };
+    let mut causes = reported(findings);
+    causes.retain(|(finding, _)| finding.verdict.stops());
+    // A failure says more than a check that could not be evaluated.
+    causes.sort_by_key(|(finding, _)| finding.verdict != Verdict::Fail);
+    let ((first, blocked), others) = causes.split_first()?;
+    let message = first.message_blocking(*blocked);
     let mut error = Error::new(
         ExitCode::PreflightFailed,
-        format!("preflight failed{of}: {}: {}", first.id, first.message),
-    );
-    for finding in &stopping {
-        let mut steps = finding.next_steps.clone();
-        if let Some(step) = steps.first_mut().filter(|_| !alone) {
-            step.description = format!("{}: {}", finding.id, step.description);
-        }
-        error = error.steps(steps);
+        format!("preflight failed: {}: {message}", first.id),
+    )
+    .steps(first.next_steps.clone());
+    for (finding, blocked) in others {
+        let message = finding.message_blocking(*blocked);
+        error = error
+            .hint(format!("Also fix {}: {message}", finding.id))
+            .steps(finding.next_steps.clone());
     }
     Some(error.hint("This command changed nothing"))
 }
@@ -59,13 +46,28 @@ mod tests {
     /// As recorded of servers that demand a client's certificate.
     #[test]
     fn servers_that_do_not_answer_are_the_reason_not_the_login_they_hinder() {
-        let hindered = Finding::unknown("auth.login", "no pod says that it is the leader");
-        let cause = Finding::unknown(SERVERS_ANSWER, "prod-0: give --client-cert FILE");
-        let found = [hindered, cause];
-        let error = refusal(&found).expect("unknown stops").to_string();
-        assert!(
-            error.ends_with("bao.unsealed: prod-0: give --client-cert FILE"),
-            "{error}"
+        let hindered = Finding {
+            blocked_by: Some("bao.unsealed".to_owned()),
+            ..Finding::unknown("auth.login", "no leader")
+        };
+        let cause = Finding::unknown("bao.unsealed", "prod-0: pass --client-cert FILE");
+        let body = refusal(&[hindered, cause]).expect("unknown stops").body();
+        assert_eq!(
+            body.message,
+            "preflight failed: bao.unsealed: prod-0: pass --client-cert FILE (blocks 1 other check)"
         );
+        assert!(!body.hint.unwrap_or_default().contains("auth.login"));
+    }
+
+    #[test]
+    fn a_failure_comes_first_and_every_other_cause_follows_with_its_remedy() {
+        let unknown = Finding::unknown("auth.login", "denied").remedy("Use another token");
+        let failed = Finding::fail("cluster.paused-by", "paused").remedy("Pass --end-pause");
+        let body = refusal(&[unknown, failed]).expect("both stop").body();
+        assert!(body.message.contains("cluster.paused-by"), "{body:?}");
+        let hint = body.hint.unwrap_or_default();
+        let positions = ["--end-pause", "auth.login: denied", "another token"]
+            .map(|text| hint.find(text).expect(text));
+        assert!(positions.is_sorted(), "{hint}");
     }
 }

@@ -24,6 +24,9 @@ pub struct Finding {
     /// The remedy as steps.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next_steps: Vec<NextStep>,
+    /// If this check could not be evaluated, the id of the check that reports the cause.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub blocked_by: Option<String>,
 }
 
 /// What a check came to.
@@ -87,6 +90,16 @@ impl Finding {
             message: message.into(),
             remedy: None,
             next_steps: Vec::new(),
+            blocked_by: None,
+        }
+    }
+
+    /// The message, with the number of checks that this finding blocks.
+    pub(crate) fn message_blocking(&self, blocked: usize) -> String {
+        match blocked {
+            0 => self.message.clone(),
+            1 => format!("{} (blocks 1 other check)", self.message),
+            _ => format!("{} (blocks {blocked} other checks)", self.message),
         }
     }
 
@@ -109,4 +122,23 @@ impl Finding {
         self.remedy = next_step::paragraph(&self.next_steps);
         self
     }
+}
+
+/// The findings to show to a person, each with the number of others that it blocks.
+///
+/// A blocked finding is omitted in favour of its cause, unless the cause is not in the list, or
+/// the finding stops the upgrade and its cause does not.
+pub(crate) fn reported(findings: &[Finding]) -> Vec<(&Finding, usize)> {
+    let explains = |cause: &Finding, finding: &Finding| {
+        finding.blocked_by.as_ref() == Some(&cause.id)
+            && (cause.verdict.stops() || !finding.verdict.stops())
+    };
+    findings
+        .iter()
+        .filter(|finding| !findings.iter().any(|cause| explains(cause, finding)))
+        .map(|cause| {
+            let blocked = findings.iter().filter(|finding| explains(cause, finding));
+            (cause, blocked.count())
+        })
+        .collect()
 }

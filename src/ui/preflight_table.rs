@@ -4,10 +4,13 @@ use std::io::{self, Write};
 
 use textwrap::core::display_width;
 
-use crate::model::finding::{Finding, Verdict};
+use crate::model::{
+    exit_code::ExitCode,
+    finding::{Finding, Verdict, reported},
+};
 
 use super::{
-    document::PreflightReport,
+    document::{Document, PreflightReport},
     next_steps::Steps,
     style::{Look, Tone, tone},
     wording::count,
@@ -31,13 +34,13 @@ pub fn write(out: &mut dyn Write, look: Look, report: &PreflightReport) -> io::R
     }
     let mut category = "";
     let width = id_width(&report.findings);
-    for finding in &report.findings {
+    for (finding, blocked) in reported(&report.findings) {
         let own = finding.id.split('.').next().unwrap_or_default();
         if own != category {
             category = own;
             writeln!(out, "\n{}", look.paint(Tone::Strong, category))?;
         }
-        row(out, look, finding, width)?;
+        row(out, look, finding, blocked, width)?;
     }
     let worst = if report
         .findings
@@ -56,14 +59,37 @@ pub fn write(out: &mut dyn Write, look: Look, report: &PreflightReport) -> io::R
 /// # Errors
 /// When the output cannot be written to.
 pub fn notable(out: &mut dyn Write, look: Look, findings: &[Finding]) -> io::Result<()> {
-    let notable: Vec<&Finding> = findings
-        .iter()
-        .filter(|finding| !matches!(finding.verdict, Verdict::Pass | Verdict::Skipped))
-        .collect();
     let width = id_width(findings);
-    notable
+    reported(findings)
         .into_iter()
-        .try_for_each(|finding| row(out, look, finding, width))
+        .filter(|(finding, _)| !matches!(finding.verdict, Verdict::Pass | Verdict::Skipped))
+        .try_for_each(|(finding, blocked)| row(out, look, finding, blocked, width))
+}
+
+/// A refused run's result for a screen that already shows its findings: the error only names
+/// the checks. Returns `None` for any other result.
+#[must_use]
+pub fn without_repetition(result: &Document) -> Option<Document> {
+    let Document::UpgradeResult(run) = result else {
+        return None;
+    };
+    let ids: Vec<&str> = reported(&run.findings)
+        .into_iter()
+        .filter(|(finding, _)| finding.verdict.stops())
+        .map(|(finding, _)| finding.id.as_str())
+        .collect();
+    if ids.is_empty() || run.exit_code != ExitCode::PreflightFailed {
+        return None;
+    }
+    let mut run = run.clone();
+    let error = run.error.as_mut()?;
+    error.message = format!(
+        "preflight failed, so this command changed nothing; see {} above",
+        ids.join(", ")
+    );
+    error.hint = None;
+    error.next_steps.clear();
+    Some(Document::UpgradeResult(run))
 }
 
 /// `31 passed, 1 warning, 2 failed`; kinds that did not occur are left out.
@@ -102,13 +128,18 @@ fn id_width(findings: &[Finding]) -> usize {
         .unwrap_or_default()
 }
 
-fn row(out: &mut dyn Write, look: Look, finding: &Finding, width: usize) -> io::Result<()> {
+fn row(
+    out: &mut dyn Write,
+    look: Look,
+    finding: &Finding,
+    blocked: usize,
+    width: usize,
+) -> io::Result<()> {
     let mark = look.mark(finding.verdict);
-    let text = if finding.verdict == Verdict::Ignored {
-        format!("ignored: {}", finding.message)
-    } else {
-        finding.message.clone()
-    };
+    let mut text = finding.message_blocking(blocked);
+    if finding.verdict == Verdict::Ignored {
+        text.insert_str(0, "ignored: ");
+    }
     let painted = look.paint(tone(finding.verdict), mark);
     let front = format!("  {painted} {:width$}  ", finding.id);
     writeln!(out, "{}", look.line(&front, Tone::Normal, &text))?;
@@ -127,9 +158,46 @@ fn row(out: &mut dyn Write, look: Look, finding: &Finding, width: usize) -> io::
 
 #[cfg(test)]
 mod tests {
-    use crate::model::exit_code::ExitCode;
+    use crate::{error::Error, ui::document::UpgradeResult};
 
     use super::*;
+
+    fn root_token() -> Vec<Finding> {
+        let cause = Finding::unknown("auth.login", "a root token").remedy("Use another token");
+        let blocked = ["auth.not-root", "raft.no-strangers"].map(|id| Finding {
+            blocked_by: Some("auth.login".to_owned()),
+            ..Finding::unknown(id, "a root token")
+        });
+        [cause].into_iter().chain(blocked).collect()
+    }
+
+    #[test]
+    fn a_cause_is_shown_once_with_the_number_of_checks_that_it_blocks() {
+        let report = PreflightReport::new(ExitCode::PreflightFailed, root_token());
+        let (mut whole, mut brief) = (Vec::new(), Vec::new());
+        write(&mut whole, Look::default(), &report).expect("written");
+        notable(&mut brief, Look::default(), &report.findings).expect("written");
+        for out in [whole, brief] {
+            let text = String::from_utf8(out).expect("UTF-8");
+            for once in ["root token", "blocks 2 other checks", "Use another token"] {
+                assert_eq!(text.matches(once).count(), 1, "{text}");
+            }
+        }
+    }
+
+    #[test]
+    fn the_error_below_the_findings_only_names_the_cause() {
+        let error = Error::new(ExitCode::PreflightFailed, "a root token").hint("Use another token");
+        let mut run = UpgradeResult::new(ExitCode::PreflightFailed);
+        run.findings = root_token();
+        run.error = Some(error.body());
+        let result = Document::UpgradeResult(Box::new(run));
+        let brief = without_repetition(&result).expect("a refusal");
+        let error = brief.error().expect("an error");
+        assert!(error.message.contains("auth.login"), "{error:?}");
+        assert!(!error.message.contains("root token"), "{error:?}");
+        assert!(error.hint.is_none() && error.next_steps.is_empty());
+    }
 
     #[test]
     fn findings_stand_by_category_with_what_to_do() {

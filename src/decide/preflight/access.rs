@@ -1,11 +1,14 @@
 //! Checks of what the caller may do.
 
-use crate::model::{
-    fact::Fact,
-    finding::Finding,
-    intent::{Order, StepDownVia},
-    rights::{PATHS, PathNeed, line},
-    survey::{DryRun, Permission},
+use crate::{
+    decide::leadership,
+    model::{
+        fact::Fact,
+        finding::Finding,
+        intent::{Order, StepDownVia},
+        rights::{PATHS, PathNeed, line},
+        survey::{DryRun, Permission},
+    },
 };
 
 use super::{Preflight, deferred, judge, print_policy, print_role, services, workload};
@@ -76,7 +79,10 @@ fn login(preflight: &Preflight<'_>) -> Finding {
     match &preflight.survey.login {
         Fact::Known(login) => Finding::pass(ID, format!("{}, TTL {} s", login.source, login.ttl_s)),
         Fact::Unknown(why) => {
+            // Without a leader, no login was attempted.
+            let was_attempted = leadership::leader(&preflight.survey.observed).is_ok();
             Finding::unknown(ID, format!("baoctl cannot log in to OpenBao: {why}"))
+                .steps(was_attempted.then(print_policy))
         }
     }
 }

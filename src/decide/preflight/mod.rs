@@ -4,6 +4,7 @@
 mod access;
 mod autopilot;
 mod backup;
+mod blocked;
 pub mod chart;
 mod cluster;
 pub mod colours;
@@ -13,6 +14,7 @@ mod no_token;
 mod node_id;
 mod nodes;
 mod ownership_marks;
+mod per_pod;
 mod plugins;
 mod raft;
 mod room;
@@ -85,6 +87,7 @@ pub fn check(preflight: &Preflight<'_>) -> Vec<Finding> {
     backup::check(preflight, &mut findings);
     chart::check(preflight, &mut findings);
     no_token::check(preflight, &mut findings);
+    blocked::link(preflight, &mut findings);
     for finding in &mut findings {
         if (preflight.resuming || preflight.intent.take_over) && is_waited_for(finding) {
             finding.verdict = Verdict::Warn;

@@ -12,7 +12,7 @@ use crate::model::{
     waiver::Waiver,
 };
 
-use super::{Preflight, deferred};
+use super::{Preflight, deferred, per_pod};
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     findings.push(unsealed(preflight));
@@ -42,16 +42,29 @@ fn nodes<'a>(preflight: &Preflight<'a>) -> Vec<(PodName, Option<&'a NodeView>)> 
 }
 
 /// The nodes that did not answer, each with why; `None` when all did.
-fn silent(preflight: &Preflight<'_>) -> Option<String> {
-    let silent: Vec<String> = nodes(preflight)
-        .into_iter()
-        .filter_map(|(name, node)| match node.map(|node| &node.health) {
-            Some(Fact::Known(_)) => None,
-            Some(Fact::Unknown(why)) => Some(format!("{name}: {why}")),
-            None => Some(format!("{name}: not contacted")),
-        })
-        .collect();
-    (!silent.is_empty()).then(|| silent.join("; "))
+pub(super) fn silent(preflight: &Preflight<'_>) -> Option<String> {
+    let errors = nodes(preflight).into_iter().filter_map(|(name, node)| {
+        let why = match node {
+            Some(node) => node.health.unknown()?,
+            None => "not contacted",
+        };
+        Some((name.to_string(), why.to_owned()))
+    });
+    per_pod::merged(errors)
+}
+
+/// The finding of a check that reports why servers did not respond.
+fn no_response(preflight: &Preflight<'_>, id: &str, why: &str) -> Finding {
+    let finding = Finding::unknown(id, format!("baoctl cannot reach {why}"));
+    let cluster = preflight.survey.observed.cluster.known();
+    match cluster.and_then(|it| it.spec.proxy_protocol.as_deref()) {
+        Some("deny_unauthorized") => finding.remedy(
+            "The listeners accept connections only from authorized proxies \
+             (proxyProtocolBehavior: deny_unauthorized). Also authorize 127.0.0.1, which is the \
+             source address of a port-forward",
+        ),
+        _ => finding,
+    }
 }
 
 fn unsealed(preflight: &Preflight<'_>) -> Finding {
@@ -88,7 +101,7 @@ fn unsealed(preflight: &Preflight<'_>) -> Finding {
         .remedy("Unseal the servers, or find out why auto-unseal failed");
     }
     match silent(preflight) {
-        Some(why) => Finding::unknown(ID, why),
+        Some(why) => no_response(preflight, ID, &why),
         None if all.is_empty() => Finding::unknown(ID, "no servers were found"),
         None => Finding::pass(ID, format!("{} servers", all.len())),
     }
@@ -170,15 +183,7 @@ fn tls(preflight: &Preflight<'_>) -> Finding {
     }
     let spec = preflight.survey.observed.cluster.known().map(|it| &it.spec);
     if let Some(why) = silent(preflight) {
-        let finding = Finding::unknown(ID, why);
-        return match spec.and_then(|spec| spec.proxy_protocol.as_deref()) {
-            Some("deny_unauthorized") => finding.remedy(
-                "The listeners accept connections only from authorized proxies \
-                 (proxyProtocolBehavior: deny_unauthorized). Also authorize 127.0.0.1, which is \
-                 the source address of a port-forward",
-            ),
-            _ => finding,
-        };
+        return no_response(preflight, ID, &why);
     }
     if spec.is_some_and(|spec| spec.plain_http) {
         return Finding::warn(
@@ -322,16 +327,12 @@ fn standby_forwards(preflight: &Preflight<'_>) -> Finding {
             return Finding::unknown(ID, format!("no test write was made: {why}"));
         }
     }
-    let refused: Vec<String> = survey
+    let refused = survey
         .forwards
         .iter()
-        .filter_map(|(pod, forwarded)| Some(format!("{pod}: {}", forwarded.unknown()?)))
-        .collect();
-    if !refused.is_empty() {
-        let message = format!(
-            "a test write was not forwarded to the leader by {}",
-            refused.join("; ")
-        );
+        .filter_map(|(pod, forwarded)| Some((pod.to_string(), forwarded.unknown()?.to_owned())));
+    if let Some(refused) = per_pod::merged(refused) {
+        let message = format!("a test write was not forwarded to the leader by {refused}");
         return if preflight.resuming || preflight.intent.take_over {
             Finding::warn(ID, message)
         } else {

@@ -15,7 +15,7 @@ use crate::{
     },
 };
 
-use super::{Preflight, deferred, judge};
+use super::{Preflight, deferred, judge, per_pod};
 
 /// Entries a standby may trail the leader by in one reading, taken within the
 /// same second: one client writing every millisecond.
@@ -36,11 +36,8 @@ fn one_leader(preflight: &Preflight<'_>) -> Finding {
         Ok(leader) => Finding::pass(ID, leader.pod.pod.name.to_string()),
         Err(blocker @ Blocker::Unseen { .. }) => Finding::unknown(ID, blocker.to_string()),
         Err(Blocker::NoLeader) if unheard(&preflight.survey.observed).next().is_some() => {
-            let unheard: Vec<String> = unheard(&preflight.survey.observed).collect();
-            Finding::unknown(
-                ID,
-                format!("{}, and {}", Blocker::NoLeader, unheard.join("; ")),
-            )
+            let unheard = no_response(&preflight.survey.observed);
+            Finding::unknown(ID, format!("{}, and {unheard}", Blocker::NoLeader))
         }
         Err(blocker) => Finding::fail(ID, blocker.to_string()).remedy(
             "An election may be in progress, so try again. If the problem persists, find the \
@@ -51,15 +48,20 @@ fn one_leader(preflight: &Preflight<'_>) -> Finding {
 
 /// The pods that kubelet calls Ready and that did not answer, with the reason:
 /// whether they serve is not known.
-fn unheard(observed: &Observation) -> impl Iterator<Item = String> {
+fn unheard(observed: &Observation) -> impl Iterator<Item = (String, String)> {
     let voters = observed.voters.known().into_iter();
     voters
         .flat_map(|workload| &workload.pods)
         .filter_map(|pod| {
             let node = observed.node(&pod.pod.name)?;
             let why = node.health.unknown().filter(|_| pod.ready)?;
-            Some(format!("{} did not answer: {why}", pod.pod.name))
+            Some((pod.pod.name.to_string(), why.to_owned()))
         })
+}
+
+fn no_response(observed: &Observation) -> String {
+    let errors = per_pod::merged(unheard(observed)).unwrap_or_default();
+    format!("baoctl cannot reach {errors}")
 }
 
 fn addresses(preflight: &Preflight<'_>) -> Finding {
@@ -252,8 +254,7 @@ fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
                 ),
             )
         } else if serving + unheard(observed).count() > needed {
-            let unheard: Vec<String> = unheard(observed).collect();
-            Finding::unknown(ID, unheard.join("; "))
+            Finding::unknown(ID, no_response(observed))
         } else {
             Finding::fail(
                 ID,

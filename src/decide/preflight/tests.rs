@@ -2,6 +2,7 @@
 
 mod access;
 mod backup;
+mod blocked;
 mod colours;
 mod configuration;
 mod consent;
@@ -141,7 +142,15 @@ impl Fine {
     }
 
     /// What one check finds after bending.
-    fn finding(mut self, id: &str, bend: impl FnOnce(&mut Self)) -> Finding {
+    fn finding(self, id: &str, bend: impl FnOnce(&mut Self)) -> Finding {
+        self.findings(bend)
+            .into_iter()
+            .find(|finding| finding.id == id)
+            .unwrap_or_else(|| panic!("there is no finding {id}"))
+    }
+
+    /// What all checks find after bending.
+    fn findings(mut self, bend: impl FnOnce(&mut Self)) -> Vec<Finding> {
         bend(&mut self);
         self.survey.observed = self.world.observed.clone();
         check(&Preflight {
@@ -156,9 +165,6 @@ impl Fine {
                 asked: self.asked == Asked::Yes,
             },
         })
-        .into_iter()
-        .find(|finding| finding.id == id)
-        .unwrap_or_else(|| panic!("there is no finding {id}"))
     }
 }
 

@@ -161,7 +161,7 @@ fn who_is_ready_and_does_not_answer_is_not_known_to_be_down() {
         });
         assert_eq!(finding.verdict, Verdict::Unknown, "{id}");
         assert!(
-            finding.message.contains("prod-0 did not answer: "),
+            finding.message.contains("prod-0, prod-1, prod-2: "),
             "{finding:?}"
         );
         let verdict = Fine::new().verdict(id, |f| {

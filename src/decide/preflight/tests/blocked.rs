@@ -1,0 +1,130 @@
+//! One cause is reported once, however many checks it blocks.
+
+use super::Fine;
+use crate::model::{
+    fact::Fact,
+    finding::{Finding, Verdict, reported},
+    node::NodeView,
+    waiver::Waiver,
+};
+
+const WRONG_NAME: &str = "the certificate is not valid for bao.example";
+
+fn no_login(f: &mut Fine, why: &str) {
+    f.survey.login = Fact::Unknown(why.to_owned());
+    f.survey.idle_entry = Fact::Unknown(why.to_owned());
+    f.survey.autopilot = Fact::Unknown(why.to_owned());
+    f.world.observed.membership = Fact::Unknown(why.to_owned());
+}
+
+fn no_leader(f: &mut Fine) {
+    no_login(f, "no leader");
+    f.survey.certificate = Fact::Unknown("no leader".to_owned());
+}
+
+fn wrong_name(f: &mut Fine) {
+    for ordinal in 0..3 {
+        *f.world.node(ordinal) = NodeView::unknown(WRONG_NAME);
+    }
+    no_leader(f);
+}
+
+/// The reported findings that stop the upgrade, each with the number of checks that it blocks.
+fn causes(findings: &[Finding]) -> Vec<(&str, usize)> {
+    reported(findings)
+        .into_iter()
+        .filter(|(finding, _)| finding.verdict.stops())
+        .map(|(finding, blocked)| (finding.id.as_str(), blocked))
+        .collect()
+}
+
+fn mentions(findings: &[Finding], text: &str) -> usize {
+    reported(findings)
+        .into_iter()
+        .map(|(finding, _)| finding.message.matches(text).count())
+        .sum()
+}
+
+#[test]
+fn a_root_token_is_reported_once() {
+    // The client refuses a root token during the login.
+    let findings = Fine::new().findings(|f| no_login(f, "the token is a root token"));
+    assert_eq!(causes(&findings), [("auth.login", 8)]);
+    assert_eq!(mentions(&findings, "root token"), 1);
+
+    let findings = Fine::new().findings(|f| {
+        if let Fact::Known(login) = &mut f.survey.login {
+            login.policies = vec!["root".to_owned()];
+        }
+        f.survey.idle_entry = Fact::Unknown("the token is a root token".to_owned());
+        f.survey.autopilot = Fact::Unknown("the token is a root token".to_owned());
+    });
+    assert_eq!(causes(&findings), [("auth.not-root", 4)]);
+    assert_eq!(mentions(&findings, "root token"), 1);
+}
+
+#[test]
+fn a_wrong_certificate_name_is_reported_once_for_all_pods() {
+    let findings = Fine::new().findings(wrong_name);
+    assert_eq!(causes(&findings), [("bao.unsealed", 15)]);
+    assert_eq!(mentions(&findings, WRONG_NAME), 1);
+    assert_eq!(mentions(&findings, "prod-0, prod-1, prod-2: "), 1);
+}
+
+#[test]
+fn the_most_fundamental_cause_is_the_one_reported() {
+    let findings = Fine::new().findings(|f| {
+        wrong_name(f);
+        f.survey.no_trust = Some("no CA".to_owned());
+    });
+    assert_eq!(causes(&findings), [("bao.tls", 15)]);
+
+    let findings = Fine::new().findings(|f| {
+        no_leader(f);
+        f.world.observed.voters = Fact::Unknown("forbidden".to_owned());
+    });
+    let found = causes(&findings);
+    assert!(
+        matches!(found[..], [("workload.statefulset", _)]),
+        "{found:?}"
+    );
+
+    let findings = Fine::new().findings(|f| {
+        no_leader(f);
+        f.world.claims(0, false);
+    });
+    let found = causes(&findings);
+    assert!(matches!(found[..], [("raft.one-leader", _)]), "{found:?}");
+}
+
+#[test]
+fn an_unrelated_failure_is_still_reported() {
+    let findings = Fine::new().findings(|f| {
+        no_login(f, "denied");
+        f.world.cluster().deleting = true;
+    });
+    assert_eq!(
+        causes(&findings),
+        [("auth.login", 8), ("cluster.exists", 0)]
+    );
+}
+
+#[test]
+fn waiving_a_cause_does_not_waive_or_hide_the_checks_that_it_blocks() {
+    let findings = Fine::new().findings(|f| {
+        no_login(f, "denied");
+        f.intent
+            .waivers
+            .push(Waiver::IgnoreCheck("auth.login".to_owned()));
+    });
+    assert!(causes(&findings).contains(&("auth.capabilities", 0)));
+}
+
+#[test]
+fn a_blocked_check_keeps_its_verdict_and_is_shown_if_its_cause_is_filtered_out() {
+    let mut findings = Fine::new().findings(wrong_name);
+    findings.retain(|finding| finding.id == "raft.in-sync");
+    assert_eq!(findings[0].verdict, Verdict::Unknown);
+    assert_eq!(findings[0].blocked_by.as_deref(), Some("bao.unsealed"));
+    assert_eq!(causes(&findings), [("raft.in-sync", 0)]);
+}
