@@ -57,8 +57,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
             if login.is_root() {
                 Finding::fail(
                     "auth.not-root",
-                    "the token is a root token, which baoctl never \
-                 uses",
+                    "the token is a root token, which baoctl never uses",
                 )
                 .remedy(
                     "Use a token that can step down the leader and read the autopilot state, or \

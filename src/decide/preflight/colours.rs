@@ -123,11 +123,7 @@ fn certificate(preflight: &Preflight<'_>) -> Finding {
             }
             Finding::fail(
                 ID,
-                format!(
-                    "the server certificate does not cover \
-             {}",
-                    names.join(", ")
-                ),
+                format!("the server certificate does not cover {}", names.join(", ")),
             )
             .remedy(
                 "Neither baoctl nor the other servers would trust these pods. Add a wildcard for \

@@ -82,8 +82,7 @@ fn unsealed(preflight: &Preflight<'_>) -> Finding {
         return Finding::fail(
             ID,
             format!(
-                "these servers have no data (not initialized): \
-         {}",
+                "these servers have no data (not initialized): {}",
                 empty.join(", ")
             ),
         )
@@ -131,13 +130,12 @@ fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
             "auto-unseal is not configured, so a restarted server stays sealed",
         )
         .remedy(
-            "Configure auto-unseal, or pass --wait-for-unseal and have the unseal key \
-         holders ready",
+            "Configure auto-unseal, or pass --wait-for-unseal and have the unseal key holders \
+             ready",
         ),
         None => Finding::unknown(
             ID,
-            "neither the configuration nor a server reports the seal \
-         type",
+            "neither the configuration nor a server reports the seal type",
         ),
     }
 }
@@ -264,10 +262,7 @@ fn one_cluster_id(preflight: &Preflight<'_>) -> Finding {
         (None, 0) => Finding::unknown(ID, "no server reports its cluster ID"),
         (None, count) => Finding::fail(
             ID,
-            format!(
-                "the servers belong to {count} different \
-         clusters"
-            ),
+            format!("the servers belong to {count} different clusters"),
         )
         .remedy(
             "A pod that lost its volume may have initialized a separate cluster. Investigate \

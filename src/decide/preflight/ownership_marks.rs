@@ -19,9 +19,8 @@ fn restore(cluster: &Cluster) -> Finding {
     if let Some(hold) = &cluster.ownership_marks.restore_hold {
         let message = format!("the cluster is locked by a restore: {hold}");
         return Finding::fail(ID, message).run(
-            "Wait for the restore to finish. If its outcome is \
-         unknown, an administrator must acknowledge it. To list the \
-         restores",
+            "Wait for the restore to finish. If its outcome is unknown, an administrator must \
+             acknowledge it. To list the restores",
             Command::kubectl(&cluster.reference.namespace, "get openbaorestores"),
         );
     }
@@ -30,12 +29,12 @@ fn restore(cluster: &Cluster) -> Finding {
             ID,
             format!(
                 "the cluster was created by a restore ({origin}), so only the operator can \
-             change its spec"
+                 change its spec"
             ),
         )
         .remedy(
             "Upgrade the cluster through the operator, because only the operator can set its \
-         version",
+             version",
         ),
         None => Finding::pass(ID, "not locked by a restore"),
     }

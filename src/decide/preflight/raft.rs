@@ -259,8 +259,8 @@ fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
             Finding::fail(
                 ID,
                 format!(
-                    "{serving} of {voters} voters are serving, and quorum requires {needed}, \
-                 so no voter can be restarted"
+                    "{serving} of {voters} voters are serving, and quorum requires {needed}, so \
+                     no voter can be restarted"
                 ),
             )
             .remedy(if serving == voters {

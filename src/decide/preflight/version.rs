@@ -24,8 +24,8 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
         Finding::fail(
             "version.no-downgrade",
             format!(
-                "a {newest} server has been the leader, so a {to} server can no longer \
-             become leader"
+                "a {newest} server has been the leader, so a {to} server can no longer become \
+                 leader"
             ),
         )
         .steps(beyond_the_door(preflight))

@@ -43,8 +43,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
             .remedy("Pass --allow-downtime to accept the downtime"),
             (1, true) => Finding::warn(
                 "workload.downtime",
-                "the cluster has only one voter; you \
-             accepted the downtime",
+                "the cluster has only one voter; you accepted the downtime",
             ),
             (2, false) => Finding::fail(
                 "workload.downtime",
@@ -54,8 +53,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
             .remedy("Pass --allow-downtime, or scale the cluster to three replicas first"),
             (2, true) => Finding::warn(
                 "workload.downtime",
-                "the cluster has only two voters; \
-             you accepted the downtime",
+                "the cluster has only two voters; you accepted the downtime",
             ),
             _ => Finding::pass("workload.downtime", "the cluster stays available"),
         }
@@ -94,8 +92,7 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
         return Finding::fail(
             ID,
             format!(
-                "the podManagementPolicy of StatefulSet {} is not \
-         OrderedReady",
+                "the podManagementPolicy of StatefulSet {} is not OrderedReady",
                 workload.name
             ),
         )
@@ -291,12 +288,12 @@ fn node_drain(preflight: &Preflight<'_>) -> Finding {
                 ID,
                 format!(
                     "these nodes are cordoned, so their pods must be scheduled elsewhere: \
-                 {cordoned}"
+                     {cordoned}"
                 ),
             )
             .remedy(
-                "Uncordon the nodes, or make sure that the pods' volumes can attach to \
-             another node",
+                "Uncordon the nodes, or make sure that the pods' volumes can attach to another \
+                 node",
             ),
             None => Finding::pass(ID, format!("{} nodes Ready, none cordoned", nodes.len())),
         }
