@@ -176,7 +176,7 @@ mod tests {
         assert_eq!(error.exit_code(), ExitCode::Declined);
         assert_eq!(
             error.body().message,
-            "consent is needed and there is no terminal to ask on"
+            "confirmation is required, but there is no terminal to prompt on"
         );
     }
 }

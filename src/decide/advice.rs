@@ -85,7 +85,7 @@ impl Halted<'_> {
         {
             let with_token = self.resume().words("--token-file FILE");
             steps.extend([
-                NextStep::note(idle::remedy()),
+                idle::remedy(),
                 self.to_resume(THEN),
                 NextStep::run("Or let baoctl write", with_token),
             ]);

@@ -2,15 +2,18 @@
 
 use std::time::Duration;
 
-use crate::model::{blocker::Blocker, blocker_text::WRITE_LOOP, observation::Observation};
+use crate::model::{
+    blocker::Blocker, blocker_text::WRITE_LOOP, command::Command, next_step::NextStep,
+    observation::Observation,
+};
 
 use super::{leadership, world::World};
 
 /// The advice to generate writes.
-pub(super) fn remedy() -> String {
-    format!(
-        "If the cluster is idle, generate writes with any token until the upgrade finishes: \
-         {WRITE_LOOP}"
+pub(super) fn remedy() -> NextStep {
+    NextStep::run(
+        "If the cluster is idle, generate writes with any token until the upgrade finishes",
+        Command::new("sh", "-c").arg(WRITE_LOOP),
     )
 }
 

@@ -160,7 +160,7 @@ mod tests {
             why,
             [
                 "prod-0 is sealed",
-                "prod-1 does not answer: connection refused",
+                "prod-1 is not responding: connection refused",
                 "prod-2 is not Ready: ErrImagePull",
             ]
         );

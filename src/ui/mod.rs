@@ -239,7 +239,11 @@ impl Renderer for Presented {
         // A list of names has no room for what is wrong.
         let unsaid = screen.format == Format::Name && result.error().is_some();
         if result.halt().is_some() || unsaid || (human && result.is_failure()) {
-            outcome::failure(&mut io::stderr().lock(), screen.err, result)?;
+            // Progress has already shown the findings of a failed preflight.
+            let brief = preflight_table::without_repetition(result);
+            let brief = brief.as_ref().filter(|_| self.progress.is_some());
+            let shown = brief.unwrap_or(result);
+            outcome::failure(&mut io::stderr().lock(), screen.err, shown)?;
         }
         let mut out = io::stdout().lock();
         match screen.format {

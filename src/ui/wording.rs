@@ -301,7 +301,7 @@ pub fn names(pods: &[PodName]) -> String {
 }
 
 /// The description of a fault without its leading IDs, such as `F25/F36`.
-fn without_fault_ids(message: &str) -> &str {
+pub(super) fn without_fault_ids(message: &str) -> &str {
     let is_id = |id: &str| {
         id.strip_prefix('F')
             .is_some_and(|number| number.starts_with(|c: char| c.is_ascii_digit()))

@@ -18,7 +18,7 @@ use serde_json::Value;
 const PATIENCE: Duration = Duration::from_secs(120);
 
 /// What a rehearsal says whose process waits for ever, or for too long.
-const HANGS: &str = "the run hangs";
+const HANGS: &str = "the run hung";
 
 /// How a rehearsal ended.
 pub(crate) struct Ending {

@@ -94,18 +94,18 @@ fn the_versions_that_were_tested_are_those_that_are_pinned() {
 /// What `baoctl rbac` prints for `vault/prod`, for each way to upgrade it.
 fn rbac_example() -> Vec<u8> {
     const HEAD: &str = "\
-# What baoctl needs to upgrade the cluster `prod` in the namespace `vault`, and nothing
-# more, as `baoctl rbac` prints it. For a cluster of yours:
+# The least-privilege permissions for upgrading the cluster `prod` in the namespace `vault`,
+# as printed by `baoctl rbac`. For your own cluster, run:
 #   baoctl rbac CLUSTER -n NAMESPACE --subject group:GROUP | kubectl apply -f -
 ";
     const COLOURS: &str = "\
 ---
-# Only for blue/green upgrades, in place of the Role above: --for bluegreen.
+# For blue/green upgrades, use this Role (--for bluegreen) instead of the one above.
 ";
     const OPERATOR: &str = "\
 ---
-# Only for --as-operator: writes that the operator's admission lock denies to everybody
-# else are sent as the operator's own account.
+# Required only for --as-operator, which impersonates the operator's ServiceAccount for the
+# writes that the admission lock denies to other users.
 ";
     let cluster = ClusterRef {
         namespace: "vault".to_owned(),

@@ -158,7 +158,7 @@ fn a_run_is_told_again_from_its_recording() {
     assert_eq!(again.status.code(), Some(0), "{again:?}");
     let told = text(again.stderr);
     assert!(told.contains("halted, ImagePullFailed: "), "{told}");
-    assert!(told.contains("releasing prod-2"), "{told}");
+    assert!(told.contains("replacing prod-2"), "{told}");
 
     let report = baoctl(&format!("report {file} -o json"));
     let report: Value = serde_json::from_slice(&report.stdout).expect("JSON");
@@ -169,5 +169,5 @@ fn a_run_is_told_again_from_its_recording() {
     // A process that was killed has left no result, and half a line.
     fs::write(&file, &lines[..lines.len() / 2]).expect("written");
     let told = text(baoctl(&format!("report {file}")).stderr);
-    assert!(told.contains("the record ends here"), "{told}");
+    assert!(told.contains("the recording ends here"), "{told}");
 }

@@ -138,7 +138,10 @@ fn exactly_the_four_members_are_accepted() {
         assert!(matches!(error(&without), ArchiveError::Missing(missing) if missing == member));
     }
     let extra = rebuilt(|members| members.push(("x".to_owned(), Vec::new())));
-    assert_eq!(error(&extra).to_string(), "unexpected member \"x\"");
+    assert_eq!(
+        error(&extra).to_string(),
+        "the archive contains the unexpected entry \"x\""
+    );
     let twice = rebuilt(|members| members.push(members[0].clone()));
     assert!(matches!(
         error(&twice),

@@ -40,7 +40,7 @@ async fn change(change: &str, replies: impl IntoIterator<Item = Reply>) -> Resul
 #[tokio::test]
 async fn a_change_is_asked_of_the_leader_alone_and_sent_once() {
     let conflict = Err(PortError::Conflict {
-        what: "the active node".to_owned(),
+        what: "the active server".to_owned(),
     });
     for name in CHANGES {
         assert_eq!(change(name, [answer(204, "")]).await, Ok(()), "{name}");

@@ -73,19 +73,23 @@ async fn a_download_that_fails_leaves_nothing() {
         (
             Reply::Pieces(vec![Some(head.clone()), None]),
             90,
-            "no answer: connection reset",
+            "no response: connection reset",
         ),
         (
             Reply::Pieces(vec![Some(head)]),
             90,
-            "the snapshot is not whole: ",
+            "the snapshot failed verification: ",
         ),
         (
             pieces(&content),
             91,
-            "the snapshot ends at raft index 90, before 91",
+            "the snapshot ends at Raft index 90, but must reach at least 91",
         ),
-        (errors(307, ""), 90, "the active node changed meanwhile"),
+        (
+            errors(307, ""),
+            90,
+            "the active server changed concurrently",
+        ),
         (errors(500, "disk full"), 90, "status 500: disk full"),
     ];
     let script = Script::default();
@@ -115,10 +119,10 @@ async fn a_download_that_stands_still_is_given_up() {
     let client = by_token(&script);
     script.then([recorded("2.7.2", "jwt-lookup-self")]);
     for (reply, expected) in [
-        (Reply::Silence, "no answer: nothing within 600 s"),
+        (Reply::Silence, "no response: timed out after 600 s"),
         (
             Reply::Stalls(Bytes::copy_from_slice(&content[..9000])),
-            "no answer: the download stalled: nothing within 30 s",
+            "no response: the download stalled: timed out after 30 s",
         ),
     ] {
         script.then([reply]);
@@ -204,10 +208,10 @@ async fn a_disk_that_hangs_is_given_up_and_holds_up_nobody() {
     let scratch = Scratch::new("disk");
     let content = recorded_snapshot("2.7.2");
     for (answers, expected) in [
-        (0, Some("the disk has not answered for 30 s")),
-        (1, Some("the file cannot be read: nothing within 1800 s")),
-        (2, Some("the disk does not answer: nothing within 600 s")),
-        (3, Some("the disk does not answer: nothing within 600 s")),
+        (0, Some("the disk has not responded for 30 s")),
+        (1, Some("cannot read the file: timed out after 1800 s")),
+        (2, Some("the disk is not responding: timed out after 600 s")),
+        (3, Some("the disk is not responding: timed out after 600 s")),
         (4, None),
     ] {
         let script = Script::default();

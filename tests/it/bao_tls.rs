@@ -73,7 +73,7 @@ async fn another_authority_is_refused() {
     let server = Server::new(&[]).await;
     let error = server.trusting(&authority().pem()).get().await;
     let error = error.expect_err("another ca").to_string();
-    assert!(error.contains("certificate is not accepted"), "{error}");
+    assert!(error.contains("certificate failed verification"), "{error}");
     // Of the same name, so the signature decides.
     assert!(error.contains("BadSignature"), "{error}");
 }
@@ -87,7 +87,7 @@ async fn another_server_s_name_is_refused() {
         .await
         .expect_err("another name")
         .to_string();
-    assert!(error.contains("certificate is not accepted"), "{error}");
+    assert!(error.contains("certificate failed verification"), "{error}");
     assert!(server.seen().is_empty());
 }
 
@@ -161,7 +161,7 @@ async fn a_failed_dial_is_not_repeated_within_a_second() {
     assert!(
         error
             .to_string()
-            .starts_with("no answer: not dialled again yet: "),
+            .starts_with("no response: waiting to reconnect: "),
         "{error}"
     );
     assert_eq!(client.dials.get(), 1);
@@ -217,9 +217,9 @@ async fn a_dial_on_its_way_is_waited_for_a_little_and_not_for_ever() {
     client.clock.advance(Duration::from_secs(2));
     drop(first);
     for (age, said) in [
-        (2, "not connected yet, for 2.0 s"),
-        (6, "not connected yet, for 6.0 s"),
-        (10, "no connection within 10 s"),
+        (2, "still connecting after 2.0 s"),
+        (6, "still connecting after 6.0 s"),
+        (10, "the connection timed out after 10 s"),
     ] {
         let now = client.clock.monotonic();
         client
@@ -229,13 +229,13 @@ async fn a_dial_on_its_way_is_waited_for_a_little_and_not_for_ever() {
         assert!(futures::poll!(&mut next).is_pending());
         client.clock.advance(Duration::from_millis(300));
         let error = next.await.expect_err("nobody answers").to_string();
-        assert_eq!(error, format!("no answer: {said}"));
+        assert_eq!(error, format!("no response: {said}"));
         assert_eq!(client.dials.get(), 1);
     }
     let error = client.get().await.expect_err("too early").to_string();
     assert_eq!(
         error,
-        "no answer: not dialled again yet: no answer: no connection within 10 s"
+        "no response: waiting to reconnect: no response: the connection timed out after 10 s"
     );
 }
 
@@ -246,7 +246,10 @@ async fn an_endless_answer_is_cut_off() {
     )])
     .await;
     let error = server.client().get().await.expect_err("too long");
-    assert_eq!(error.to_string(), "an answer of more than 4194304 bytes");
+    assert_eq!(
+        error.to_string(),
+        "the response is larger than 4194304 bytes"
+    );
 }
 
 #[tokio::test]
@@ -321,10 +324,10 @@ async fn listeners_without_tls_are_spoken_to_without() {
     assert_eq!(client.call(&pod(0), Method::GET).await, Ok(StatusCode::OK));
     let error = client.transport.certificate(&pod(0), &[]).await;
     let error = error.expect_err("no certificate").to_string();
-    assert!(error.contains("has no TLS"), "{error}");
+    assert!(error.contains("does not use TLS"), "{error}");
     // Whoever expects TLS there sends nothing.
     let error = server.client().get().await.expect_err("no tls").to_string();
-    assert!(error.contains("does not speak TLS"), "{error}");
+    assert!(error.contains("does not use TLS"), "{error}");
     assert_eq!(server.seen().len(), 1);
 }
 

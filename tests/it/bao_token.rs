@@ -92,7 +92,7 @@ async fn a_given_token_that_ended_is_named() {
     let error = client.step_down(&pod(0)).await.expect_err("it ended");
     assert_eq!(
         error.to_string(),
-        "forbidden: the token (--token-file) is not valid, has ended, or may not look itself up"
+        "forbidden: the token (--token-file) is invalid, has expired, or lacks permission to look itself up"
     );
 }
 
@@ -103,7 +103,7 @@ async fn a_root_token_is_refused_before_it_is_used() {
     let result = by_token(&script).step_down(&pod(0)).await;
     let error = result.expect_err("root").to_string();
     assert!(
-        error.starts_with("forbidden: the token is a root token"),
+        error.starts_with("forbidden: baoctl does not accept a root token"),
         "{error}"
     );
     assert_eq!(script.seen().len(), 1);
@@ -280,5 +280,8 @@ async fn a_token_that_is_no_header_is_not_quoted() {
     };
     let client = Client::new(script, StoppedClock::default(), source);
     let error = client.step_down(&pod(0)).await.expect_err("no header");
-    assert_eq!(error.to_string(), "rejected: the token is no header value");
+    assert_eq!(
+        error.to_string(),
+        "rejected: the token contains characters that are not valid in an HTTP header"
+    );
 }

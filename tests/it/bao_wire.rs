@@ -148,7 +148,7 @@ async fn a_node_that_is_not_there_is_asked_once() {
     let script = Script::default();
     script.then([Reply::Broken]);
     let view = by_token(&script).probe(&pod(0)).await;
-    assert_eq!(view, NodeView::unknown("no answer: connection reset"));
+    assert_eq!(view, NodeView::unknown("no response: connection reset"));
     assert_eq!(script.seen().len(), 1);
 }
 
@@ -244,7 +244,7 @@ async fn an_empty_version_is_none_and_the_next_ask_goes_straight_there() {
 #[tokio::test]
 async fn a_list_of_another_leader_s_is_outdated() {
     let conflict = Err(PortError::Conflict {
-        what: "the active node".to_owned(),
+        what: "the active server".to_owned(),
     });
     let election = r#"{"data":{"config":{"servers":[{"node_id":"openbao-0","voter":true}]}}}"#;
     for reply in [
@@ -339,7 +339,7 @@ async fn step_down(replies: impl IntoIterator<Item = Reply>) -> Result<(), PortE
 async fn a_step_down_goes_to_one_node_and_is_sent_once() {
     assert_eq!(step_down([answer(204, "")]).await, Ok(()));
     let conflict = Err(PortError::Conflict {
-        what: "the active node".to_owned(),
+        what: "the active server".to_owned(),
     });
     assert_eq!(step_down([answer(307, "")]).await, conflict);
     let text = "local node not active but active cluster node not found";

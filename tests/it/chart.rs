@@ -139,8 +139,8 @@ fn turning_tls_on_takes_the_ca_from_the_environment() {
             .output();
         String::from_utf8(output.expect("baoctl runs").stdout).expect("UTF-8")
     };
-    assert!(status("").contains("CA of the servers"));
-    assert!(!status(&ca).contains("CA of the servers"));
+    assert!(status("").contains("no CA certificate"));
+    assert!(!status(&ca).contains("no CA certificate"));
     assert!(status("/no/such/file").contains("BAO_CACERT /no/such/file"));
 }
 
@@ -161,11 +161,11 @@ fn a_pause_is_kept_on_the_lease_until_it_is_ended() {
     for (line, says, stands) in [
         (
             "pause prod -n vault --reason storage",
-            "nobody else's upgrade begins",
+            "other users cannot start an upgrade",
             true,
         ),
-        ("pause prod -n vault", "paused already by", true),
-        ("resume prod -n vault", "the pause is over\n", false),
+        ("pause prod -n vault", "already paused by", true),
+        ("resume prod -n vault", "the pause has ended\n", false),
     ] {
         let text = told(&server, line);
         assert!(text.contains(says), "{text}");
@@ -200,8 +200,8 @@ fn without_a_token_the_leader_hands_over_as_it_ends() {
     assert_eq!(output.status.code(), Some(0), "{text}");
     for told in [
         "every pod is taken for a voter",
-        "see another node take over as prod-1 ends",
-        "releasing prod-1 by eviction",
+        "become leader when prod-1 terminates",
+        "replacing prod-1 by eviction",
         "leader change: prod-1 -> ",
     ] {
         assert!(text.contains(told), "{told}: {text}");
@@ -244,10 +244,7 @@ fn whatever_goes_wrong_meanwhile_breaks_nothing() {
 fn what_only_an_operator_has_is_refused_for_the_chart() {
     for (flags, why) in [
         ("rolling --chart --to 2.7.2 --unpauses", "--unpauses"),
-        (
-            "bluegreen --chart --to 2.7.2",
-            "blue/green needs the operator's resource",
-        ),
+        ("bluegreen --chart --to 2.7.2", "requires an OpenBaoCluster"),
     ] {
         let (strategy, flags) = flags.split_once(' ').expect("a strategy");
         let output = play(strategy, flags);

@@ -77,7 +77,7 @@ fn wrong_usage_exits_with_2_then_says_what_would_be_right() {
         "cannot be used with",
     );
     usage_error("status prod --nope", "--nope");
-    usage_error("status vault/prod -n bank", "two namespaces");
+    usage_error("status vault/prod -n bank", "conflicting namespaces");
     usage_error("upgrade rolling prod --to 2.7.2 --image image!", "registry");
     usage_error(
         "rehearse rolling --to 2.7.2 --seeds 0..2 --speed 3",

@@ -261,7 +261,7 @@ fn report(name: &str, recording: impl AsRef<[u8]>) -> (Option<i32>, String) {
 fn the_report_of_a_halted_run_does_not_deny_that_it_can_be_resumed() {
     let (_, message) = report("halted", read("001a41e/recordings/halted.ndjson"));
     assert!(message.contains("halted, ImagePullFailed"), "{message}");
-    assert!(message.contains("prod-2: no answer"), "{message}");
+    assert!(message.contains("prod-2: not responding"), "{message}");
     assert!(!message.contains("nothing to resume"), "{message}");
 }
 

@@ -91,7 +91,7 @@ fn a_script_gets_the_name_or_the_one_value_it_asks_for() {
     assert_eq!(output.status.code(), Some(2));
     let told = String::from_utf8_lossy(&output.stderr);
     assert!(
-        told.contains("is no path") || told.contains("brace"),
+        told.contains("JSONPath expression") || told.contains("brace"),
         "{told}"
     );
 }

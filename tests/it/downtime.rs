@@ -39,8 +39,8 @@ fn without_the_waiver_preflight_names_the_budget_and_the_flag() {
             text.contains("PodDisruptionBudget prod never allows"),
             "{text}"
         );
-        assert!(text.contains("pass --allow-downtime"), "{text}");
-        assert!(!text.contains("bring every voter back"), "{text}");
+        assert!(text.contains("Pass --allow-downtime"), "{text}");
+        assert!(!text.contains("every voter back"), "{text}");
     }
 }
 

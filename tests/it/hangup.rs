@@ -43,7 +43,7 @@ fn send(signals: &str, process: &Child) {
 /// How it ends, and what it says, when it is sent a signal, or one after another, while
 /// its first pod is on its way.
 pub(crate) fn signalled(signal: &str, before: &str) -> (Option<i32>, String) {
-    ended_by(signal, under_way(before, "--to 2.7.2", "releasing"))
+    ended_by(signal, under_way(before, "--to 2.7.2", "replacing prod-"))
 }
 
 fn ended_by(
@@ -104,7 +104,7 @@ fn a_signal_during_the_checks_ends_them_in_order() {
     let upgrade = upgrade.stdout(Stdio::null()).stderr(Stdio::piped());
     let mut process = upgrade.spawn().expect("the binary runs");
     let mut stderr = BufReader::new(process.stderr.take().expect("piped"));
-    read_until(&mut stderr, "looking again");
+    read_until(&mut stderr, "could not be evaluated; retrying");
     let (code, text) = ended_by("TERM", (process, stderr));
     assert_eq!(code, Some(143), "{text}");
     assert!(text.contains("terminated: nothing was changed"), "{text}");

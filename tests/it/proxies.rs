@@ -90,7 +90,7 @@ fn nothing_is_sent_over_a_network_without_tls() {
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(10), "{stderr}");
     assert!(
-        stderr.contains("http://kube.example:8080/ has no TLS"),
+        stderr.contains("http://kube.example:8080/ does not use TLS"),
         "{stderr}"
     );
 }

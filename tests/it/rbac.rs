@@ -62,14 +62,11 @@ fn a_policy_is_printed_in_both_forms_that_openbao_reads() {
 #[test]
 fn what_nobody_could_read_is_refused() {
     for (line, expected) in [
-        (
-            "rbac prod -n vault -o ndjson",
-            "kubectl reads objects as YAML or JSON only",
-        ),
+        ("rbac prod -n vault -o ndjson", "only as YAML or JSON"),
         ("rbac --openbao-policy -o yaml", "HCL or JSON"),
         (
             "rbac --openbao-policy --for pause",
-            "asks nothing of OpenBao",
+            "does not need an OpenBao policy",
         ),
         ("rbac Prod -n vault", "not a valid name"),
         ("rbac prod -n vault --subject jane", "user:NAME"),

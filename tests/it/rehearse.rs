@@ -218,10 +218,10 @@ fn what_cannot_be_rehearsed_exits_with_2_and_says_where() {
         ("--to 2.7.2 --seeds 9..3", "the range is reversed"),
         ("--to 2.7.2 --seeds 0..18446744073709551616", "each up to"),
         ("--to 2.7.2 --timeout 1m", "--seeds"),
-        ("--scenario .", "it is no regular file"),
-        ("--scenario /dev/zero", "it is no regular file"),
+        ("--scenario .", "not a regular file"),
+        ("--scenario /dev/zero", "not a regular file"),
         ("--scenario -", "cannot be read"),
-        ("--scenario Cargo.toml", "is not a scenario: line 1"),
+        ("--scenario Cargo.toml", "is not a valid scenario: line 1"),
     ] {
         let output = rehearse(line);
         let told = String::from_utf8_lossy(&output.stderr);
@@ -280,7 +280,7 @@ fn a_lease_that_cannot_be_renewed_ends_the_run() {
     fs::remove_file(&file).expect("the file is there");
     let told = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(9), "{told}");
-    assert!(told.contains("the lease could not be renewed"), "{told}");
+    assert!(told.contains("could not renew the Lease"), "{told}");
 }
 
 /// Before the first write as after it: one busy moment ends no run.
@@ -408,7 +408,7 @@ fn the_request_timeout_is_that_of_one_request() {
     let far_away = "rehearse rolling --scenario examples/far-away.yaml --speed max";
     for (limit, code, told) in [
         ("500ms", 0, "finished after"),
-        ("300ms", 1, "nothing within 0.3 s"),
+        ("300ms", 1, "timed out after 0.3 s"),
     ] {
         let mut far_away = command(far_away);
         let output = far_away.env("BAOCTL_REQUEST_TIMEOUT", limit).output();

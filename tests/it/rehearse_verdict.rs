@@ -35,17 +35,21 @@ fn faults_are_told_as_they_strike_and_those_that_did_not_are_named() {
     let output = faulty("told", FAULTS, "--progress plain");
     let told = String::from_utf8_lossy(&output.stderr);
     assert!(
-        told.contains("fault: F25/F36 the server of prod-1 is killed"),
+        told.contains("fault: the server of prod-1 is killed"),
         "{told}"
     );
     assert!(
-        told.contains("another baoctl takes the lease; nothing came of it: the lease was held"),
+        told.contains("another baoctl run takes the lease; it had no effect: the lease was held"),
         "{told}"
     );
     let result = String::from_utf8_lossy(&output.stdout);
-    assert!(result.contains("1 of 3 planned faults struck"), "{result}");
     assert!(
-        result.contains("never struck: F1 kills baoctl before its next request: planned for write"),
+        result.contains("1 of 3 planned faults injected"),
+        "{result}"
+    );
+    assert!(
+        result
+            .contains("not injected: baoctl is killed before its next request (planned for write"),
         "{result}"
     );
     assert!(!result.contains("every invariant"), "{result}");
@@ -120,16 +124,14 @@ fn the_way_back_is_judged_by_how_it_leaves_the_cluster() {
 fn people_are_told_in_a_line_and_with_v_of_each() {
     let brief = rehearse("--to 2.7.2 --speed max");
     let brief = String::from_utf8_lossy(&brief.stdout).into_owned();
-    assert!(
-        brief.contains(" invariants held, no occasion for "),
-        "{brief}"
-    );
-    assert!(brief.contains(", not judged L3"), "{brief}");
-    assert!(!brief.contains("nothing is written without the lease"));
+    assert!(brief.contains(" invariants held, "), "{brief}");
+    assert!(brief.contains(", 1 not checked"), "{brief}");
+    assert!(!brief.contains("L3"), "{brief}");
+    assert!(!brief.contains("nothing is written without holding the lease"));
     let wordy = rehearse("--to 2.7.2 --speed max -v");
     let wordy = String::from_utf8_lossy(&wordy.stdout).into_owned();
     assert!(
-        wordy.contains("nothing is written without the lease ("),
+        wordy.contains("nothing is written without holding the lease ("),
         "{wordy}"
     );
 }
@@ -178,7 +180,7 @@ fn a_pipe_is_refused_and_not_waited_for() {
     fs::remove_file(&pipe).expect("the pipe is there");
     let told = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(2), "{told}");
-    assert!(told.contains("it is no regular file"), "{told}");
+    assert!(told.contains("not a regular file"), "{told}");
 }
 
 #[test]
@@ -269,7 +271,7 @@ fn a_run_stops_before_the_new_version_leads_and_is_resumed() {
     let output = rehearse("--scenario examples/point-of-no-return.yaml --progress plain");
     let told = String::from_utf8_lossy(&output.stderr);
     let at = |text: &str| told.find(text).unwrap_or_else(|| panic!("{text}: {told}"));
-    assert!(at("typed: baoctl resume prod") < at("point of no return: prod-"));
+    assert!(at("command: baoctl resume prod") < at("point of no return: prod-"));
     assert_eq!(output.status.code(), Some(0), "{told}");
 }
 

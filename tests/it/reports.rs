@@ -147,8 +147,8 @@ fn a_file_that_cannot_be_written_is_told_before_anything_is_done() {
         let output = baoctl(&folder, &line);
         let stderr = String::from_utf8_lossy(&output.stderr);
         assert_eq!(output.status.code(), Some(2), "{flag}: {stderr}");
-        assert!(stderr.contains("cannot be written"), "{flag}: {stderr}");
-        assert!(stderr.contains("nothing was changed"), "{flag}: {stderr}");
+        assert!(stderr.contains("cannot write --"), "{flag}: {stderr}");
+        assert!(stderr.contains("Nothing was changed"), "{flag}: {stderr}");
     }
     fs::remove_dir_all(&folder).expect("removed");
 }

@@ -232,8 +232,5 @@ fn a_template_that_was_rolled_back_must_be_put_forward_again() {
         .finding("version.no-downgrade")
         .remedy
         .expect("a remedy");
-    assert!(
-        remedy.starts_with("set the image back to 2.6.2"),
-        "{remedy}"
-    );
+    assert!(remedy.contains("back to 2.6.2"), "{remedy}");
 }

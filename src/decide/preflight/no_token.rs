@@ -38,7 +38,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut [Finding]) {
                 "only client writes show that a restarted server replicates; on an idle cluster, \
                  the run waits at each pod",
             )
-            .remedy(idle::remedy()),
+            .steps([idle::remedy()]),
             "auth.capabilities" if wants_snapshot => {
                 Finding::fail(&id, "the requested snapshot requires a token")
                     .remedy("Pass a token with --token-file, or omit --snapshot")

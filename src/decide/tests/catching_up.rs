@@ -46,7 +46,7 @@ fn a_node_that_comes_closer_is_waited_for_however_long_it_takes() {
         panic!("a wait");
     };
     assert!(
-        blockers[0].to_string().contains("s more at this rate"),
+        blockers[0].to_string().contains("s left at this rate"),
         "{}",
         blockers[0]
     );

@@ -91,12 +91,12 @@ fn an_operator_that_would_release_several_or_none_is_not_asked() {
     assert!(refused(&mut world).is_some_and(|why| why.contains("paused")));
     world.cluster().spec.paused = None;
     world.voters_mut().replicas = 1;
-    assert!(refused(&mut world).is_some_and(|why| why.contains("nobody else")));
+    assert!(refused(&mut world).is_some_and(|why| why.contains("more than one server")));
     world.voters_mut().replicas = 3;
     world.voters_mut().pods[1].revision = "prod-2.6.2".to_owned();
-    assert!(refused(&mut world).is_some_and(|why| why.contains("last old pod")));
+    assert!(refused(&mut world).is_some_and(|why| why.contains("only one old pod")));
     world.cluster().status.accepted_strategy = Some("RollingUpdate".to_owned());
-    assert!(refused(&mut world).is_some_and(|why| why.contains("later ones")));
+    assert!(refused(&mut world).is_some_and(|why| why.contains("acceptedUpgradeStrategy")));
 }
 
 #[test]

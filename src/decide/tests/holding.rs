@@ -82,7 +82,7 @@ fn an_operator_that_is_un_paused_finds_a_partition_and_is_paused_again() {
         panic!("a halt")
     };
     assert_eq!(halt.reason, HaltReason::Unpaused);
-    assert!(halt.message.starts_with("kubectl-edit un-paused"));
+    assert!(halt.message.starts_with("kubectl-edit unpaused"));
 }
 
 /// `kubectl replace` and Argo CD's `Replace=true` write what stands in Git: neither the run's

@@ -53,18 +53,19 @@ fn writes(plan: &Plan, text: &str) -> String {
 }
 
 const OWN: [&str; 2] = [
-    "take the operation lock",
+    "acquire the operation lock",
     "record the run and pause the operator",
 ];
-const END: [&str; 2] = [
-    "back to RollingUpdate, partition 0; write the status at rest",
-    "give the resource back to the operator",
-];
+const END: [&str; 2] = ["write the final status", "return control to the operator"];
 
-const HELD: &str = "hold the voters with the partition: un-pausing the operator then moves no pod";
+const HELD: &str =
+    "hold the voters with the partition, so that unpausing the operator does not replace any pod";
 
 fn declared() -> String {
-    format!("declare version 2.7.2 and image {}", image("2.7.2"))
+    format!(
+        "set spec.version to 2.7.2 and spec.image to {}",
+        image("2.7.2")
+    )
 }
 
 #[test]
@@ -77,7 +78,7 @@ fn leader_last_names_the_leader_last_and_the_point_of_no_return() {
         "set the image of the voters",
         "replace prod-2",
         "replace prod-0",
-        "step prod-1 down, see another node active, wait 12 s; from here on only forward",
+        "step down prod-1, wait for a new leader, then wait 12 s; this step is irreversible",
         "replace prod-1",
     ];
     assert_eq!(texts(&plan), [&OWN[..], &pods[..], &END[..]].concat());
@@ -93,7 +94,9 @@ fn leader_last_names_the_leader_last_and_the_point_of_no_return() {
     for passed_over in ["prod-0", "prod-1"] {
         assert_eq!(
             writes(&plan, &format!("replace {passed_over}")),
-            format!("pod/{passed_over} eviction, statefulset/prod OnDelete until it is back")
+            format!(
+                "pod/{passed_over} eviction, statefulset/prod OnDelete until the pod is recreated"
+            )
         );
     }
     let last = plan.steps.iter().find(|step| step.text == "replace prod-1");
@@ -112,7 +115,7 @@ fn reverse_ordinal_goes_down_the_partition_and_brings_the_leader_there_first() {
         "set the image of the voters",
         "replace prod-2",
         "replace prod-1",
-        "step prod-0 down, see another node active, wait 12 s; from here on only forward",
+        "step down prod-0, wait for a new leader, then wait 12 s; this step is irreversible",
         "replace prod-0",
     ];
     assert_eq!(texts(&led), [&OWN[..], &pods[..], &END[..]].concat());
@@ -123,7 +126,7 @@ fn reverse_ordinal_goes_down_the_partition_and_brings_the_leader_there_first() {
     let steered = plan(&rest(2, Order::ReverseOrdinal));
     assert_eq!(
         texts(&steered)[2],
-        "bring leadership to ordinal 0, by up to 4 step-downs 12 s apart"
+        "move leadership to ordinal 0, using up to 4 step-downs 12 s apart"
     );
     assert_eq!(texts(&steered).len(), texts(&led).len() + 1);
     assert_eq!(steered.leader_moves, 2);
@@ -135,7 +138,7 @@ fn a_pair_that_can_be_undone_has_no_point_of_no_return() {
     world.run.from = "2.7.1".parse().expect("a version");
     let plan = plan(&world);
     assert_eq!(plan.point_of_no_return, None);
-    assert!(texts(&plan).contains(&"step prod-0 down, see another node active, wait 12 s"));
+    assert!(texts(&plan).contains(&"step down prod-0, wait for a new leader, then wait 12 s"));
 }
 
 #[test]
@@ -197,7 +200,7 @@ fn a_run_that_is_found_names_only_the_pods_that_are_left() {
 fn a_snapshot_that_is_still_to_be_taken_comes_before_the_declaration() {
     let mut world = rest(0, Order::LeaderLast);
     world.run.snapshot_wanted = Some("/backup/prod.snap".to_owned());
-    let wanted = "take a raft snapshot to /backup/prod.snap and verify it";
+    let wanted = "save a Raft snapshot to /backup/prod.snap and verify it";
     assert_eq!(texts(&plan(&world))[2], wanted);
     world.run.snapshot = Some(SnapshotRecord {
         file: "/backup/prod.snap".to_owned(),
@@ -212,7 +215,7 @@ fn a_snapshot_that_is_still_to_be_taken_comes_before_the_declaration() {
 #[test]
 fn the_pause_that_is_put_back_is_named() {
     let mut world = rest(0, Order::LeaderLast);
-    let end = "give the resource back";
+    let end = "return control";
     assert!(writes(&plan(&world), end).ends_with("spec.paused=false"));
     world.run.paused_before = Some(true);
     assert!(writes(&plan(&world), end).ends_with("spec.paused=true"));
@@ -227,7 +230,7 @@ fn a_resumed_run_s_plan_holds_only_what_is_left() {
     let half = plan(&world);
     let left = [
         "replace prod-0",
-        "step prod-1 down, see another node active, wait 12 s; from here on only forward",
+        "step down prod-1, wait for a new leader, then wait 12 s; this step is irreversible",
         "replace prod-1",
     ];
     assert_eq!(texts(&half), [&left[..], &END].concat());
@@ -260,7 +263,7 @@ fn a_resumed_run_leaves_an_old_leader_for_last_whatever_its_order() {
     let plan = plan(&world);
     let left = [
         "replace prod-0",
-        "step prod-1 down, see another node active, wait 12 s; from here on only forward",
+        "step down prod-1, wait for a new leader, then wait 12 s; this step is irreversible",
         "replace prod-1",
     ];
     assert_eq!(texts(&plan), [&left[..], &END].concat());

@@ -80,12 +80,12 @@ fn step(world: &mut Example) -> Option<String> {
 const ACTS: [&str; 9] = [
     "record run 20261123-abcd",
     "set the image of the voters to docker.io/openbao/openbao:2.7.2",
-    "record what the run has learned",
-    "leave the template to whoever writes it",
-    "release prod-2 by eviction",
-    "release prod-1 by eviction",
-    "step prod-0 down",
-    "release prod-0 by eviction",
+    "update the run record",
+    "release ownership of the pod template",
+    "evict prod-2",
+    "evict prod-1",
+    "step down prod-0",
+    "evict prod-0",
     "remove the run record",
 ];
 
@@ -111,10 +111,10 @@ fn the_image_is_set_once_wherever_a_run_dies() {
         }
         // The record is written anew by whoever goes on.
         acts.dedup();
-        acts.retain(|act| !act.starts_with("record"));
+        acts.retain(|act| !act.starts_with("record") && !act.starts_with("update the run"));
         let expected: Vec<&str> = ACTS
             .into_iter()
-            .filter(|act| !act.starts_with("record"))
+            .filter(|act| !act.starts_with("record") && !act.starts_with("update the run"))
             .collect();
         assert_eq!(acts, expected, "died after {died} acts");
     }
@@ -137,14 +137,11 @@ fn its_own_image_is_known_again_where_admission_has_written_it_otherwise() {
         let mut world = runs(world, &goal);
         world.history.begun = true;
         world.settle();
-        assert_eq!(
-            step(&mut world).as_deref(),
-            Some("record what the run has learned")
-        );
+        assert_eq!(step(&mut world).as_deref(), Some("update the run record"));
         assert_eq!(world.run.target.admitted_image, Some(digest));
         assert_eq!(
             step(&mut world).as_deref(),
-            Some("leave the template to whoever writes it")
+            Some("release ownership of the pod template")
         );
     }
 }

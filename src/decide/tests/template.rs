@@ -93,7 +93,7 @@ fn acts(world: &mut Example) -> Vec<String> {
             other => panic!("{other:?} after {acts:?}"),
         }
     }
-    acts.retain(|act| !act.starts_with("record what"));
+    acts.retain(|act| !act.starts_with("update the run record"));
     acts
 }
 
@@ -107,9 +107,9 @@ fn without_a_token_the_leader_is_let_go_last_and_not_asked_to_step_down() {
         acts(&mut world),
         [
             "record run 20261123-abcd",
-            "release prod-2 by eviction",
-            "release prod-1 by eviction",
-            "release prod-0 by eviction",
+            "evict prod-2",
+            "evict prod-1",
+            "evict prod-0",
             "remove the run record",
         ]
     );
@@ -125,10 +125,10 @@ fn nothing_is_written_but_the_record_and_evictions() {
             acts(&mut world),
             [
                 "record run 20261123-abcd",
-                "release prod-2 by eviction",
-                "release prod-1 by eviction",
-                "step prod-0 down",
-                "release prod-0 by eviction",
+                "evict prod-2",
+                "evict prod-1",
+                "step down prod-0",
+                "evict prod-0",
                 "remove the run record",
             ],
             "{from}"

@@ -145,8 +145,10 @@ fn whoever_holds_the_keys_is_waited_for_where_that_was_said() {
     assert_eq!(codes(&world.decide()), ["NodeSealed"]);
     let halt = halt_after(&mut world, 30 * MINUTE);
     assert_eq!(halt.reason, HaltReason::Sealed);
-    let line = "kubectl -n vault exec -it prod-1 -- bao operator unseal";
-    assert!(halt.message.contains(line), "{}", halt.message);
+    assert_eq!(
+        halt.pod.as_ref().map(ToString::to_string).as_deref(),
+        Some("prod-1")
+    );
 }
 
 #[test]
@@ -175,7 +177,7 @@ fn a_pod_that_is_not_ready_is_given_the_time_its_own_state_deserves() {
     assert_eq!(halt.reason, HaltReason::PodNotReady);
     assert_eq!(
         halt.message,
-        "prod-1 is not Ready: running, probe not passed yet; waited 720 s"
+        "prod-1 is not Ready: running, readiness probe not passed yet; waited 720 s"
     );
 }
 
@@ -191,7 +193,7 @@ fn a_pod_s_container_is_not_blamed_for_what_its_node_says() {
     };
     assert_eq!(
         halt_after(&mut world, 5 * MINUTE).message,
-        "prod-1 does not answer: connection refused; waited 300 s"
+        "prod-1 is not responding: connection refused; waited 300 s"
     );
 }
 
@@ -324,7 +326,7 @@ fn nodes_of_which_none_can_be_reached_are_not_seen_and_not_down() {
     assert_eq!(halt.reason, HaltReason::Unobservable);
     assert_eq!(
         halt.message,
-        "cannot see the cluster: its nodes could not be observed: no node answers: connection refused; waited 120 s"
+        "cannot observe the cluster: the OpenBao servers could not be observed: no server responds: connection refused; waited 120 s"
     );
 }
 

@@ -110,6 +110,7 @@ mod tests {
                 code: "unreachable".into(),
                 message: "no: 'answer'\n# of any kind".into(),
                 hint: None,
+                next_steps: Vec::new(),
             }),
             Document::UpgradeResult(Box::new(UpgradeResult::new(ExitCode::Ok))),
             Document::UpgradePlan(Box::new(UpgradePlan::new(

@@ -208,7 +208,7 @@ async fn what_another_cluster_owns_is_no_colour_of_this_one() {
         .answer(200, stranger(item("configmaps", "prod-config-init")));
     let refused = |error: Option<PortError>| {
         let error = error.expect("an error").to_string();
-        assert!(error.contains("belongs to something else"), "{error}");
+        assert!(error.contains("does not belong to"), "{error}");
     };
     refused(kube.pattern(&cluster, &blue()).await.err());
     assert_eq!(kube.revisions(&cluster).await, Ok(Vec::new()));

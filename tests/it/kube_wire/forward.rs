@@ -26,7 +26,7 @@ async fn a_proxy_that_passes_no_websockets_is_not_a_server_that_is_down() {
         let PortError::NoAnswer(text) = refused(status).await else {
             panic!("{status}")
         };
-        assert!(text.contains("no WebSocket gets through"), "{text}");
+        assert!(text.contains("cannot open a WebSocket"), "{text}");
         assert!(text.contains("--connect direct"), "{text}");
     }
 }

@@ -309,7 +309,7 @@ async fn the_executors_image_is_only_that_of_the_operator_itself() {
         ),
         (
             Vec::new(),
-            "no admission policy names the operator's account",
+            "no admission policy identifies the operator's ServiceAccount",
         ),
     ] {
         let api = Api::default();

@@ -34,7 +34,9 @@ _UNTOLD = 1.0
 # Waits for a pod that comes and goes.
 _UNDER_WAY = ("podTerminating", "podMissing", "podNotReady", "awaitingReplacement", "nodeSilent", "nodeSealed")
 # In the error of an act whose precondition somebody else's write had made untrue.
-_MET = "changed meanwhile"
+_MET = ("changed concurrently", "changed meanwhile")
+# In the reason of a server that is not dialled yet. Older recordings have the second wording of both.
+_BACKING_OFF = ("waiting to reconnect", "not dialled again yet")
 
 
 @dataclass
@@ -146,7 +148,7 @@ def _undialled(one):
     The rehearsal speaks to the nodes above the connections (src/bao/connections.rs), so there is
     no pause between two dials in it, and nothing to compare.
     """
-    return one["kind"] == "nodeSilent" and "not dialled again yet" in one.get("why", "")
+    return one["kind"] == "nodeSilent" and any(text in one.get("why", "") for text in _BACKING_OFF)
 
 
 def blocker(one):
@@ -207,7 +209,7 @@ class _Process:
         elif kind == "actionFailed":
             self._begun = False
             self._failed, self._since = act(event["action"]), now
-            self._conflict = _MET in event["error"]
+            self._conflict = any(text in event["error"] for text in _MET)
         elif kind == "waiting":
             self._close(now)
             self._open = self._told = [blocker(one) for one in event["blockers"] if not _undialled(one)]

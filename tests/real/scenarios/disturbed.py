@@ -66,7 +66,7 @@ def foreign_changes(ctx):
         first = upgrade(ctx, TO)
         first.until(on("podTerminating"))
         meddle(cluster, {"paused": False})
-        stopped(cluster, first, "Unpaused", "un-paused")
+        stopped(cluster, first, "Unpaused", "unpaused")
         second = type_in(ctx, first, "to go on once nobody un-pauses it again")
         second.until(on("podTerminating"))
         # What an operator let loose would have done is somebody else's doing.
@@ -93,7 +93,7 @@ def unpaused(ctx):
         meddle(cluster, {"paused": False})
         first.until(done("hold"))
         render(cluster, TO)
-        stopped(cluster, first, "Unpaused", "un-paused")
+        stopped(cluster, first, "Unpaused", "unpaused")
         before = incarnations(cluster)
         meddle(cluster, {"paused": False})
         render(cluster, TO)
@@ -126,7 +126,7 @@ def restarted(ctx):
         run.finish()
         allowed.restart(beside.before, cluster)
     warnings = run.result["warnings"]
-    check(any(text.startswith(SOMEBODY) and "has changed the template" in text for text in warnings), f"warnings {warnings}")
+    check(any(text.startswith(SOMEBODY) and "changed the pod template" in text for text in warnings), f"warnings {warnings}")
     taken = [event.pod for event in run.events if on("podTerminating")(event) and not event.body["ours"]]
     check(len(taken) <= 1, f"Kubernetes took {taken} by itself")
     return entry(FROM, TO, [run], beside, taken=taken)

@@ -50,7 +50,7 @@ def without_websockets(ctx):
     findings = {one["id"]: one for one in run.result["findings"]}
     unseen = findings["bao.unsealed"]
     check(unseen["verdict"] == "unknown", f"bao.unsealed: {unseen}")
-    check("no WebSocket gets through" in str(findings) and "--connect direct" in str(findings), f"found: {findings}")
+    check("cannot open a WebSocket" in str(findings) and "--connect direct" in str(findings), f"found: {findings}")
     check(findings["workload.replicas-ready"]["verdict"] == "pass", f"{findings['workload.replicas-ready']}")
     check(not (changes := audit.changes()), f"it wrote: {changes}")
     return entry(FROM, TO, [run])

@@ -92,13 +92,13 @@ fn it_runs_once_after_green_is_in_step_and_before_the_first_vote() {
     let green = stage.green.clone();
     let acts = stage.go_on(|_, decision| *decision == Decision::Done);
     let order = [
-        "write phase Syncing".to_owned(),
+        "set the phase to Syncing".to_owned(),
         "run the pre-promotion hook check:1".to_owned(),
-        "record what the run has learned".to_owned(),
-        "write phase Promoting".to_owned(),
+        "update the run record".to_owned(),
+        "set the phase to Promoting".to_owned(),
         format!("promote prod-{green}-0"),
         "delete the Job prod-validation-hook".to_owned(),
-        "give the resource back to the operator".to_owned(),
+        "return control to the operator".to_owned(),
     ];
     let places: Vec<usize> = order.iter().map(|act| index(&acts, act)).collect();
     assert!(places.is_sorted(), "{acts:#?}");
@@ -138,7 +138,7 @@ fn while_it_runs_nothing_else_is_done_and_it_says_for_how_long() {
         panic!("{decision:?}")
     };
     let text = blockers[0].to_string();
-    assert!(text.contains("12.0 s of 300.0 s"), "{text}");
+    assert!(text.contains("12.0 s (timeout 300.0 s)"), "{text}");
 }
 
 #[test]
@@ -181,7 +181,7 @@ fn its_failure_stops_the_run_with_the_jobs_own_reason() {
     stage.world.pass(Duration::ZERO);
     let (reason, message) = halt(&mut stage);
     assert_eq!(reason, HaltReason::HookFailed);
-    assert!(message.contains("prod-validation-hook: BackoffLimitExceeded"));
+    assert!(message.contains("prod-validation-hook) failed: BackoffLimitExceeded"));
 }
 
 #[test]

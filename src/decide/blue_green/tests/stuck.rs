@@ -33,7 +33,7 @@ fn a_colour_that_cannot_be_scaled_down_goes_with_its_statefulset() {
             .position(|act| act.starts_with("delete the StatefulSet"));
         let completed = acts
             .iter()
-            .position(|act| act.starts_with("write phase Idle"));
+            .position(|act| act.starts_with("set the phase to Idle"));
         assert!(gone > completed && completed.is_some(), "{acts:#?}");
     }
 }

@@ -26,7 +26,7 @@ fn everywhere_but_from_the_step_down_until_clients_and_votes_have_followed() {
         .iter()
         .filter_map(|act| act.split(' ').next())
         .collect();
-    assert_eq!(words, ["move", "demote"], "{unsafe_acts:#?}");
+    assert_eq!(words, ["switch", "demote"], "{unsafe_acts:#?}");
 }
 
 #[test]

@@ -20,7 +20,7 @@ fn before_the_first_vote_green_goes_as_if_it_had_never_been() {
     let acts = stage.go_on(|_, decision| *decision == Decision::Done);
     assert!(
         !acts.iter().any(|act| {
-            ["promote", "demote", "step", "move"]
+            ["promote", "demote", "step", "switch"]
                 .iter()
                 .any(|word| act.starts_with(word))
         }),
