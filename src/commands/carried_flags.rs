@@ -170,6 +170,8 @@ impl CarriedFlags {
         // A value that the advice itself sets replaces the user's.
         flags.retain(|flag| !args.contains(&flag[0]));
         command.args.splice(at..at, flags.into_iter().flatten());
+        #[cfg(test)]
+        tests::assert_parses(&command);
         match self
             .plugin
             .as_deref()

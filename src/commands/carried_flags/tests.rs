@@ -1,9 +1,13 @@
 //! Printed commands, as they are pasted.
 
-use clap::Parser as _;
+use clap::{Parser as _, error::ErrorKind};
+use serde_json::json;
 
 use super::*;
-use crate::model::names::PodName;
+use crate::{
+    decide::{advice::Halted, example::Example},
+    model::{fact::Fact, halt::HaltReason, names::PodName, record::RunRecord},
+};
 
 impl CarriedFlags {
     /// A command as it is printed, from the same command without the flags.
@@ -163,4 +167,73 @@ fn keys_are_asked_for_where_the_run_is() {
     };
     let line = "kubectl -n vault --context eu exec -it prod-2 -- bao operator unseal";
     assert!(matches!(&blockers[0], Blocker::NodeSealed { unseal: Some(it), .. } if it == line));
+}
+
+/// Fails unless baoctl accepts the command. Every command that a library test prints passes here.
+pub(super) fn assert_parses(command: &Command) {
+    if command.program != Command::BAOCTL {
+        return;
+    }
+    let words = [&command.program].into_iter().chain(&command.args);
+    let words = words.map(|word| if word == "VERSION" { "2.7.2" } else { word });
+    if let Err(error) = Cli::try_parse_from(words) {
+        assert_eq!(error.kind(), ErrorKind::DisplayHelp, "{command}: {error}");
+    }
+}
+
+fn halt_reasons() -> Vec<HaltReason> {
+    let schema = schemars::schema_for!(HaltReason).to_value();
+    let variants = schema["oneOf"].as_array().expect("variants").iter();
+    variants
+        .map(|it| serde_json::from_value(it["const"].clone()).expect("a reason"))
+        .collect()
+}
+
+#[test]
+fn every_command_after_every_halt_parses() {
+    let flags =
+        typed("baoctl --context eu resume prod --as-operator --start-timeout 1h --ca-cert ca.crt");
+    let kinds: [fn(&mut RunRecord); 7] = [
+        |_| (),
+        |run| run.verify = true,
+        |run| run.took_over = true,
+        |run| run.abandoned = Some(run.target.version.clone()),
+        |run| run.snapshot_wanted = Some("my backups/prod.snap; echo X".to_owned()),
+        |run| run.target.revision = Some("prod-2".to_owned()),
+        |run| {
+            let colours = json!({ "blue": "a", "green": "b", "until": "ready" });
+            run.blue_green = serde_json::from_value(colours).expect("colours");
+        },
+    ];
+    let mut commands = 0;
+    for (kind, is_recorded) in kinds.into_iter().flat_map(|it| [(it, true), (it, false)]) {
+        let mut world = Example::three("2.6.2");
+        kind(&mut world.run);
+        let Fact::Known(cluster) = &mut world.observed.cluster else {
+            panic!("a cluster");
+        };
+        cluster.run = Fact::Known(is_recorded.then(|| world.run.clone()));
+        let cluster = cluster.reference.clone();
+        for reason in halt_reasons() {
+            let halted = Halted {
+                halt: &Halt::new(reason, "").about(&PodName::of("prod", 2)),
+                image_in_question: true,
+                cluster: &cluster,
+                run: &world.run,
+                observed: &world.observed,
+            };
+            for step in halted.next_steps(START_TIMEOUT) {
+                let Some(command) = step.command.map(|it| flags.command(it)) else {
+                    continue;
+                };
+                assert_parses(&command);
+                assert!(
+                    command.program == "bao" || command.args.contains(&"eu".to_owned()),
+                    "{command}"
+                );
+                commands += 1;
+            }
+        }
+    }
+    assert!(commands > 1000, "{commands}");
 }

@@ -56,7 +56,7 @@ def missing_forward(ctx):
     cluster, _ = built(ctx, FROM, TO)
     with watched(ctx, cluster, TO) as beside:
         run = halted(ctx, beside, MISSING, "ImagePullFailed", "pull")
-        last = type_in(ctx, run, "to go on with another image", TO, IMAGE=image_of(TO)).finish()
+        last = type_in(ctx, run, "baoctl upgrade rolling --image", TO, IMAGE=image_of(TO)).finish()
     return entry(FROM, TO, [run, last], beside)
 
 
@@ -68,13 +68,13 @@ def there_and_back(ctx):
         for image, reason, words in ((CRASHING, "CrashLoop", LAST_WORDS),
                                      (MISSING, "ImagePullFailed", "pull")):
             run = halted(ctx, beside, image, reason, words)
-            back = type_in(ctx, run, "to go back", FROM).finish()
+            back = type_in(ctx, run, f"baoctl upgrade rolling --to {FROM}").finish()
             check(not back.saw(on("leaderChanged")), "leadership moved on the way back")
             at_rest(ctx, beside.before, FROM)
             beside.before.uids = {node.name: node.uid for node in cluster.nodes()}
             runs += [run, back]
         run = halted(ctx, beside, CRASHING, "CrashLoop", LAST_WORDS)
-        last = type_in(ctx, run, "to go on with another image", TO, IMAGE=image_of(TO)).finish()
+        last = type_in(ctx, run, "baoctl upgrade rolling --image", TO, IMAGE=image_of(TO)).finish()
         runs += [run, last]
     return entry(FROM, TO, runs, beside)
 

@@ -32,8 +32,8 @@ def cannot_lead(ctx):
         check(health["leader"] == cluster.leader() and health["serving"] == 3, f"health {health}")
         for pod in standbys:
             ctx.stack.kubectl("exec", "-n", cluster.namespace, pod, "--", "rm", "-r", SINK)
-        type_in(ctx, run, "once what its log says is mended", halt["pod"])
-        last = type_in(ctx, run, "then")
+        type_in(ctx, run, "kubectl delete pod", halt["pod"])
+        last = type_in(ctx, run, "baoctl resume")
         last.finish()
     check(beside.leaders["leader_moves"] == 1, f"{beside.leaders['leader_moves']} leader moves")
     check(last.saw(on("pointOfNoReturn")), "nothing was done")

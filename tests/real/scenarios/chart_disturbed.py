@@ -48,7 +48,7 @@ def reverted(ctx):
         # A second pod can be evicted while helm runs. It can restart with either template.
         new = sorted(pod for pod, version in cluster.versions().items() if version == to)
         check(new and set(new) <= set(released(first)[:2]), f"{new} run {to} after {released(first)} were evicted")
-        last = type_in(ctx, first, "to go on with the template as it is by then", environment=token(cluster))
+        last = type_in(ctx, first, "baoctl resume", environment=token(cluster))
         last.finish()
     check(sorted(released(last)) == new, f"{new} went there, {released(last)} back")
     return entry(frm, frm, [first, last], beside)

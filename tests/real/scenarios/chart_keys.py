@@ -69,7 +69,7 @@ def two_sealed(ctx):
         runs[0].finish(expect=(0, 5))
         if runs[0].exit_code:
             check(runs[0].result["halt"]["reason"] == "StepDownIgnored", f"it stopped for {runs[0].result['halt']}")
-            type_in(ctx, runs[0], "to have another node lead, restart this one")
+            type_in(ctx, runs[0], "kubectl delete pod")
             runs.append(run_on(ctx, cluster, "resume", "--yes").finish())
     away = {wait["pod"] for event in runs[0].events for wait in _waits(event)}
     check({last, deleted} <= away, f"only {away} were seen to wait for their keys")

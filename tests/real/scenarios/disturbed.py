@@ -67,15 +67,15 @@ def foreign_changes(ctx):
         first.until(on("podTerminating"))
         meddle(cluster, {"paused": False})
         stopped(cluster, first, "Unpaused", "unpaused")
-        second = type_in(ctx, first, "to go on once nobody un-pauses it again")
+        second = type_in(ctx, first, "baoctl resume")
         second.until(on("podTerminating"))
         # What an operator let loose would have done is somebody else's doing.
         beside.operator.hazards.clear()
         meddle(cluster, {"version": "2.7.1"})
         stopped(cluster, second, "TargetChanged", "2.7.1")
         allowed.owner(beside.before, "kubectl-patch")
-        type_in(ctx, second, f"to have the cluster ask for {TO} again", TO)
-        last = type_in(ctx, second, "then")
+        type_in(ctx, second, "kubectl patch openbaocluster", TO)
+        last = type_in(ctx, second, "baoctl resume")
         last.finish()
     return entry(FROM, TO, [first, second, last], beside)
 
@@ -102,7 +102,7 @@ def unpaused(ctx):
         waiting.until(lambda: time.monotonic() > quiet or incarnations(cluster) != before, 20, "")
         check(incarnations(cluster) == before, f"pods were replaced: {before} {incarnations(cluster)}")
         meddle(cluster, {"paused": True})
-        last = type_in(ctx, first, "to go on once nobody un-pauses it again")
+        last = type_in(ctx, first, "baoctl resume")
         last.until(on("operatorQuiet"))
         # What an operator let loose would have done is somebody else's doing.
         beside.operator.hazards.clear()

@@ -117,7 +117,7 @@ def _founded(colours):
 SCENARIOS = [
     Scenario("bg-image-missing", 10, "green's image does not exist; back as the halt says",
              partial(broken, image=MISSING, reason="ImagePullFailed", words="pull",
-                     back=lambda ctx, run: type_in(ctx, run, "to go back"))),
+                     back=lambda ctx, run: type_in(ctx, run, "baoctl upgrade rollback"))),
     Scenario("bg-crash-loop", 10, "green's server ends at once; aborted",
              partial(broken, image=CRASHING, reason="CrashLoop", words=LAST_WORDS,
                      back=lambda ctx, run: abort(ctx))),

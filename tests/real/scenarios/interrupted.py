@@ -61,7 +61,7 @@ def at_once(ctx):
         first.until(on("stopping"))
         first.signal(signal.SIGINT)
         first.finish(expect=130, seconds=10)
-        check("exited at once" in first.result["message"], first.result["message"])
+        check("exited immediately" in first.result["message"], first.result["message"])
         last = resume(ctx).finish()
     return entry(FROM, TO, [first, last], beside)
 

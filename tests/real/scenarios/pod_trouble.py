@@ -56,14 +56,14 @@ def refused_and_kept(ctx):
         kept = next(node.name for node in cluster.nodes()
                     if node.name not in (gone, cluster.leader()))
         cluster.patch("pods", kept, {"metadata": {"finalizers": [FINALIZER]}})
-        second = type_in(ctx, first, "to go on once that is mended")
+        second = type_in(ctx, first, "baoctl resume")
         told(second, FINALIZER, kept, 120)
         second.finish(expect=5)
         halt = second.result["halt"]
         check((halt["reason"], halt["pod"]) == ("StuckTerminating", kept), f"it stopped for {halt}")
         check(FINALIZER in halt["message"], f"the finalizer is not named: {halt['message']}")
         cluster.patch("pods", kept, {"metadata": {"finalizers": None}})
-        last = type_in(ctx, second, "to go on once that is mended")
+        last = type_in(ctx, second, "baoctl resume")
         last.finish()
     return entry(FROM, TO, [first, second, last], beside)
 
@@ -92,7 +92,7 @@ def beside_openbao(ctx):
         # again only after a while: it is made anew.
         marks(cluster, {f"init-{gone}": None, f"sidecar-{order[1]}": "closed"})
         cluster.delete_pod(int(gone.rsplit("-", 1)[1]))
-        second = type_in(ctx, first, "to go on once that is mended")
+        second = type_in(ctx, first, "baoctl resume")
         told(second, GATE, gone, 180)
         open_gate(cluster, gone)
         told(second, "notAvailable", gone)
