@@ -9,6 +9,10 @@ use crate::model::{blue_green_run::Until, version::Version};
 use super::{change::ChangeArgs, duration, image};
 
 /// Flags of `baoctl upgrade bluegreen`.
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "independent switches of the command line"
+)]
 #[derive(Debug, Clone, Args)]
 pub struct BlueGreenArgs {
     /// Name of the OpenBaoCluster

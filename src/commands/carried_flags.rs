@@ -1,7 +1,7 @@
 //! Adds the user's flags to every printed command. Pasted without them, a command could reach
 //! another cluster or run as another user.
 
-use std::time::Duration;
+use std::{fmt::Display, time::Duration};
 
 use crate::{
     cli::{
@@ -64,8 +64,8 @@ pub(super) struct CarriedFlags {
 }
 
 /// A flag with a value.
-pub(super) fn flag(name: &str, value: impl ToString) -> Flag {
-    vec![name.to_owned(), value.to_string()]
+pub(super) fn flag(name: &str, value: impl Display) -> Flag {
+    vec![name.to_owned(), format!("{value}")]
 }
 
 impl CarriedFlags {
@@ -145,7 +145,7 @@ impl CarriedFlags {
     /// The same for a run in this namespace, whose writes may use the operator's account.
     pub(super) fn running(mut self, namespace: &str, account: Option<&OperatorUser>) -> Self {
         self.namespace = Some(namespace.to_owned());
-        self.operator = account.map(|account| account.user().to_string());
+        self.operator = account.map(OperatorUser::user);
         self
     }
 

@@ -91,13 +91,7 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
         RunChoice::Run { run, resumed } => (*run, resumed),
         RunChoice::Nothing(why) => {
             let outdated = Box::pin(OutdatedConfig::find(&reach.side, &observed)).await;
-            show.result.message = Some(match outdated {
-                Some(outdated) => {
-                    show.result.advise(vec![outdated.restart.clone()]);
-                    format!("{why}, but {}", outdated.message())
-                }
-                None => why,
-            });
+            report_no_change(show, why, outdated);
             return Ok(Prepared::Over(ExitCode::Ok));
         }
         RunChoice::EndPause(_) if request.dry_run => {
@@ -173,6 +167,17 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
         resumed,
         answers: answers.filter(|request| request.is_for(&user, intent.end_pause)),
     })))
+}
+
+fn report_no_change(show: &mut Show, why: String, outdated: Option<OutdatedConfig>) {
+    show.result.message = Some(match outdated {
+        Some(outdated) => {
+            let message = format!("{why}, but {}", outdated.message());
+            show.result.advise(vec![outdated.restart]);
+            message
+        }
+        None => why,
+    });
 }
 
 /// What the flags and the unfinished run ask for.

@@ -100,6 +100,7 @@ impl Draft<'_> {
         );
     }
 
+    #[expect(clippy::too_many_lines, reason = "the steps of the plan, in order")]
     fn forward(&mut self) {
         let (run, colours) = (self.run, self.colours);
         let resource = format!("openbaocluster/{}", self.cluster);

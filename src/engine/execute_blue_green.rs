@@ -23,6 +23,7 @@ use super::{
 
 impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
     /// Performs it. Returns the record as it is afterwards when it changed.
+    #[expect(clippy::too_many_lines, reason = "one arm for each action")]
     pub(super) async fn execute_blue_green(
         &self,
         action: &Action,

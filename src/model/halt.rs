@@ -26,8 +26,8 @@ pub struct Halt {
     /// What to type next, one line each.
     pub next: Vec<String>,
     /// The same advice as steps.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub next_steps: Vec<NextStep>,
+    #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
+    pub next_steps: Box<[NextStep]>,
 }
 
 impl Halt {
@@ -39,7 +39,7 @@ impl Halt {
             message: message.into(),
             evidence: Vec::new(),
             next: Vec::new(),
-            next_steps: Vec::new(),
+            next_steps: Box::default(),
         }
     }
 
@@ -72,7 +72,7 @@ impl Halt {
 
     /// Adds steps of advice.
     pub(crate) fn advise(&mut self, steps: impl IntoIterator<Item = NextStep>) {
-        self.next_steps.extend(steps);
+        self.next_steps = self.next_steps.iter().cloned().chain(steps).collect();
         self.next = next_step::lines(&self.next_steps);
     }
 

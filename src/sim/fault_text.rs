@@ -33,6 +33,7 @@ impl Fault {
         name.unwrap_or_default()
     }
 
+    #[expect(clippy::too_many_lines, reason = "one sentence for each fault")]
     fn sentence(&self, whom: &str) -> String {
         match self {
             Self::Crash { side, away } => {

@@ -17,6 +17,7 @@ impl Scenario {
     /// # Errors
     ///
     /// The first that does not.
+    #[expect(clippy::too_many_lines, reason = "one check for each field")]
     pub fn check(&self) -> Result<(), ScenarioError> {
         let cluster = &self.cluster;
         for (field, name) in [

@@ -41,6 +41,7 @@ pub fn write(out: &mut dyn Write, look: Look, status: &UpgradeStatus) -> io::Res
     Steps::of(&status.next_steps, &status.next).section(out, look, "Next")
 }
 
+#[expect(clippy::too_many_lines, reason = "one entry for each line")]
 fn facts(look: Look, status: &UpgradeStatus) -> Vec<(&'static str, Tone, String)> {
     let mut facts = Vec::new();
     let mut fact = |name, tone, value: Option<String>| {

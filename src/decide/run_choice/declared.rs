@@ -65,13 +65,11 @@ pub(super) fn previous_image(
     from: &Version,
     (to, target): (&Version, &str),
 ) -> Option<String> {
-    let runs_from = |pod: &&Pod| match observed.node(&pod.pod.name).and_then(NodeView::version) {
-        Some(version) => version == from,
-        None => {
-            let image = pod.image.as_deref();
-            let tagged = image.and_then(|image| image_version::by_tag(image, observed));
-            from != to && tagged.as_ref() == Some(from)
-        }
+    let runs_from = |pod: &&Pod| {
+        let tagged =
+            || image_version::by_tag(pod.image.as_deref()?, observed).filter(|_| from != to);
+        let reported = observed.node(&pod.pod.name).and_then(NodeView::version);
+        reported.cloned().or_else(tagged).as_ref() == Some(from)
     };
     let pods = observed.voters.known().into_iter();
     let running = pods

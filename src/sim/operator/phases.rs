@@ -76,17 +76,9 @@ impl Step<'_, '_> {
                 self.did(format!("deleted {name}: a pod fails"));
                 self.forget_green();
             }
-            "RollingBack" => {
-                if self.has_moved_votes(&green, &blue) {
-                    self.enter("RollbackCleanup");
-                }
-            }
-            "RollbackCleanup" => {
-                if self.has_removed(&green)? {
-                    self.finish(&blue)?;
-                }
-            }
-            _ if is_rollback_requested => self.enter("RollingBack"),
+            "RollingBack" if self.has_moved_votes(&green, &blue) => self.enter("RollbackCleanup"),
+            "RollbackCleanup" if self.has_removed(&green)? => self.finish(&blue)?,
+            _ if is_rollback_requested && !phase.starts_with("Roll") => self.enter("RollingBack"),
             "DeployingGreen" => self.deploy(&blue, &green)?,
             "JoiningMesh" if self.pods(&green).iter().all(|pod| self.vote(pod).is_some()) => {
                 self.enter("Syncing");
@@ -94,21 +86,11 @@ impl Step<'_, '_> {
             "Syncing" if self.resource["spec"]["upgrade"]["blueGreen"]["autoPromote"] != false => {
                 self.enter("Promoting");
             }
-            "Promoting" => {
-                if self.has_promoted(&green) {
-                    self.enter("DemotingBlue");
-                }
-            }
-            "DemotingBlue" => {
-                if self.has_moved_votes(&blue, &green) {
-                    self.enter("Cleanup");
-                }
-            }
-            "Cleanup" => {
-                if self.has_removed(&blue)? {
-                    self.set("blueImage", self.resource["spec"]["image"].clone());
-                    self.finish(&green)?;
-                }
+            "Promoting" if self.has_promoted(&green) => self.enter("DemotingBlue"),
+            "DemotingBlue" if self.has_moved_votes(&blue, &green) => self.enter("Cleanup"),
+            "Cleanup" if self.has_removed(&blue)? => {
+                self.set("blueImage", self.resource["spec"]["image"].clone());
+                self.finish(&green)?;
             }
             _ => {}
         }

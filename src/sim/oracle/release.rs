@@ -9,6 +9,7 @@ use crate::sim::sim_time::SimTime;
 const MOST_RELEASES: u32 = 3;
 
 impl Oracle {
+    #[expect(clippy::too_many_lines, reason = "one check for each invariant")]
     pub(super) fn released(&mut self, pod: &str, uid: &str, before: &View, now: SimTime) {
         self.check("S2");
         self.check("S3");

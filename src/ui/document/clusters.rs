@@ -106,7 +106,7 @@ impl ClusterSummary {
                 summary.unfinished = upgrade.and_then(|to| begun(to.to_owned(), "operator"));
             }
             Fact::Unknown(why) => {
-                summary.unreadable = Some(format!("cannot read the run record: {why}"))
+                summary.unreadable = Some(format!("cannot read the run record: {why}"));
             }
         }
         summary

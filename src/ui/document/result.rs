@@ -217,7 +217,7 @@ impl UpgradeResult {
                 code: halt.reason.code(),
                 message: halt.message.clone(),
                 hint: (!halt.next.is_empty()).then(|| halt.next.join("\n")),
-                next_steps: halt.next_steps.clone(),
+                next_steps: halt.next_steps.to_vec(),
             });
         }
     }

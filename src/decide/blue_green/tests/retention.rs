@@ -44,6 +44,7 @@ fn a_statefulset_that_still_owns_a_claim_is_not_deleted() {
     let [command] = commands.as_slice() else {
         panic!("{commands:?}");
     };
+    let command = command.to_string();
     assert!(
         command.contains(&claim) && command.contains(&uid),
         "{command}"
