@@ -1,5 +1,5 @@
-# What baoctl needs to upgrade the cluster `prod` in the namespace `vault`, and nothing
-# more, as `baoctl rbac` prints it. For a cluster of yours:
+# The least-privilege permissions for upgrading the cluster `prod` in the namespace `vault`,
+# as printed by `baoctl rbac`. For your own cluster, run:
 #   baoctl rbac CLUSTER -n NAMESPACE --subject group:GROUP | kubectl apply -f -
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -7,84 +7,84 @@ metadata:
   name: baoctl-prod-rolling
   namespace: vault
 rules:
-  # the resource
+  # to read the OpenBaoCluster; to update the OpenBaoCluster
   - apiGroups: [openbao.org]
     resources: [openbaoclusters]
     resourceNames: [prod]
     verbs: [get, patch]
-  # the checkpoint
+  # to save progress in the status
   - apiGroups: [openbao.org]
     resources: [openbaoclusters/status]
     resourceNames: [prod]
     verbs: [patch]
-  # to see changes
+  # to watch for changes
   - apiGroups: [openbao.org]
     resources: [openbaoclusters]
     verbs: [list, watch]
-  # to see the workload; partition and template
+  # to read the StatefulSets; to set the update strategy and the pod template
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [get, list, watch, patch]
-  # to see the pods
+  # to read the pods
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, watch]
-  # to explain a pod that fails
+  # to diagnose a failing pod
   - apiGroups: [""]
     resources: [pods/log]
     verbs: [get]
-  # to explain a pod that fails
+  # to diagnose a failing pod
   - apiGroups: [""]
     resources: [events]
     verbs: [list]
-  # to release a pod
+  # to evict a pod
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]
-  # to reach the nodes
+  # to connect to the OpenBao servers
   - apiGroups: [""]
     resources: [pods/portforward]
     verbs: [get, create]
-  # the disruption budget
+  # to check the disruption budget
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [list, watch]
-  # the operator's Jobs
+  # to check for running operator Jobs
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [list, watch]
-  # seal and storage
+  # to read the seal and storage configuration
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [prod-config]
     verbs: [get]
-  # the nodes' CA
+  # to read the CA certificate of the servers
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [prod-tls-ca]
     verbs: [get]
-  # the login's account
+  # to read the ServiceAccount used to log in; to create the ServiceAccount used to log in
   - apiGroups: [""]
     resources: [serviceaccounts]
     verbs: [get, create]
-  # the login
+  # to request a token for the login
   - apiGroups: [""]
     resources: [serviceaccounts/token]
     resourceNames: [prod-upgrade-serviceaccount]
     verbs: [create]
-  # where clients are sent
+  # to check where client traffic goes
   - apiGroups: [""]
     resources: [services]
     verbs: [list]
-  # where clients are sent
+  # to check where client traffic goes
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [list]
-  # to see that no volume goes with its pod
+  # to check that no volume is deleted with its pod
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [list]
-  # one driver at a time
+  # to allow only one baoctl process at a time
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [get, create, update]
@@ -103,98 +103,98 @@ subjects:
     apiGroup: rbac.authorization.k8s.io
     name: openbao-upgraders
 ---
-# Only for blue/green upgrades, in place of the Role above: --for bluegreen.
+# For blue/green upgrades, use this Role (--for bluegreen) instead of the one above.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: baoctl-prod-bluegreen
   namespace: vault
 rules:
-  # the resource
+  # to read the OpenBaoCluster; to update the OpenBaoCluster
   - apiGroups: [openbao.org]
     resources: [openbaoclusters]
     resourceNames: [prod]
     verbs: [get, patch]
-  # the checkpoint
+  # to save progress in the status
   - apiGroups: [openbao.org]
     resources: [openbaoclusters/status]
     resourceNames: [prod]
     verbs: [patch]
-  # to see changes
+  # to watch for changes
   - apiGroups: [openbao.org]
     resources: [openbaoclusters]
     verbs: [list, watch]
-  # to see the workload; partition and template; to make and remove a colour
+  # to read the StatefulSets; to set the update strategy and the pod template; to create and delete the blue and green resources
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [get, list, watch, create, patch, delete]
-  # to stop a colour
+  # to scale the blue or green StatefulSet
   - apiGroups: [apps]
     resources: [statefulsets/scale]
     verbs: [patch]
-  # to see the pods
+  # to read the pods
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, watch]
-  # to explain a pod that fails
+  # to diagnose a failing pod
   - apiGroups: [""]
     resources: [pods/log]
     verbs: [get]
-  # to explain a pod that fails
+  # to diagnose a failing pod
   - apiGroups: [""]
     resources: [events]
     verbs: [list]
-  # to release a pod
+  # to evict a pod
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]
-  # to reach the nodes
+  # to connect to the OpenBao servers
   - apiGroups: [""]
     resources: [pods/portforward]
     verbs: [get, create]
-  # the disruption budget
+  # to check the disruption budget
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [list, watch]
-  # the operator's Jobs; the pre-promotion hook
+  # to check for running operator Jobs; to run the pre-promotion hook
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [get, list, watch, create, delete]
-  # a colour's configuration; to make and remove a colour
+  # to read the blue and green configuration; to create and delete the blue and green resources
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [get, create, patch, delete]
-  # the nodes' CA
+  # to read the CA certificate of the servers
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [prod-tls-ca]
     verbs: [get]
-  # the login's account
+  # to read the ServiceAccount used to log in; to create the ServiceAccount used to log in
   - apiGroups: [""]
     resources: [serviceaccounts]
     verbs: [get, create]
-  # the login
+  # to request a token for the login
   - apiGroups: [""]
     resources: [serviceaccounts/token]
     resourceNames: [prod-upgrade-serviceaccount]
     verbs: [create]
-  # where clients are sent; to move the clients
+  # to check where client traffic goes; to switch client traffic
   - apiGroups: [""]
     resources: [services]
     verbs: [get, list, patch]
-  # where clients are sent
+  # to check where client traffic goes
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [list]
-  # to see that no volume goes with its pod; the volumes of a colour
+  # to check that no volume is deleted with its pod; to delete the blue or green volumes
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [list, delete]
-  # room for green
+  # to check the quota for green
   - apiGroups: [""]
     resources: [resourcequotas]
     verbs: [list]
-  # one driver at a time
+  # to allow only one baoctl process at a time
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [get, create, update]
@@ -213,15 +213,15 @@ subjects:
     apiGroup: rbac.authorization.k8s.io
     name: openbao-upgraders
 ---
-# Only for --as-operator: writes that the operator's admission lock denies to everybody
-# else are sent as the operator's own account.
+# Required only for --as-operator, which impersonates the operator's ServiceAccount for the
+# writes that the admission lock denies to other users.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: baoctl-vault-prod-as-operator
   namespace: openbao-operator-system
 rules:
-  # to send what the admission lock guards as the operator
+  # to impersonate the operator for writes that its admission policy restricts
   - apiGroups: [""]
     resources: [serviceaccounts]
     resourceNames: [openbao-operator-controller]
@@ -246,7 +246,7 @@ kind: ClusterRole
 metadata:
   name: baoctl-vault-prod-as-operator
 rules:
-  # the groups of the operator's account, named beside it
+  # to impersonate the groups of the operator's ServiceAccount
   - apiGroups: [""]
     resources: [groups]
     resourceNames: ["system:serviceaccounts", "system:serviceaccounts:openbao-operator-system", "system:authenticated"]

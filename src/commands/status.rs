@@ -15,10 +15,7 @@ use crate::{
     },
     engine,
     error::Error,
-    model::{
-        action::Hold, exit_code::ExitCode, fact::Fact, intent::StepDownVia,
-        observation::Observation,
-    },
+    model::{exit_code::ExitCode, fact::Fact, intent::StepDownVia, observation::Observation},
     ports::{
         Checkpoints as _, Clock, Freshness, Leases as _, PortError, Workloads as _, WriteMode,
     },
@@ -140,7 +137,8 @@ pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
     if let Some(cluster) = observed.cluster.known().filter(|_| !live) {
         let Recovery { problems, mut next } = recovery::of(cluster, &observed);
         let has_commands = cluster.chart.is_none() && !next.is_empty();
-        if has_commands && Box::pin(needs_operator_identity(reach, &observed)).await {
+        if has_commands && Box::pin(engine::is_locked_by_admission(reach.ports(), &observed)).await
+        {
             for command in next.iter_mut().filter_map(|step| step.command.as_mut()) {
                 command.args.push("--as-operator".to_owned());
             }
@@ -176,17 +174,4 @@ pub(super) async fn observed<T: Transport, C: Clock + Clone + 'static>(
             return observed;
         }
     }
-}
-
-/// Whether admission denies this user's writes to the StatefulSet, as the operator's lock does.
-async fn needs_operator_identity<T: Transport, C: Clock + Clone + 'static>(
-    reach: &Reach<T, C>,
-    observed: &Observation,
-) -> bool {
-    let Some(voters) = observed.voters.known() else {
-        return false;
-    };
-    let kube = reach.side.with_deadlines();
-    let tried = kube.hold(voters, Hold::OnDelete, WriteMode::DryRun).await;
-    matches!(tried, Err(PortError::Denied { .. }))
 }

@@ -8,9 +8,9 @@ use crate::model::{
 use super::{
     gates, one_way_door, pod_failure, pod_state,
     run_choice::{
-        Beginning, green_has_votes,
-        take_over::{self, Stage},
-        upgrade_subcommand,
+        Beginning,
+        declared::{self, Stage},
+        green_has_votes, take_over, upgrade_subcommand,
     },
 };
 
@@ -39,7 +39,7 @@ pub(crate) fn of(cluster: &Cluster, observed: &Observation) -> Recovery {
             next: commands(run, &beginning),
         };
     }
-    let Some(stage) = take_over::stage(cluster, observed) else {
+    let Some(stage) = declared::stage(cluster, observed) else {
         return Recovery::default();
     };
     let run = match take_over::record(&beginning) {

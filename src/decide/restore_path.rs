@@ -111,6 +111,31 @@ mod tests {
             "{told}"
         );
         assert!(told.contains("restore -force /backup/prod.snap"), "{told}");
-        assert!(told.contains("a new cluster of 2.6.2"), "{told}");
+        assert!(told.contains("a new 2.6.2 cluster"), "{told}");
+        for (file, argument) in [
+            (
+                "my backups/prod.snap; echo X",
+                "my backups/prod.snap; echo X",
+            ),
+            ("-x", "./-x"),
+        ] {
+            let snapshot = SnapshotRecord {
+                file: file.to_owned(),
+                ..snapshot.clone()
+            };
+            let steps = next_steps(
+                &"2.6.2".parse().expect("a version"),
+                Some(&snapshot),
+                &cluster,
+            );
+            let command = steps[3].command.as_ref().expect("a command").to_string();
+            assert_eq!(
+                shlex::split(&command)
+                    .expect("words")
+                    .last()
+                    .expect("a file"),
+                argument
+            );
+        }
     }
 }

@@ -13,6 +13,7 @@ use crate::{
         versions::removed_plugins,
     },
     model::{
+        action::Hold,
         backends::Backends,
         certificate::ServerCertificate,
         fact::Fact,
@@ -256,6 +257,21 @@ async fn forwards<B: BaoNodes>(
         (pod.pod.name.clone(), forwarded.into())
     }))
     .await
+}
+
+/// Whether admission denies this user's writes to the StatefulSet, as the operator's lock does.
+pub(crate) async fn is_locked_by_admission<K: Kube, B: BaoNodes, C: Clock>(
+    ports: Ports<'_, K, B, C>,
+    observed: &Observation,
+) -> bool {
+    let Some(voters) = observed.voters.known() else {
+        return false;
+    };
+    let tried = ports
+        .kube
+        .hold(voters, Hold::OnDelete, WriteMode::DryRun)
+        .await;
+    matches!(tried, Err(PortError::Denied { .. }))
 }
 
 /// Does what had to wait until the login's account exists.

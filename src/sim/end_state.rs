@@ -182,7 +182,7 @@ mod tests {
         let mut other = json!({"a": [{"type": "Ready", "lastTransitionTime": "2"}], "b": 2});
         forget_times(&mut one);
         forget_times(&mut other);
-        assert_eq!(differences(&one, &other), ["/b is 2 and not 1"]);
+        assert_eq!(differences(&one, &other), ["/b is 2, expected 1"]);
         assert_eq!(differences(&one, &one), Vec::<String>::new());
     }
 }

@@ -158,7 +158,10 @@ fn row(
 
 #[cfg(test)]
 mod tests {
-    use crate::{error::Error, ui::document::UpgradeResult};
+    use crate::{
+        model::next_step::NextStep,
+        ui::document::{ErrorBody, UpgradeResult},
+    };
 
     use super::*;
 
@@ -187,10 +190,15 @@ mod tests {
 
     #[test]
     fn the_error_below_the_findings_only_names_the_cause() {
-        let error = Error::new(ExitCode::PreflightFailed, "a root token").hint("Use another token");
+        let error = ErrorBody {
+            code: ExitCode::PreflightFailed.outcome().to_owned(),
+            message: "a root token".to_owned(),
+            hint: Some("Use another token".to_owned()),
+            next_steps: vec![NextStep::note("Use another token")],
+        };
         let mut run = UpgradeResult::new(ExitCode::PreflightFailed);
         run.findings = root_token();
-        run.error = Some(error.body());
+        run.error = Some(error);
         let result = Document::UpgradeResult(Box::new(run));
         let brief = without_repetition(&result).expect("a refusal");
         let error = brief.error().expect("an error");

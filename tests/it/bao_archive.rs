@@ -148,7 +148,10 @@ fn exactly_the_four_members_are_accepted() {
         ArchiveError::Repeated(Member::Meta)
     ));
     let long = rebuilt(|members| members[3].1 = vec![0; 8192]);
-    assert_eq!(error(&long).to_string(), "SHA256SUMS.sealed has 8192 bytes");
+    assert_eq!(
+        error(&long).to_string(),
+        "SHA256SUMS.sealed is too large (8192 bytes)"
+    );
     let unlisted = rebuilt(|members| members[2].1.truncate(76));
     assert!(matches!(error(&unlisted), ArchiveError::Sums));
 }

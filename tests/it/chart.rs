@@ -199,7 +199,7 @@ fn without_a_token_the_leader_hands_over_as_it_ends() {
     let text = String::from_utf8(output.stderr).expect("UTF-8");
     assert_eq!(output.status.code(), Some(0), "{text}");
     for told in [
-        "every pod is taken for a voter",
+        "assumes that every pod is a voter",
         "become leader when prod-1 terminates",
         "replacing prod-1 by eviction",
         "leader change: prod-1 -> ",

@@ -66,7 +66,8 @@ fn help_lists_every_exit_code() {
 #[test]
 fn wrong_usage_exits_with_2_then_says_what_would_be_right() {
     usage_error("", "Usage: baoctl");
-    usage_error("upgrade bluegreen prod", "--to <VERSION>");
+    usage_error("upgrade rolling prod --set-image", "--to <VERSION>");
+    usage_error("upgrade bluegreen prod --to 0.0.0", "--to <VERSION>");
     usage_error("upgrade rolling prod --to 2.7", "MAJOR.MINOR.PATCH");
     usage_error("upgrade rolling prod --to 2.7.2 --timeout 30", "30s");
     usage_error("upgrade roling prod", "rolling");
@@ -87,7 +88,7 @@ fn wrong_usage_exits_with_2_then_says_what_would_be_right() {
 
 #[test]
 fn machines_get_a_document_even_of_wrong_usage() {
-    let output = baoctl("-o json upgrade bluegreen prod");
+    let output = baoctl("-o json upgrade rolling prod --set-image");
     assert_eq!(output.status.code(), Some(2));
     let document: Value = serde_json::from_slice(&output.stdout).expect("one JSON document");
     assert_eq!(document["apiVersion"], "baoctl.openbao.org/v1");

@@ -502,7 +502,7 @@ fn refuse_bombs(size: u64) {
     };
     let error = verify(flate2::read::GzEncoder::new(endless, Compression::fast()));
     let error = error.expect_err("too long").to_string();
-    assert!(error.starts_with("meta.json has"), "{error}");
+    assert!(error.starts_with("meta.json is too large"), "{error}");
 }
 
 /// Runs in a process of its own, below.

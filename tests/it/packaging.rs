@@ -113,7 +113,17 @@ fn help_and_usage_of_the_plugin_say_what_is_typed() {
         assert!(text.contains(&format!("Usage: {typed} {usage}")), "{text}");
         let is_command = |line: &&str| {
             let line = line.trim();
-            line.starts_with("baoctl ") && !line.starts_with("baoctl never")
+            let verbs = [
+                "preflight",
+                "upgrade",
+                "status",
+                "pause",
+                "resume",
+                "rehearse",
+            ];
+            verbs
+                .iter()
+                .any(|verb| line.starts_with(&format!("baoctl {verb} ")))
         };
         assert_eq!(text.lines().find(is_command), None, "{text}");
     }

@@ -175,7 +175,11 @@ pub(super) fn assert_parses(command: &Command) {
         return;
     }
     let words = [&command.program].into_iter().chain(&command.args);
-    let words = words.map(|word| if word == "VERSION" { "2.7.2" } else { word });
+    let words = words.map(|word| match word.as_str() {
+        "VERSION" => "2.7.2",
+        "IMAGE" => "openbao:2.7.2",
+        word => word,
+    });
     if let Err(error) = Cli::try_parse_from(words) {
         assert_eq!(error.kind(), ErrorKind::DisplayHelp, "{command}: {error}");
     }

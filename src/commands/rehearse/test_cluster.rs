@@ -115,7 +115,7 @@ impl Cluster {
             let request = request(&cli, machine(Format::Json)).expect("a request");
             let reach = reach(&self.world, &self.scenario, &request).await;
             let reach = reach.expect("the cluster");
-            status::look(&reach, None).await.0
+            Box::pin(status::look(&reach, None)).await.0
         };
         match self.executor.play(Box::pin(look)) {
             Ended::With(status) => status,

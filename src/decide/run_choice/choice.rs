@@ -2,7 +2,7 @@
 
 use crate::model::{names::ClusterRef, pause::PauseRequest, record::RunRecord, version::Version};
 
-use super::{Beginning, pause_to_end};
+use super::{new_run::Beginning, pause::pause_to_end};
 
 /// What a request comes to.
 #[derive(Debug)]

@@ -1,18 +1,50 @@
-//! The target that an OpenBaoCluster's spec declares, compared with what its servers run.
+//! The target that an OpenBaoCluster's spec declares, and how far the cluster is from it.
 
 use crate::{
     decide::{image_version, versions::is},
     model::{
         cluster::Cluster,
+        fact::Fact,
         image::{repository, tag},
         node::NodeView,
         observation::Observation,
         version::Version,
-        workload::Pod,
+        workload::{Pod, Workload},
     },
 };
 
 use super::target_image::swap_tag;
+
+/// How far an upgrade without a run record has come.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Stage {
+    /// The spec names a new version or image, and nothing has acted on it.
+    Declared,
+    /// The operator has started it. Only `--take-over` continues or undoes it.
+    Started,
+}
+
+/// Returns `None` if the cluster is idle, has a run record, or has no operator.
+pub(crate) fn stage(cluster: &Cluster, observed: &Observation) -> Option<Stage> {
+    if cluster.chart.is_some() || cluster.run != Fact::Known(None) {
+        return None;
+    }
+    // A change of image alone leaves no trace in the status.
+    let is_rolling_out =
+        !cluster.spec.blue_green && observed.voters.known().is_some_and(has_pod_of_other_image);
+    if cluster.operator_upgrade().is_some() || is_rolling_out || cluster.is_locked_for_upgrade() {
+        return Some(Stage::Started);
+    }
+    differs(cluster, observed).then_some(Stage::Declared)
+}
+
+fn has_pod_of_other_image(voters: &Workload) -> bool {
+    let outdated = voters.pods.iter();
+    outdated
+        .filter(|pod| pod.revision != voters.update_revision)
+        .filter_map(|pod| pod.image.as_deref().zip(voters.image.as_deref()))
+        .any(|(pod, template)| !is_same_image(pod, template))
+}
 
 /// Whether `running` is `declared`, possibly pinned to a digest by the operator or by admission.
 pub(super) fn is_same_image(running: &str, declared: &str) -> bool {

@@ -3,7 +3,7 @@
 
 mod choice;
 mod colours;
-mod declared;
+pub(crate) mod declared;
 mod goal;
 mod new_run;
 mod pause;
@@ -76,7 +76,7 @@ pub(crate) fn choose_with(
         );
         return Err(Refusal::usage(why).hint("Run the command again without --take-over"));
     }
-    match take_over::stage(cluster, beginning.observed) {
+    match declared::stage(cluster, beginning.observed) {
         Some(_) if driver_change.takes_over() => {
             let mut run = take_over::record(beginning)?;
             run.cr_only = driver_change == DriverChange::FromOperatorLater;

@@ -17,7 +17,6 @@ use crate::{
 use super::{
     declared,
     refusal::{Refusal, parse},
-    take_over,
     target_image::{derive, old_image},
 };
 
@@ -39,7 +38,7 @@ pub struct Beginning<'a> {
 impl Beginning<'_> {
     /// A command for the unfinished upgrade, with `--take-over` if it has no run record.
     pub(crate) fn command(&self, subcommand: &'static str) -> Command {
-        let take_over = take_over::stage(self.cluster, self.observed).map(|_| "--take-over");
+        let take_over = declared::stage(self.cluster, self.observed).map(|_| "--take-over");
         Command::baoctl(subcommand, &self.cluster.reference).args(take_over)
     }
 
@@ -83,7 +82,7 @@ impl Beginning<'_> {
             && is_same_variant
             && image.is_none()
             && at_rest_with(self.cluster, &from.to_string())
-            && take_over::stage(self.cluster, self.observed).is_none();
+            && declared::stage(self.cluster, self.observed).is_none();
         Ok((!there).then_some(from))
     }
 
@@ -107,7 +106,7 @@ impl Beginning<'_> {
             .filter_map(|node| node.version().cloned())
             .max();
         let declared = cluster.spec.version.parse::<Version>().ok();
-        let from_image = match (&declared, take_over::stage(cluster, observed)) {
+        let from_image = match (&declared, declared::stage(cluster, observed)) {
             (Some(declared), Some(_)) => {
                 let target = cluster.spec.image.as_deref().unwrap_or(&image);
                 declared::previous_image(observed, &from, (declared, target))

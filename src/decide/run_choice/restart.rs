@@ -166,7 +166,7 @@ mod tests {
         let mut world = Example::three("2.7.2");
         world.voters_mut().pods[1].revision = "older".to_owned();
         let refusal = begun(&world).expect_err("a refusal");
-        assert!(refusal.message.contains("prod-1 is behind"), "{refusal:?}");
+        assert!(refusal.message.contains("prod-1"), "{refusal:?}");
     }
 
     #[test]

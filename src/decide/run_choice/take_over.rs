@@ -7,15 +7,11 @@ use crate::{
     model::{
         blue_green::BlueGreenPhase,
         blue_green_run::{BlueGreenRun, Until},
-        cluster::Cluster,
         command::Command,
-        fact::Fact,
         node::NodeView,
-        observation::Observation,
         record::RunRecord,
         revision::Revision,
         version::Version,
-        workload::Workload,
     },
 };
 
@@ -28,38 +24,7 @@ use super::{
     way_back::turned_back,
 };
 
-/// How far an upgrade without a run record has come.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Stage {
-    /// The spec names a new version or image, and nothing has acted on it.
-    Declared,
-    /// The operator has started it. Only `--take-over` continues or undoes it.
-    Started,
-}
-
-/// Returns `None` if the cluster is idle, has a run record, or has no operator.
-pub(crate) fn stage(cluster: &Cluster, observed: &Observation) -> Option<Stage> {
-    if cluster.chart.is_some() || cluster.run != Fact::Known(None) {
-        return None;
-    }
-    // A change of image alone leaves no trace in the status.
-    let is_rolling_out =
-        !cluster.spec.blue_green && observed.voters.known().is_some_and(has_pod_of_other_image);
-    if cluster.operator_upgrade().is_some() || is_rolling_out || cluster.is_locked_for_upgrade() {
-        return Some(Stage::Started);
-    }
-    declared::differs(cluster, observed).then_some(Stage::Declared)
-}
-
-fn has_pod_of_other_image(voters: &Workload) -> bool {
-    let outdated = voters.pods.iter();
-    outdated
-        .filter(|pod| pod.revision != voters.update_revision)
-        .filter_map(|pod| pod.image.as_deref().zip(voters.image.as_deref()))
-        .any(|(pod, template)| !declared::is_same_image(pod, template))
-}
-
-/// The record of the upgrade that [`stage`] finds.
+/// The record of the upgrade that [`declared::stage`] finds.
 ///
 /// # Errors
 /// If the versions or the serving StatefulSet cannot be determined.

@@ -14,11 +14,11 @@ use crate::{
 use super::{
     choice::RunChoice,
     colours,
+    declared::{self, Stage},
     new_run::Beginning,
     pause::pause_to_end,
     refusal::Refusal,
-    take_over::{self, Stage},
-    template,
+    take_over, template,
 };
 
 /// Decides by who began what is unfinished, and who is to finish it.
@@ -66,7 +66,7 @@ pub(super) fn chosen(
         };
         return Err(Refusal::new(why).run("To finish it with baoctl", line));
     }
-    let is_started = take_over::stage(cluster, beginning.observed) == Some(Stage::Started);
+    let is_started = declared::stage(cluster, beginning.observed) == Some(Stage::Started);
     // When the pause ends, the operator continues its own upgrade.
     match pause_to_end(cluster, beginning.user, end_pause)? {
         Some(request) => Ok(RunChoice::EndPause(request)),

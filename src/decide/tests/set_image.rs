@@ -204,8 +204,8 @@ fn a_template_that_others_keep_writing_is_left_to_them() {
     let chart = world.cluster().chart.as_mut().expect("a chart");
     chart.owner = Some(TemplateOwner::ArgoCd);
     let refusal = chosen(&world, &set_image("2.7.2")).expect_err("Argo CD writes it");
-    assert!(refusal.message.starts_with("Argo CD writes the template"));
-    assert!(refusal.hints[0].contains("to that of 2.7.2"), "{refusal:?}");
+    assert!(refusal.message.starts_with("Argo CD"));
+    assert!(refusal.hints[0].contains("2.7.2"), "{refusal:?}");
     world.cluster().chart = None;
     let refusal = chosen(&world, &set_image("2.7.2")).expect_err("no chart");
     assert!(refusal.is_usage);

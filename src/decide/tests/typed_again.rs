@@ -49,8 +49,5 @@ fn what_was_said_of_one_image_is_not_taken_for_another() {
     voters.image = Some("openbao:edge".to_owned());
     voters.update_revision = "prod-edge".to_owned();
     let refusal = chosen(&world, &again).expect_err("nobody has said it");
-    assert!(
-        refusal.message.contains("openbao:edge does not say"),
-        "{refusal:?}"
-    );
+    assert!(refusal.hints[0].ends_with("--to VERSION"), "{refusal:?}");
 }
