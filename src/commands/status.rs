@@ -16,9 +16,7 @@ use crate::{
     engine,
     error::Error,
     model::{exit_code::ExitCode, fact::Fact, intent::StepDownVia, observation::Observation},
-    ports::{
-        Checkpoints as _, Clock, Freshness, Leases as _, PortError, Workloads as _, WriteMode,
-    },
+    ports::{Checkpoints as _, Clock, Freshness, Leases as _},
     ui::{
         Screen,
         document::{Document, UpgradeStatus},

@@ -224,6 +224,17 @@ impl Draft<'_> {
     fn back(&mut self) {
         let colours = self.colours;
         let green = colours.green.statefulset(self.cluster);
+        let (blue, image) = (
+            colours.blue.statefulset(self.cluster),
+            &self.run.target.image,
+        );
+        let mut sets = self.observed.workloads();
+        if sets.any(|set| set.name == blue && !self.run.target.is_image(set.image.as_deref())) {
+            self.write(
+                &format!("restore the image {image} in blue's template, and replace any blue pod that restarted with another one"),
+                format!("statefulset/{blue} spec.template"),
+            );
+        }
         self.say(
             "if green has voters, make blue the voters again, confirming each change, and step down the green leader"
                 .to_owned(),

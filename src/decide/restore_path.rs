@@ -123,14 +123,14 @@ mod tests {
                 file: file.to_owned(),
                 ..snapshot.clone()
             };
-            let steps = next_steps(
-                &"2.6.2".parse().expect("a version"),
-                Some(&snapshot),
-                &cluster,
-            );
-            let command = steps[3].command.as_ref().expect("a command").to_string();
+            let told = self::told(Some(&snapshot));
+            let command = told
+                .lines()
+                .nth(3)
+                .and_then(|line| line.split_once(": bao "));
+            let command = command.expect("a command").1;
             assert_eq!(
-                shlex::split(&command)
+                shlex::split(command)
                     .expect("words")
                     .last()
                     .expect("a file"),

@@ -88,12 +88,6 @@ fn overdue(blocker: &Blocker, world: &World<'_>) -> Option<Halt> {
                     waited.as_secs()
                 )
             }
-            _ if matches!(blocker, Blocker::Unseen { .. }) => {
-                format!(
-                    "cannot observe the cluster: {blocker}; waited {} s",
-                    waited.as_secs()
-                )
-            }
             _ if timeout.is_zero() => blocker.to_string(),
             // By this process: whoever waited before it may have seen the same.
             _ => format!("{blocker}; waited {} s", waited.as_secs()),

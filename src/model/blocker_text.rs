@@ -214,12 +214,12 @@ impl fmt::Display for Blocker {
                 if applied >= wanted {
                     return write!(
                         f,
-                        "{pod} has caught up with the leader at index {applied}; check {readings} of 2 passed"
+                        "{pod} has caught up with the leader at index {applied}; {readings} of 2 checks passed"
                     );
                 }
                 write!(
                     f,
-                    "{pod} is catching up: applied {applied}, leader committed {wanted}, check {readings} of 2 passed"
+                    "{pod} is catching up: applied {applied}, leader committed {wanted}, {readings} of 2 checks passed"
                 )?;
                 match left_s {
                     Some(left) => write!(f, ", about {left} s left at this rate"),

@@ -170,7 +170,7 @@ impl RunRecord {
             },
             cluster,
             to: &self.target.version,
-            order,
+            order: order.filter(|_| self.blue_green.is_none()),
             options: match until {
                 _ if self.took_over && is_redirected => "--take-over",
                 _ if self.took_over => "",

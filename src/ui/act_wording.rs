@@ -25,6 +25,8 @@ pub(super) fn begun(action: &Action, verbose: bool) -> String {
         Action::TakeSnapshot { node, file } => {
             format!("taking a snapshot from {node} to {file}")
         }
+        Action::ScaleToNone { revision } => format!("scaling {revision} to 0 replicas"),
+        Action::DeletePart { revision, part } => format!("deleting the {part} of {revision}"),
         Action::ChangeMember { member, change, .. } => match change {
             MemberChange::Promote => format!("promoting {member} to voter"),
             MemberChange::Demote => format!("demoting {member} to non-voter"),

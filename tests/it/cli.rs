@@ -101,7 +101,7 @@ fn machines_get_a_document_even_of_wrong_usage() {
     for (line, kind) in [
         ("preflight prod --to 2 -o json", "PreflightReport"),
         ("-o json status prod --nope", "UpgradeStatus"),
-        ("upgrade bluegreen --dry-run -o json", "UpgradePlan"),
+        ("upgrade bluegreen --to x --dry-run -o json", "UpgradePlan"),
         ("status vault/prod -n bank -o json", "UpgradeStatus"),
     ] {
         let output = baoctl(line);

@@ -326,7 +326,7 @@ fn nodes_of_which_none_can_be_reached_are_not_seen_and_not_down() {
     assert_eq!(halt.reason, HaltReason::Unobservable);
     assert_eq!(
         halt.message,
-        "cannot observe the cluster: the OpenBao servers could not be observed: no server responds: connection refused; waited 120 s"
+        "the OpenBao servers could not be observed: no server responds: connection refused; waited 120 s"
     );
 }
 
