@@ -110,11 +110,11 @@ fn machines_get_a_document_even_of_wrong_usage() {
         assert_eq!(document["kind"], kind, "{line}");
     }
 
-    let output = baoctl("upgrade bluegreen prod -o yaml");
+    let output = baoctl("upgrade bluegreen prod --to x -o yaml");
     let document: Value = serde_yaml::from_str(&text(&output.stdout)).expect("one YAML document");
     assert_eq!(document["exitCode"], 2);
 
-    let output = baoctl("upgrade bluegreen prod -o ndjson");
+    let output = baoctl("upgrade bluegreen prod --to x -o ndjson");
     let stdout = text(&output.stdout);
     let lines: Vec<Value> = stdout
         .lines()
