@@ -134,9 +134,9 @@ pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
     let live = holder.known().is_some_and(Option::is_some);
     if let Some(cluster) = observed.cluster.known().filter(|_| !live) {
         let Recovery { problems, mut next } = recovery::of(cluster, &observed);
-        let has_commands = cluster.chart.is_none() && !next.is_empty();
-        if has_commands && Box::pin(engine::is_locked_by_admission(reach.ports(), &observed)).await
-        {
+        let is_cr_only = status.run.as_ref().is_some_and(|run| run.cr_only);
+        let writes_pods = cluster.chart.is_none() && !next.is_empty() && !is_cr_only;
+        if writes_pods && Box::pin(engine::is_locked_by_admission(reach.ports(), &observed)).await {
             for command in next.iter_mut().filter_map(|step| step.command.as_mut()) {
                 command.args.push("--as-operator".to_owned());
             }

@@ -1,5 +1,11 @@
 """Outages that the run's own step-down causes, and that the run ends itself."""
 
+from __future__ import annotations
+
+from typing import Any
+
+from stack.scenarios_run import Context
+
 from .base import Scenario, built, check, entry, upgrade, watched
 from .events import done, on, started
 from .leading import SlowDownload
@@ -9,7 +15,7 @@ FROM, TO = "2.6.2", "2.7.2"
 LONGEST_OUTAGE_MS = 90_000
 
 
-def evicted(ctx):
+def evicted(ctx: Context) -> dict[str, Any]:
     """A download blocks the step-down and never ends: baoctl evicts the old leader."""
     cluster, _ = built(ctx, FROM, TO)
     filled(cluster)
