@@ -179,7 +179,7 @@ fn json_fields_and_halt_reasons_are_kept() {
 fn a_new_record_field_is_safe_to_ignore_or_raises_the_version() {
     // List a new field here (as ".name") if a released baoctl can safely ignore it, or if
     // every record that has it is written with a higher `v`.
-    const REVIEWED: &[&str] = &[".services", ".verify"];
+    const REVIEWED: &[&str] = &[".services", ".superseded", ".verify"];
     let [released, now] =
         schemas().map(|schema| promises(&schema, &schema["$defs"]["RunRecord"], ""));
     assert!(now.contains(r#".target.image is "string""#));
