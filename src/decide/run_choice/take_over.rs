@@ -1,6 +1,6 @@
 //! Builds the record of an upgrade that has none, from what the cluster shows.
 //!
-//! The ordinary rules then finish, retarget or undo it, whoever started it.
+//! The ordinary rules then finish, retarget or undo it, regardless of who started it.
 
 use crate::{
     decide::{image_version, one_way_door, versions::is},
