@@ -1,79 +1,15 @@
 //! What to do next, as a function of values.
 
-pub mod absence;
-pub mod advice;
-pub mod another_target;
-pub mod at_rest;
-mod blocked_eviction;
 pub mod blue_green;
-pub mod broken;
-pub mod catch_up_progress;
-pub mod caught_up;
-mod changed_record;
-pub mod cluster_health;
-mod config_advice;
-pub mod cr_only;
-pub(crate) mod downtime;
-pub mod gates;
-pub mod hand_over;
-pub mod heirs;
-pub mod history;
-pub mod hook_seen;
-pub(crate) mod hung_step_down;
-mod idle;
-pub(crate) mod image_version;
-pub mod in_the_way;
-mod leader_since;
-pub mod leaderless;
-pub mod leadership;
-pub mod limits;
-pub mod may_disrupt;
-mod member_request;
-pub mod merge_blockers;
-pub mod next_pod;
-pub(crate) mod node_id;
-pub mod one_way_door;
-pub mod operation_lock;
-pub mod operator_idle;
-pub mod order_choice;
-mod out_of_service;
-mod outage_watch;
-pub mod outline;
-mod outline_colours;
-pub mod permissions;
-pub mod pinned_target;
-pub mod planned_writes;
-pub mod pod_failure;
-pub mod pod_state;
+mod diagnosis;
+mod observed;
+mod operator;
+mod planning;
 pub mod preflight;
-pub mod preparing;
-pub mod published_progress;
-pub mod quorum;
-pub mod recent_commits;
-pub(crate) mod recovery;
-mod refused_eviction;
-pub mod requeue;
-pub mod restore_path;
-pub mod rolling;
-pub mod rollout_hold;
 pub mod run_choice;
-pub mod safe_point;
-pub mod safe_to_unpause;
-pub mod server_log;
-pub(crate) mod services;
-pub mod start_steps_done;
-pub mod statefulset_step;
-mod step_down;
-mod step_down_watch;
-pub(crate) mod storage_type;
-pub(crate) mod stranded;
-mod template;
-pub mod timeouts;
-mod unpaused;
-pub(crate) mod unseal;
-pub(crate) mod verification;
-pub mod versions;
-pub mod voters_from_logs;
+mod safety;
+mod steps;
+mod waiting;
 pub mod world;
 
 #[cfg(test)]
@@ -82,6 +18,31 @@ pub(crate) mod example;
 mod example_parts;
 #[cfg(test)]
 mod tests;
+
+use diagnosis::blocked_eviction;
+pub(crate) use diagnosis::recovery;
+pub use diagnosis::{
+    absence, advice, another_target, cluster_health, in_the_way, pod_failure, pod_state,
+    restore_path, server_log,
+};
+pub use observed::{
+    broken, catch_up_progress, caught_up, history, hook_seen, operator_idle, recent_commits,
+    voters_from_logs,
+};
+pub use operator::{
+    at_rest, cr_only, hand_over, operation_lock, published_progress, rollout_hold, safe_to_unpause,
+};
+pub use planning::{outline, permissions, planned_writes};
+use safety::idle;
+pub(crate) use safety::{downtime, image_version, node_id, services, storage_type, verification};
+pub use safety::{
+    gates, heirs, leaderless, leadership, may_disrupt, one_way_door, pinned_target, quorum,
+    safe_point, versions,
+};
+pub(crate) use steps::{hung_step_down, stranded, unseal};
+pub use steps::{next_pod, order_choice, preparing, rolling, start_steps_done, statefulset_step};
+use steps::{out_of_service, template};
+pub use waiting::{limits, merge_blockers, requeue, timeouts};
 
 use crate::model::{action::Action, blocker::Blocker, blue_green_run::Until, halt::Halt};
 

@@ -1,5 +1,5 @@
 //! The loop of a run: observe, decide, act, tell, wait. Commands that only look, or
-//! pause, wait by themselves, and so does `k8s/jobs.rs` for the Job that it makes.
+//! pause, wait by themselves, and so does `k8s/operator/jobs.rs` for the Job that it makes.
 
 mod action_limits;
 mod answers;

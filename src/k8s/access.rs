@@ -17,13 +17,17 @@ use serde_json::{Value, json};
 
 use super::{
     adapter::Kube,
-    config_files::CONFIG,
-    errors::{clean, port_error},
     names::{self, core_path},
     server_config::CHART_KEY,
-    wire,
 };
 use crate::{
+    k8s::{
+        client::{
+            errors::{clean, port_error},
+            wire,
+        },
+        workload::config_files::CONFIG,
+    },
     model::{cluster::Cluster, fact::Fact, survey::Permission},
     ports::{Clock, PortError, WriteMode},
 };

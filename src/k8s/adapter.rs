@@ -15,17 +15,17 @@ use kube::{
     runtime::watcher,
 };
 
-use super::{
-    by_name, cluster,
-    lease_record::Notes,
-    names,
-    operator::OperatorAccount,
-    schema::Schema,
-    watch::{Kinds, Watch, Watches, pause_with},
-    wire::{self, version_of},
-    workload_cache::WorkloadCache,
-};
+use super::names;
 use crate::{
+    k8s::{
+        chart::lease_record::Notes,
+        client::{
+            watch::{Kinds, Watch, Watches, pause_with},
+            wire::{self, version_of},
+        },
+        operator::{account::OperatorAccount, by_name, cluster, schema::Schema},
+        workload::cache::WorkloadCache,
+    },
     model::{chart::Chart, cluster::Cluster, names::ClusterRef},
     ports::{Clock, Freshness, PortError},
 };

@@ -9,16 +9,15 @@ use serde_json::{Value, json};
 use super::{
     access,
     adapter::Kube,
-    lease_record::{Notes, take_pause_request},
     names::{PAUSE_REQUESTED, cluster_path},
-    ownership,
     run_record::with_unknown_fields,
-    status,
-    status_field_owners::Plane,
-    status_writes::Told,
-    wire::{self, Patch, version_of},
 };
 use crate::{
+    k8s::{
+        chart::lease_record::{Notes, take_pause_request},
+        client::wire::{self, Patch, version_of},
+        operator::{ownership, status, status_field_owners::Plane, status_writes::Told},
+    },
     model::{
         cluster::Cluster, fact::Fact, halt::Halt, pause::PauseRequest, record::RunRecord,
         survey::Permission,

@@ -8,7 +8,8 @@ use crate::{
     ports::PortError,
 };
 
-use super::{chart, cluster::parse, errors::port_error, names};
+use super::names;
+use crate::k8s::{chart::cluster as chart, client::errors::port_error, operator::cluster::parse};
 
 /// Of any name in Kubernetes.
 const LONGEST: usize = 253;

@@ -9,8 +9,9 @@ use k8s_openapi::{
 };
 use serde_json::json;
 
-use super::{adapter::Kube, wire};
+use super::adapter::Kube;
 use crate::{
+    k8s::client::wire,
     model::{names::ResourceVersion, sanitize::sanitized},
     ports::{Clock, Lease, Leases, PortError, WriteMode},
 };

@@ -3,8 +3,10 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::errors::clean;
-use crate::model::{fact::Fact, record::RunRecord, sanitize::sanitized, waiver::Waiver};
+use crate::{
+    k8s::client::errors::clean,
+    model::{fact::Fact, record::RunRecord, sanitize::sanitized, waiver::Waiver},
+};
 
 /// The longest text taken over as it is from a run record, which has file
 /// names: `PATH_MAX` on Linux.

@@ -2,7 +2,7 @@
 # lines and whatever their indentation, and `wrong` what they say in the program that
 # the suite rehearses. `bugs::has` is in added/src/bugs.rs, with what each one means.
 # Where a rule is written anew, its entry here is as well.
-- file: src/k8s/status_field_owners.rs
+- file: src/k8s/operator/status_field_owners.rs
   rule: |
     self.controller()
   wrong: |
@@ -11,27 +11,27 @@
     }
     self.controller()
 
-- file: src/k8s/ownership.rs
+- file: src/k8s/operator/ownership.rs
   rule: |
     matches!(entry.manager.as_deref(), Some(MANAGER | UPGRADE_MANAGER))
   wrong: |
     let managers = matches!(entry.manager.as_deref(), Some(MANAGER | UPGRADE_MANAGER));
     managers && !bugs::has(Bug::LeavesOwnership)
 
-- file: src/k8s/ownership.rs
+- file: src/k8s/operator/ownership.rs
   rule: |
     if there(RunRecord::ANNOTATION) {
   wrong: |
     if there(RunRecord::ANNOTATION) && !bugs::has(Bug::LeavesAnnotation) {
 
-- file: src/k8s/ownership.rs
+- file: src/k8s/operator/ownership.rs
   rule: |
     match (paused, now) {
   wrong: |
     match (paused, now) {
         _ if bugs::has(Bug::LeavesPaused) => {}
 
-- file: src/k8s/statefulset_writes.rs
+- file: src/k8s/workload/statefulset_writes.rs
   rule: |
     let mut metadata = json!({ "resourceVersion": workload.resource_version.0 });
   wrong: |
@@ -40,7 +40,7 @@
         metadata = json!({});
     }
 
-- file: src/k8s/status.rs
+- file: src/k8s/operator/status.rs
   rule: |
     if is_there(object, "/operationLock") {
   wrong: |
@@ -116,13 +116,13 @@
     }
     if self.state.borrow().lost.is_none() {
 
-- file: src/decide/gates.rs
+- file: src/decide/safety/gates.rs
   rule: |
     if active < LEADER_SETTLES {
   wrong: |
     if active < LEADER_SETTLES && !bugs::has(Bug::TakesTheResting) {
 
-- file: src/decide/gates.rs
+- file: src/decide/safety/gates.rs
   rule: |
     if pod.terminating {
         return vec![Blocker::PodTerminating {
@@ -133,7 +133,7 @@
     if pod.terminating {
         return vec![Blocker::PodTerminating {
 
-- file: src/decide/gates.rs
+- file: src/decide/safety/gates.rs
   rule: |
     found.extend(node_trouble(pod, record, observed));
   wrong: |
@@ -145,7 +145,7 @@
     }
     found.extend(node_trouble(pod, record, observed));
 
-- file: src/decide/gates.rs
+- file: src/decide/safety/gates.rs
   rule: |
     if found.is_empty() {
         found.extend(index_trouble(pod, observed, history));
@@ -153,7 +153,7 @@
     if found.is_empty() && !bugs::has(Bug::IgnoresLag) {
         found.extend(index_trouble(pod, observed, history));
 
-- file: src/decide/gates.rs
+- file: src/decide/safety/gates.rs
   rule: |
     // The active node defines the index; it cannot trail itself.
   wrong: |
@@ -166,13 +166,13 @@
     }
     // The active node defines the index; it cannot trail itself.
 
-- file: src/decide/gates.rs
+- file: src/decide/safety/gates.rs
   rule: |
     (!followed).then(|| Blocker::NotCaughtUp {
   wrong: |
     (!followed && !bugs::has(Bug::IgnoresLag)).then(|| Blocker::NotCaughtUp {
 
-- file: src/decide/caught_up.rs
+- file: src/decide/observed/caught_up.rs
   rule: |
     let Some(mark) = self.mark else {
   wrong: |
@@ -182,7 +182,7 @@
     }
     let Some(mark) = self.mark else {
 
-- file: src/decide/timeouts.rs
+- file: src/decide/waiting/timeouts.rs
   rule: |
     .iter()
     .find_map(|blocker| overdue(blocker, world))
@@ -191,7 +191,7 @@
     .filter(|_| !bugs::has(Bug::NeverGivesUp))
     .find_map(|blocker| overdue(blocker, world))
 
-- file: src/decide/timeouts.rs
+- file: src/decide/waiting/timeouts.rs
   rule: |
     let since = match blocker {
   wrong: |
@@ -201,7 +201,7 @@
     }
     let since = match blocker {
 
-- file: src/decide/timeouts.rs
+- file: src/decide/waiting/timeouts.rs
   rule: |
     if waited < timeout {
   wrong: |
@@ -219,19 +219,19 @@
     };
     findings.push(if older {
 
-- file: src/decide/at_rest.rs
+- file: src/decide/operator/at_rest.rs
   rule: |
     && cluster.status.operation_lock.is_none()
   wrong: |
     && (cluster.status.operation_lock.is_none() || bugs::has(Bug::KeepsTheLock))
 
-- file: src/decide/at_rest.rs
+- file: src/decide/operator/at_rest.rs
   rule: |
     if held || workload.maintenance_ours {
   wrong: |
     if (held || workload.maintenance_ours) && !bugs::has(Bug::LeavesTheHold) {
 
-- file: src/decide/statefulset_step.rs
+- file: src/decide/steps/statefulset_step.rs
   rule: |
     if !workload.is_observed() {
         return Next::Decided(Decision::wait(Blocker::NotObserved { pool: kind }));
@@ -239,7 +239,7 @@
     if !workload.is_observed() && !bugs::has(Bug::OldPodForNew) {
         return Next::Decided(Decision::wait(Blocker::NotObserved { pool: kind }));
 
-- file: src/decide/statefulset_step.rs
+- file: src/decide/steps/statefulset_step.rs
   rule: |
     if !workload.is_observed() {
         return Some(Decision::wait(Blocker::NotObserved { pool: kind }));
@@ -247,7 +247,7 @@
     if !workload.is_observed() && !bugs::has(Bug::ActsUnobserved) {
         return Some(Decision::wait(Blocker::NotObserved { pool: kind }));
 
-- file: src/decide/statefulset_step.rs
+- file: src/decide/steps/statefulset_step.rs
   rule: |
     if !is_held(workload) {
         return Decision::Act(Action::Hold {
@@ -255,7 +255,7 @@
     if !is_held(workload) && !bugs::has(Bug::ImageBeforeHold) {
         return Decision::Act(Action::Hold {
 
-- file: src/decide/statefulset_step.rs
+- file: src/decide/steps/statefulset_step.rs
   rule: |
     if !workload.is_observed() {
         return Decision::wait(Blocker::NotObserved { pool: kind });
@@ -263,7 +263,7 @@
     if !workload.is_observed() && !bugs::has(Bug::ActsUnobserved) {
         return Decision::wait(Blocker::NotObserved { pool: kind });
 
-- file: src/decide/statefulset_step.rs
+- file: src/decide/steps/statefulset_step.rs
   rule: |
     let mut in_flight = Vec::new();
   wrong: |
@@ -276,7 +276,7 @@
     }
     let mut in_flight = Vec::new();
 
-- file: src/decide/statefulset_step.rs
+- file: src/decide/steps/statefulset_step.rs
   rule: |
     let target = pod.revision == workload.update_revision && !world.run.restarts(&pod.pod);
   wrong: |
@@ -288,7 +288,7 @@
     }
     let target = pod.revision == workload.update_revision && !world.run.restarts(&pod.pod);
 
-- file: src/decide/operation_lock.rs
+- file: src/decide/operator/operation_lock.rs
   rule: |
     if let Some(hold) = safe_to_unpause::before_leaving(world) {
         return Some(Decision::Act(hold));
@@ -310,7 +310,7 @@
         }
     }
 
-- file: src/decide/pinned_target.rs
+- file: src/decide/safety/pinned_target.rs
   rule: |
     let halt = |what: String| Some(Halt::new(HaltReason::TargetChanged, what));
   wrong: |
@@ -319,20 +319,20 @@
     }
     let halt = |what: String| Some(Halt::new(HaltReason::TargetChanged, what));
 
-- file: src/decide/pinned_target.rs
+- file: src/decide/safety/pinned_target.rs
   rule: |
     if declared || (expected && !has_begun(run, cluster)) {
   wrong: |
     let begun = has_begun(run, cluster) && !bugs::has(Bug::RevertForBeginning);
     if declared || (expected && !begun) {
 
-- file: src/decide/rolling.rs
+- file: src/decide/steps/rolling.rs
   rule: |
     timeouts::bounded(next(world), world)
   wrong: |
     timeouts::bounded(super::wrong::mutate(next(world), world), world)
 
-- file: src/decide/rolling.rs
+- file: src/decide/steps/rolling.rs
   rule: |
     if !follows && let Some(decision) = prepare(world, cluster) {
   wrong: |
@@ -346,26 +346,26 @@
         && let Some(decision) = prepare(world, cluster)
     {
 
-- file: src/decide/published_progress.rs
+- file: src/decide/operator/published_progress.rs
   rule: |
     gates::on_target(pod, voters, world.run, world.observed)
   wrong: |
     (world.history.released.contains_key(&pod.pod.uid) && bugs::has(Bug::RecordsBeforeAct))
         || gates::on_target(pod, voters, world.run, world.observed)
 
-- file: src/decide/heirs.rs
+- file: src/decide/safety/heirs.rs
   rule: |
     if !blockers.is_empty() {
   wrong: |
     if !blockers.is_empty() && !bugs::has(Bug::TrustsTheReady) {
 
-- file: src/decide/heirs.rs
+- file: src/decide/safety/heirs.rs
   rule: |
     if gates::is_new(leader.pod, workload, world.run) {
   wrong: |
     if gates::is_new(leader.pod, workload, world.run) || bugs::has(Bug::TrustsTheReady) {
 
-- file: src/decide/leadership.rs
+- file: src/decide/safety/leadership.rs
   rule: |
     let Some(pod) = sole_claimant(observed) else {
   wrong: |
@@ -376,7 +376,7 @@
     }
     let Some(pod) = sole_claimant(observed) else {
 
-- file: src/decide/leadership.rs
+- file: src/decide/safety/leadership.rs
   rule: |
     pod.pod.name.as_str() == label || pod.ip.as_deref().is_some_and(|ip| ip == host)
   wrong: |
@@ -384,7 +384,7 @@
         || (bugs::has(Bug::PartOfName) && address.contains(pod.pod.name.as_str()))
         || pod.ip.as_deref().is_some_and(|ip| ip == host)
 
-- file: src/decide/leadership.rs
+- file: src/decide/safety/leadership.rs
   rule: |
     /// The nodes that say of themselves that they are active, agreed or not.
   wrong: |
@@ -397,7 +397,7 @@
     }
     /// The nodes that say of themselves that they are active, agreed or not.
 
-- file: src/decide/preparing.rs
+- file: src/decide/steps/preparing.rs
   rule: |
     if let Some(decision) = statefulset_step::hold(world) {
   wrong: |
@@ -405,7 +405,7 @@
         statefulset_step::hold(world).filter(|_| !bugs::has(Bug::ImageBeforeHold))
     {
 
-- file: src/decide/versions.rs
+- file: src/decide/safety/versions.rs
   rule: |
     let echo_broken = Version::new(2, 6, 0)..=Version::new(2, 6, 2);
   wrong: |
@@ -414,7 +414,7 @@
     }
     let echo_broken = Version::new(2, 6, 0)..=Version::new(2, 6, 2);
 
-- file: src/decide/may_disrupt.rs
+- file: src/decide/safety/may_disrupt.rs
   rule: |
     if let Err(blocker) = gates::settled_leader(world.observed, world.history, world.now) {
   wrong: |

@@ -12,6 +12,17 @@ const ROOMS: &[&str] = &[
     "src/decide/blue_green/",
 ];
 
+/// Folders that only group the files of `src/decide`. Their files are checked one by one.
+const GROUPS: &[&str] = &[
+    "diagnosis/",
+    "observed/",
+    "operator/",
+    "planning/",
+    "safety/",
+    "steps/",
+    "waiting/",
+];
+
 #[test]
 fn no_file_leads_back_to_itself() {
     for room in ROOMS {
@@ -56,6 +67,8 @@ fn files(room: &str) -> BTreeMap<String, BTreeSet<String>> {
         if rest.contains("tests") {
             continue;
         }
+        let grouped = GROUPS.iter().find_map(|group| rest.strip_prefix(group));
+        let rest = grouped.unwrap_or(rest);
         let name = rest.split('/').next().unwrap_or(rest);
         let name = name.trim_end_matches(".rs").to_owned();
         // What declares the others, and what is there for tests alone.
@@ -75,10 +88,11 @@ fn files(room: &str) -> BTreeMap<String, BTreeSet<String>> {
 fn named(code: &str) -> BTreeSet<String> {
     let code = code.split("#[cfg(test)]").next().unwrap_or(code);
     let mut found = BTreeSet::new();
-    for import in ["use super::", "use crate::decide::"] {
+    for import in ["use super::", "use crate::decide::", "    decide::{"] {
         for (at, _) in code.match_indices(import) {
             let rest = &code[at + import.len()..];
-            let end = rest.find(';').unwrap_or(rest.len());
+            let end = rest.find("model::").into_iter().chain(rest.find(';')).min();
+            let end = end.unwrap_or(rest.len());
             found.extend(words(&rest[..end]));
         }
     }
@@ -87,7 +101,7 @@ fn named(code: &str) -> BTreeSet<String> {
         let before = &code[..at];
         let begins = before.trim_end_matches(is_part).len();
         found.extend(words(&before[begins..]));
-        if before.ends_with("super") {
+        if before.ends_with("super") || before.ends_with("decide") {
             let after = &code[at + 2..];
             let ends = after.find(|letter| !is_part(letter)).unwrap_or(after.len());
             found.extend(words(&after[..ends]));

@@ -12,7 +12,7 @@ use super::{
     volumes::{self, Projection},
 };
 use crate::{
-    k8s::{config_files::CONFIG, errors::clean},
+    k8s::{client::errors::clean, workload::config_files::CONFIG},
     model::server_config::{Gap, Listener, Plugin, ServerConfig},
 };
 

@@ -26,8 +26,9 @@ use self::{
     launch::{CHART_COPY, Generated, Launch},
     sources::Sources,
 };
-use super::{adapter::Kube, errors::port_error, names::CONTAINER, statefulsets};
+use super::{adapter::Kube, names::CONTAINER};
 use crate::{
+    k8s::{client::errors::port_error, workload::statefulsets},
     model::{
         cluster::Cluster,
         names::{PodName, Pool},

@@ -11,9 +11,8 @@ use k8s_openapi::{
 use crate::{
     k8s::{
         adapter::Kube,
-        errors::clean,
+        client::{errors::clean, wire},
         names::{core_path, is_name},
-        wire,
     },
     model::server_config::Gap,
     ports::{Clock, PortError},

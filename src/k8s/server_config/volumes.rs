@@ -4,7 +4,7 @@ use k8s_openapi::api::core::v1::{Container, KeyToPath, Volume};
 
 use super::{environment::Environment, sources::Source};
 use crate::{
-    k8s::errors::clean,
+    k8s::client::errors::clean,
     model::storage::{Backing, Mount, innermost},
 };
 

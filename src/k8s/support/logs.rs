@@ -15,10 +15,10 @@ use super::{
 use crate::{
     k8s::{
         adapter::Kube,
-        errors::port_error,
-        evidence::log_tail,
+        client::errors::port_error,
         names::{CONTAINER, is_name},
-        operator::find_operator,
+        operator::account::find_operator,
+        workload::evidence::log_tail,
     },
     ports::{Clock, PortError, within},
 };

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::Parts;
 use crate::{
-    k8s::{adapter::Kube, names, wire},
+    k8s::{adapter::Kube, client::wire, names},
     model::cluster::Cluster,
     ports::{Clock, PortError, within},
 };

@@ -1,0 +1,509 @@
+//! The next steps after a halt, for each reason and each state of the cluster.
+
+use std::time::Duration;
+
+use serde_json::json;
+
+use crate::model::{
+    command::Command,
+    fact::Fact,
+    halt::{Halt, HaltReason},
+    hook::HookJob,
+    names::{ClusterRef, PodName},
+    next_step::{self, NextStep},
+    observation::Observation,
+    record::RunRecord,
+};
+
+use super::{
+    another_target, blocked_eviction, config_advice,
+    in_the_way::{obstacles, promotion},
+    restore_path,
+};
+use crate::decide::{
+    blue_green, heirs, hung_step_down, idle, leadership, one_way_door,
+    out_of_service::out_of_service, safe_to_unpause::replaced_by_unpausing,
+    start_steps_done::is_unrecorded, unseal,
+};
+
+/// The least that is suggested for a pod that did not start in time.
+const LONGER: Duration = Duration::from_secs(30 * 60);
+
+const AFTER_THE_FIX: &str = "Fix the error above, then run";
+const THEN: &str = "Then run";
+
+/// The next steps as text, one line each. `image_in_question` means that nothing points to
+/// another container or to the server's environment as the cause.
+#[must_use]
+pub fn advice(
+    halt: &Halt,
+    image_in_question: bool,
+    cluster: &ClusterRef,
+    run: &RunRecord,
+    observed: &Observation,
+    start_timeout: Duration,
+) -> Vec<String> {
+    let halted = Halted {
+        halt,
+        image_in_question,
+        cluster,
+        run,
+        observed,
+    };
+    next_step::lines(&halted.next_steps(start_timeout))
+}
+
+/// A run that has halted, and what was observed afterwards.
+pub(crate) struct Halted<'a> {
+    pub halt: &'a Halt,
+    /// Nothing points to another container or to the server's environment as the cause.
+    pub image_in_question: bool,
+    pub cluster: &'a ClusterRef,
+    pub run: &'a RunRecord,
+    pub observed: &'a Observation,
+}
+
+impl Halted<'_> {
+    /// Repairs and the command that continues come first, then alternatives, then diagnosis.
+    pub(crate) fn next_steps(&self, start_timeout: Duration) -> Vec<NextStep> {
+        let Self {
+            halt,
+            run,
+            observed,
+            ..
+        } = *self;
+        // The next run would stop at these, whatever this one halted for.
+        let mut steps = if halt.is_by_another() {
+            Vec::new()
+        } else {
+            obstacles(halt.pod.as_ref(), run, observed)
+        };
+        // Without a pod, it is the wait for a client's write that timed out.
+        if halt.reason == HaltReason::NotCaughtUp
+            && halt.pod.is_none()
+            && idle::cannot_write(observed)
+        {
+            let with_token = self.resume().words("--token-file FILE");
+            steps.extend([
+                idle::remedy(),
+                self.to_resume(THEN),
+                NextStep::run("Or let baoctl write", with_token),
+            ]);
+            return steps;
+        }
+        steps.extend(self.repair());
+        steps.extend(self.stranded());
+        steps.extend(self.rollback());
+        if matches!(
+            halt.reason,
+            HaltReason::PodNotReady | HaltReason::NotCaughtUp
+        ) {
+            let minutes = (start_timeout * 2).max(LONGER).as_secs() / 60;
+            let command = self.resume().flag("--start-timeout", format!("{minutes}m"));
+            steps.push(NextStep::run("To wait longer", command));
+        }
+        steps.extend(self.diagnosis());
+        steps
+    }
+
+    /// If the record was removed, `resume` would exit 0 and do nothing.
+    fn resume(&self) -> Command {
+        let stored = self.observed.cluster.known().map(|cluster| &cluster.run);
+        if matches!(stored, Some(Fact::Known(None))) {
+            self.run.begin_command(self.cluster, None)
+        } else {
+            self.run.resume_command(self.cluster)
+        }
+    }
+
+    fn to_resume(&self, description: impl Into<String>) -> NextStep {
+        NextStep::run(description, self.resume())
+    }
+
+    fn baoctl(&self, description: &str, subcommand: &'static str) -> NextStep {
+        NextStep::run(description, Command::baoctl(subcommand, self.cluster))
+    }
+
+    fn kubectl(&self, words: &'static str) -> Command {
+        Command::kubectl(&self.cluster.namespace, words)
+    }
+
+    fn to_delete(&self, description: impl Into<String>, pod: &PodName) -> NextStep {
+        NextStep::run(description, self.kubectl("delete pod").arg(pod))
+    }
+
+    fn has_leader(&self) -> bool {
+        leadership::leader(self.observed).is_ok()
+    }
+
+    /// What fixes the cause, and the command that continues afterwards.
+    #[expect(clippy::too_many_lines, reason = "one arm for each halt reason")]
+    fn repair(&self) -> Vec<NextStep> {
+        let Self {
+            halt,
+            cluster,
+            run,
+            observed,
+            ..
+        } = *self;
+        let pod = halt.pod.as_ref();
+        let then = |mut steps: Vec<NextStep>, description: &str| {
+            steps.push(self.to_resume(description));
+            steps
+        };
+        match halt.reason {
+            HaltReason::ImagePullFailed | HaltReason::CrashLoop if !self.image_in_question => {
+                vec![self.to_resume(AFTER_THE_FIX)]
+            }
+            HaltReason::ImagePullFailed
+            | HaltReason::CrashLoop
+            | HaltReason::UnexpectedRevision => {
+                let mut steps = vec![self.to_resume(if halt.reason == HaltReason::CrashLoop {
+                    "When the server starts, run"
+                } else {
+                    "When the image is correct and available, run"
+                })];
+                // In a blue/green upgrade, another image needs another green. Without a leader,
+                // only a rollback replaces a pod.
+                let keeps_image = run.blue_green.is_some() || run.is_restart();
+                if !keeps_image && run.abandoned.is_none() && self.has_leader() {
+                    steps.push(another_target::with_another_image(run, cluster));
+                }
+                steps
+            }
+            HaltReason::TargetChanged if is_unrecorded(observed) => {
+                vec![self.baoctl("Nothing was started. To see the cluster's state", "status")]
+            }
+            HaltReason::TargetChanged => {
+                let steps = another_target::as_asked_for(run, observed, cluster);
+                then(
+                    steps.into_iter().collect(),
+                    &another_target::when_to_go_on(run, observed),
+                )
+            }
+            HaltReason::CannotLead => then(self.restarts(), THEN),
+            // When the pod exits, leadership moves as it does in a step-down.
+            HaltReason::StepDownIgnored | HaltReason::StepDownFailed => {
+                let is_ignored = halt.reason == HaltReason::StepDownIgnored;
+                match pod.filter(|_| is_ignored || !self.has_leader()) {
+                    Some(pod) => then(
+                        vec![self.to_delete("To move leadership, restart this server", pod)],
+                        THEN,
+                    ),
+                    None => vec![self.to_resume(AFTER_THE_FIX)],
+                }
+            }
+            HaltReason::LockLost | HaltReason::LeaseLost => self.lock_lost(),
+            HaltReason::ClusterGone => Vec::new(),
+            HaltReason::LeaderNotFirst => {
+                let seen = observed.cluster.known();
+                vec![
+                    if seen.is_some_and(|cluster| cluster.status.upgrade.is_some()) {
+                        self.to_resume("To try again")
+                    } else {
+                        // The record was removed, so nothing is unfinished.
+                        let command = run.begin_command(cluster, Some("leader-last"));
+                        NextStep::run("To upgrade in an order that works with any leader", command)
+                    },
+                ]
+            }
+            HaltReason::VotersAreNoPods => vec![self.to_resume(THEN)],
+            HaltReason::NotVoter => {
+                let members = observed.membership.known();
+                let step = pod.and_then(|pod| {
+                    if members.is_some_and(|list| list.peer(pod).is_none()) {
+                        return Some(NextStep::note(format!(
+                            "If {pod} was removed from the cluster, it can rejoin only with an empty volume"
+                        )));
+                    }
+                    // In a blue/green upgrade, only the awaited pod is known to need a promotion.
+                    run.blue_green.is_some().then(|| promotion(pod, members))
+                });
+                then(step.into_iter().collect(), THEN)
+            }
+            HaltReason::BeyondTheDoor | HaltReason::NoWayBack => {
+                let mut steps = another_target::forward(run, cluster);
+                if one_way_door::shut_by(&run.from, run, observed).is_some() {
+                    steps.extend(restore_path::next_steps(
+                        &run.from,
+                        run.snapshot.as_ref(),
+                        cluster,
+                    ));
+                }
+                steps
+            }
+            HaltReason::HookFailed => vec![
+                self.to_resume("Fix what the hook found, then run it again"),
+                self.baoctl("To remove green instead", "upgrade abort"),
+            ],
+            HaltReason::VerifyFailed if is_unrecorded(observed) => {
+                vec![self.to_resume("Nothing was changed. Fix the failure, then run")]
+            }
+            HaltReason::VerifyFailed => vec![
+                self.to_resume("Fix the failure, then run"),
+                NextStep::run(
+                    "To continue without verification",
+                    Command::baoctl("resume", cluster).arg("--no-verify"),
+                ),
+            ],
+            HaltReason::HookNotOurs => {
+                let command = self
+                    .kubectl("delete job")
+                    .arg(HookJob::name_of(&cluster.name));
+                then(
+                    vec![NextStep::run(
+                        "If that Job is no longer needed, delete it",
+                        command,
+                    )],
+                    THEN,
+                )
+            }
+            HaltReason::VolumesOwned => {
+                then(blue_green::disown_commands(run, observed, cluster), THEN)
+            }
+            HaltReason::VolumesLeft => {
+                let command =
+                    Command::baoctl("upgrade bluegreen", cluster).arg("--delete-leftover-volumes");
+                let description = "To delete those volumes with their data, and continue";
+                vec![
+                    NextStep::run(description, command.words(run.verify_flag())),
+                    self.to_resume("Or remove the claims yourself, then run"),
+                ]
+            }
+            HaltReason::NodeLost => {
+                let node = pod.and_then(|pod| observed.pod(pod)?.node.as_deref());
+                let description = format!("When {} is back, run", node.unwrap_or("the node"));
+                then(
+                    out_of_service(halt, observed).into_iter().collect(),
+                    &description,
+                )
+            }
+            HaltReason::Sealed => {
+                then(pod.map(|pod| self.unsealing(pod)).unwrap_or_default(), THEN)
+            }
+            HaltReason::EvictionBlocked => {
+                then(blocked_eviction::advice(run, observed, cluster), THEN)
+            }
+            HaltReason::NotInitialized
+            | HaltReason::NodeIdChanged
+            | HaltReason::ServiceMismatch => {
+                config_advice::steps(halt, cluster, run, &self.resume())
+            }
+            HaltReason::NoLeader => {
+                let hung = hung_step_down::suspect(run, observed).map(|pod| {
+                    let pod = &pod.pod.name;
+                    let description = format!(
+                        "{pod} does not respond, but the other voters still follow it. If clients cannot write, restart it"
+                    );
+                    self.to_delete(description, pod)
+                });
+                let steps = hung.into_iter().chain(out_of_service(halt, observed));
+                then(steps.collect(), AFTER_THE_FIX)
+            }
+            HaltReason::Unpaused => {
+                vec![self.to_resume("Make sure that nothing unpauses the operator again, then run")]
+            }
+            HaltReason::NoQuorumMargin
+            | HaltReason::NotMember
+            | HaltReason::RecordLost
+            | HaltReason::LeaseUnavailable
+            | HaltReason::WorkloadChanged
+            | HaltReason::ForeignNode
+            | HaltReason::Unschedulable
+            | HaltReason::PodRefused
+            | HaltReason::VolumeFailed
+            | HaltReason::NetworkFailed
+            | HaltReason::StuckTerminating
+            | HaltReason::PodNotReady
+            | HaltReason::NotCaughtUp
+            | HaltReason::NotReplaced
+            | HaltReason::SnapshotFailed
+            | HaltReason::Denied
+            | HaltReason::Unobservable
+            | HaltReason::WaitedTooLong => vec![self.to_resume(AFTER_THE_FIX)],
+        }
+    }
+
+    /// Restarts the servers that cannot lead, one at a time because each is a voter.
+    fn restarts(&self) -> Vec<NextStep> {
+        let first = self.halt.pod.as_ref();
+        let others = heirs::that_could_not(self.observed).filter(|other| Some(*other) != first);
+        let mut before = None;
+        let step = |pod| {
+            let description = match before.replace(pod) {
+                None => format!("Fix the error in the log of {pod}, then restart it"),
+                Some(before) => format!("When {before} is serving again, restart {pod}"),
+            };
+            self.to_delete(description, pod)
+        };
+        first.into_iter().chain(others).map(step).collect()
+    }
+
+    fn unsealing(&self, pod: &PodName) -> Vec<NextStep> {
+        let command = unseal::command(pod, Some(&self.cluster.namespace));
+        let mut steps = vec![NextStep::run(
+            "If the seal uses keys, run this once for each key",
+            command,
+        )];
+        if !unseal::is_by_people(self.run) {
+            steps.push(self.to_delete("With auto-unseal, restart the pod to try again", pod));
+        }
+        steps
+    }
+
+    fn lock_lost(&self) -> Vec<NextStep> {
+        let mut steps = vec![self.baoctl("To see who holds the lock", "status")];
+        let seen = self.observed.cluster.known();
+        let lock = seen.and_then(|cluster| cluster.status.operation_lock.as_ref());
+        let lock = lock.filter(|lock| !lock.is_baoctl() && lock.may_be_taken_over());
+        let stored = seen.and_then(|cluster| cluster.run.known()?.as_ref());
+        if self.halt.reason == HaltReason::LockLost && lock.is_some() {
+            let command = Command::baoctl("resume", self.cluster).arg("--take-over");
+            steps.push(NextStep::run(
+                "To take over from the operator and finish the upgrade",
+                command,
+            ));
+        } else if stored.is_some_and(|stored| stored.id == self.run.id) {
+            steps.push(self.to_resume("If no other process is running the upgrade, run"));
+        }
+        steps
+    }
+
+    /// Every server is old, and none can lead because a new one has led before.
+    fn stranded(&self) -> Vec<NextStep> {
+        let Self {
+            halt,
+            run,
+            observed,
+            ..
+        } = *self;
+        let pod = one_way_door::stranded(run, observed);
+        let Some(pod) = pod.filter(|_| halt.reason == HaltReason::NoLeader) else {
+            return Vec::new();
+        };
+        // The chart's StatefulSet must stay at OnDelete.
+        let replace = if run.follows_template() {
+            self.kubectl("delete pod").arg(&pod.pod.name)
+        } else {
+            let held = json!({ "spec": { "updateStrategy": {
+                "type": "RollingUpdate", "rollingUpdate": { "partition": pod.ordinal },
+            } } });
+            let set = observed.set_of(&pod.pod.name).map_or("", |set| &set.name);
+            self.kubectl("patch statefulset")
+                .arg(set)
+                .merge_patch(&held)
+        };
+        let (from, to) = (&run.from, &run.target.version);
+        let description = format!(
+            "If the logs contain \"failed to load response wrapping policy\", a {to} server has led \
+             and no {from} server can lead again. Upgrade one pod"
+        );
+        vec![NextStep::run(description, replace), self.to_resume(THEN)]
+    }
+
+    /// The rollback, if it is possible and could help.
+    fn rollback(&self) -> Option<NextStep> {
+        let Self {
+            halt,
+            run,
+            observed,
+            ..
+        } = *self;
+        let is_about_a_pod = matches!(
+            halt.reason,
+            HaltReason::ImagePullFailed
+                | HaltReason::CrashLoop
+                | HaltReason::UnexpectedRevision
+                | HaltReason::Unschedulable
+                | HaltReason::PodRefused
+                | HaltReason::VolumeFailed
+                | HaltReason::NetworkFailed
+                | HaltReason::NodeLost
+                | HaltReason::PodNotReady
+                | HaltReason::Sealed
+                | HaltReason::CannotLead
+        );
+        // A faulty green can be removed, whatever is wrong with it.
+        let is_about_green = run.blue_green.is_some()
+            && matches!(
+                halt.reason,
+                HaltReason::ForeignNode
+                    | HaltReason::NotMember
+                    | HaltReason::NotCaughtUp
+                    | HaltReason::NotReplaced
+                    | HaltReason::VolumesLeft
+            );
+        let is_rejected = halt.reason == HaltReason::VerifyFailed
+            && run.abandoned.is_none()
+            && !is_unrecorded(observed);
+        let status = observed
+            .cluster
+            .known()
+            .and_then(|it| it.status.blue_green.as_ref());
+        let is_too_late = one_way_door::shut_by(&run.from, run, observed).is_some()
+            || (run.blue_green.as_ref().zip(status))
+                .is_some_and(|(colours, status)| status.removes_blue(&colours.green));
+        // Without a leader, only a pod that another image could fix is replaced.
+        let is_replaced = matches!(
+            halt.reason,
+            HaltReason::ImagePullFailed | HaltReason::CrashLoop
+        );
+        let is_possible = (self.has_leader() || is_replaced && self.image_in_question)
+            && !is_too_late
+            && run.from != run.target.version;
+        // A rollback recreates the pod too, so it would meet the same problem.
+        let would_recur =
+            halt.reason.is_of_the_surroundings() || is_replaced && !self.image_in_question;
+        let when = if would_recur && run.blue_green.is_none() {
+            " after the fix"
+        } else {
+            ""
+        };
+        ((is_about_a_pod || is_about_green || is_rejected) && is_possible)
+            .then(|| another_target::back(run, self.cluster, when))
+    }
+
+    /// Commands that only read.
+    fn diagnosis(&self) -> Vec<NextStep> {
+        let Self {
+            halt,
+            run,
+            observed,
+            ..
+        } = *self;
+        let mut steps = Vec::new();
+        // Kubernetes knows nothing about voters.
+        if let Some(pod) = halt
+            .pod
+            .as_ref()
+            .filter(|_| halt.reason != HaltReason::NotVoter)
+        {
+            let command = match (halt.reason, observed.set_of(pod)) {
+                (HaltReason::CannotLead | HaltReason::StepDownIgnored, _) => {
+                    self.kubectl("logs").arg(pod)
+                }
+                (_, Some(set)) if observed.pod(pod).is_none() => {
+                    self.kubectl("describe statefulset").arg(&set.name)
+                }
+                _ => self.kubectl("describe pod").arg(pod),
+            };
+            steps.push(NextStep::run("For details", command));
+        }
+        // The operator's own strategy holds every pod of a blue/green cluster.
+        let seen = observed.cluster.known().zip(observed.voters.known());
+        if run.blue_green.is_none()
+            && !run.follows_template()
+            && seen
+                .is_some_and(|(cluster, voters)| !replaced_by_unpausing(cluster, voters).is_empty())
+        {
+            steps.push(self.baoctl(
+                "Before you unpause the operator, check which pods that would replace",
+                "status",
+            ));
+        }
+        if !self.has_leader() {
+            steps.push(self.baoctl("To see the state of each server", "status"));
+        }
+        steps
+    }
+}

@@ -1,0 +1,120 @@
+//! What to type for an unfinished run to aim at something else.
+
+use crate::model::{
+    command::Command, names::ClusterRef, next_step::NextStep, observation::Observation,
+    record::RunRecord, version::Version,
+};
+
+use crate::decide::{one_way_door, versions::is};
+
+/// The newest version that pods may have been brought to.
+pub(crate) fn newest(run: &RunRecord) -> &Version {
+    let to = &run.target.version;
+    run.abandoned.as_ref().map_or(to, |left| left.max(to))
+}
+
+/// Whether an unfinished run may go on towards a version that others ask for: at least the
+/// one that pods may run by now, or the one it came from. Any other would be a downgrade.
+pub(crate) fn is_on_the_way(run: &RunRecord, version: &Version) -> bool {
+    version >= newest(run) || *version == run.from
+}
+
+/// `upgrade rolling` to this version, for a run that writes the template or the spec itself.
+fn rolling(run: &RunRecord, cluster: &ClusterRef, version: &Version) -> Command {
+    let set_image = run.template_image.map(|_| "--set-image");
+    Command::baoctl("upgrade rolling", cluster)
+        .args(set_image)
+        .flag("--to", version)
+}
+
+/// Whether the user, and not the run, has to change the template.
+const fn is_template_the_users(run: &RunRecord) -> bool {
+    run.follows_template() && run.template_image.is_none()
+}
+
+/// Continues at the same version with another image.
+pub(crate) fn with_another_image(run: &RunRecord, cluster: &ClusterRef) -> NextStep {
+    if is_template_the_users(run) {
+        let description = "To use another image, change it in the template, then run";
+        return NextStep::run(description, run.resume_command(cluster));
+    }
+    let command = rolling(run, cluster, &run.target.version).words("--image IMAGE");
+    NextStep::run(
+        "To continue with another image",
+        command.words(run.verify_flag()),
+    )
+}
+
+/// Rolls back. `when` is added to the description.
+pub(crate) fn back(run: &RunRecord, cluster: &ClusterRef, when: &str) -> NextStep {
+    let from = &run.from;
+    if is_template_the_users(run) {
+        let description =
+            format!("To roll back{when}, set the template's image back to {from}, then run");
+        return NextStep::run(description, run.resume_command(cluster));
+    }
+    let command = match run.blue_green {
+        Some(_) => Command::baoctl("upgrade rollback", cluster),
+        None => rolling(run, cluster, from),
+    };
+    NextStep::run(format!("To roll back{when}"), command)
+}
+
+/// The rollback as text. `on` is `NAME -n NAMESPACE`, and `resume` the command that resumes.
+#[must_use]
+pub fn how_to_go_back(run: &RunRecord, on: &str, resume: &str) -> String {
+    let from = &run.from;
+    if run.blue_green.is_some() {
+        format!("baoctl upgrade rollback {on}")
+    } else if run.template_image.is_some() {
+        format!("baoctl upgrade rolling {on} --set-image --to {from}")
+    } else if run.follows_template() {
+        format!("put the template back to {from}, then {resume}")
+    } else {
+        format!("baoctl upgrade rolling {on} --to {from}")
+    }
+}
+
+/// Finishes the upgrade that a rollback gave up. Empty if the run is not a rollback.
+pub(crate) fn forward(run: &RunRecord, cluster: &ClusterRef) -> Vec<NextStep> {
+    let step = |left: &Version| {
+        if is_template_the_users(run) {
+            let description = format!(
+                "To finish the upgrade, set the template's image to {left} again, then run"
+            );
+            return NextStep::run(description, run.resume_command(cluster));
+        }
+        let command = match run.blue_green {
+            Some(_) => Command::baoctl("upgrade bluegreen", cluster).flag("--to", left),
+            None => rolling(run, cluster, left),
+        };
+        NextStep::run("To finish the upgrade", command)
+    };
+    run.abandoned.iter().map(step).collect()
+}
+
+/// Back, where the resource asks for the version that the run came from and that can lead.
+pub(crate) fn as_asked_for(
+    run: &RunRecord,
+    observed: &Observation,
+    cluster: &ClusterRef,
+) -> Option<NextStep> {
+    let asked = &observed.cluster.known()?.spec.version;
+    let is_back = !run.follows_template() && run.from != run.target.version && is(asked, &run.from);
+    let is_open = one_way_door::shut_by(&run.from, run, observed).is_none();
+    (is_back && is_open).then(|| back(run, cluster, " to the version that the spec now names"))
+}
+
+/// When a run that somebody has given another target may go on.
+pub(crate) fn when_to_go_on(run: &RunRecord, observed: &Observation) -> String {
+    let asked = observed.cluster.known();
+    let asked = asked.and_then(|cluster| cluster.spec.version.parse().ok());
+    if !run.follows_template() {
+        "Then run".to_owned()
+    } else if asked.is_none_or(|asked| is_on_the_way(run, &asked)) {
+        "To continue with the current template".to_owned()
+    } else {
+        let (newest, from) = (newest(run), &run.from);
+        format!("Set the template to {newest} or newer, or back to {from}, then run")
+    }
+}

@@ -1,0 +1,80 @@
+//! Evictions that a disruption budget forbids for as long as the cluster stays as it is.
+
+use serde_json::json;
+
+use crate::model::{
+    blocker::Blocker, command::Command, names::ClusterRef, next_step::NextStep,
+    observation::Observation, record::RunRecord, workload::Workload,
+};
+
+use super::pod_failure;
+use crate::decide::{gates, world::World};
+
+/// Whether waiting cannot make the budget allow this eviction.
+pub(crate) fn is_permanent(blocker: &Blocker, world: &World<'_>) -> bool {
+    let observed = world.observed;
+    let Some((budget, voters)) = observed.budget.as_ref().zip(observed.voters.known()) else {
+        return false;
+    };
+    match blocker {
+        Blocker::BudgetStatus { budget } => budget.never_allows,
+        // The budget may exempt unhealthy pods, so the API server is asked first.
+        Blocker::EvictionRefused { pod, why } if why.contains("disruption budget") => {
+            let is_broken = world.pod(pod).and_then(pod_failure::class).is_some();
+            let cannot_recover = i64::from(budget.required) > can_become_healthy(voters);
+            is_broken && budget.healthy < budget.required && cannot_recover
+        }
+        _ => false,
+    }
+}
+
+/// The number of pods that are Ready or can become Ready without being replaced.
+fn can_become_healthy(voters: &Workload) -> i64 {
+    let can = |name: &_| {
+        let pod = voters.pods.iter().find(|pod| pod.pod.name == *name);
+        let pod = pod.or_else(|| voters.held_up_by(name));
+        pod.and_then(pod_failure::class).is_none()
+    };
+    voters.pod_names().filter(can).map(|_| 1).sum()
+}
+
+/// What to do about the budget. The caller adds the command that resumes the run.
+pub(crate) fn advice(
+    run: &RunRecord,
+    observed: &Observation,
+    cluster: &ClusterRef,
+) -> Vec<NextStep> {
+    let Some((budget, voters)) = observed.budget.as_ref().zip(observed.voters.known()) else {
+        return Vec::new();
+    };
+    let (namespace, name) = (&cluster.namespace, &budget.name);
+    let broken: Vec<&str> = (voters.pods.iter())
+        .filter(|pod| pod_failure::may_be_mended_by_the_template(pod))
+        .filter(|pod| !gates::is_new(pod, voters, run))
+        .map(|pod| pod.pod.name.as_str())
+        .collect();
+    if broken.is_empty() {
+        let command = Command::kubectl(namespace, "edit pdb").arg(name);
+        return vec![NextStep::run(
+            "Change the budget to allow one unavailable pod",
+            command,
+        )];
+    }
+    let patch = json!({ "spec": { "unhealthyPodEvictionPolicy": "AlwaysAllow" } });
+    let command = Command::kubectl(namespace, "patch pdb")
+        .arg(name)
+        .merge_patch(&patch);
+    let mut lines = vec![NextStep::run(
+        "Allow the eviction of pods that are not Ready",
+        command,
+    )];
+    // Below a partition, a deleted pod returns on the current revision.
+    if run.follows_template() || voters.current_revision == voters.update_revision {
+        let command = Command::kubectl(namespace, "delete pod").args(broken);
+        lines.push(NextStep::run(
+            "Or delete the failed pods, which serve no clients",
+            command,
+        ));
+    }
+    lines
+}

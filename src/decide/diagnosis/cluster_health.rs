@@ -1,0 +1,197 @@
+//! Whether the cluster serves, and how much more it can lose.
+
+use jiff::Timestamp;
+
+use crate::model::{
+    cluster_health::ClusterHealth,
+    node::NodeView,
+    observation::Observation,
+    raft::{Membership, quorum},
+    workload::Pod,
+};
+
+use super::absence;
+use crate::decide::{leadership, quorum::strangers};
+
+/// What an observation shows of it; `before` are the members as a leader listed
+/// them last, which count where nobody leads now.
+#[must_use]
+pub fn cluster_health(observed: &Observation, before: Option<&Membership>) -> ClusterHealth {
+    let Some(voters) = observed.voters.known() else {
+        return ClusterHealth {
+            unseen: observed.voters.unknown().map(str::to_owned),
+            ..ClusterHealth::default()
+        };
+    };
+    // The quorum is that of the leader's list, where it was seen.
+    let membership = observed
+        .membership
+        .known()
+        .or(before)
+        .filter(|membership| membership.voters().next().is_some());
+    let listed = membership.map_or(voters.replicas as usize, |membership| {
+        membership.voters().count()
+    });
+    let mut health = ClusterHealth {
+        unseen: nodes_unseen(observed),
+        leader: leadership::followed(observed),
+        voters: listed,
+        quorum: quorum(listed),
+        strangers: membership.map_or_else(Vec::new, |members| strangers(members, observed)),
+        ..ClusterHealth::default()
+    };
+    for name in observed.possible_voters() {
+        let node = observed.node(&name);
+        let version = node
+            .and_then(|node| node.version())
+            .map(ToString::to_string);
+        // A node without a vote answers, and carries no quorum.
+        let has_vote =
+            |membership: &&Membership| membership.peer(&name).is_some_and(|peer| peer.voter);
+        let has_one = membership.as_ref().is_none_or(has_vote);
+        let is_unsealed = node.is_some_and(NodeView::is_unsealed);
+        if has_one && is_unsealed {
+            health.serving += 1;
+        }
+        if !has_one && version.is_some() {
+            health.without_vote.push(name.clone());
+        }
+        if !is_unsealed {
+            let why = absence::in_short(&name, observed);
+            health.away.insert(name.clone(), why);
+        }
+        // A node that is yet to get its vote opens its seal seconds after its
+        // start, and costs nobody anything until then.
+        match node
+            .and_then(|node| node.health.known())
+            .filter(|_| has_one)
+        {
+            Some(answer) if !answer.initialized => health.empty.push(name.clone()),
+            Some(answer) if answer.sealed => health.sealed.push(name.clone()),
+            _ => {}
+        }
+        health.versions.push((name, version));
+    }
+    // Without a list both colours may vote: as many as one of them has are needed.
+    health.serving = health.serving.min(listed);
+    health
+}
+
+/// Why the nodes cannot be seen, where none answers although Kubernetes holds
+/// enough of them for Ready: then the way to them is broken, not they.
+#[must_use]
+pub fn nodes_unseen(observed: &Observation) -> Option<String> {
+    let voters = observed.voters.known()?;
+    let mut why = None;
+    for name in voters.pod_names() {
+        let Some(node) = observed.node(&name) else {
+            continue;
+        };
+        match node.health.unknown() {
+            None => return None,
+            Some(error) => why.get_or_insert(error),
+        };
+    }
+    let is_up = |pod: &&Pod| pod.ready && !pod.terminating;
+    let ready = voters.pods.iter().filter(is_up).count();
+    why.filter(|_| ready >= quorum(voters.replicas as usize))
+        .map(|why| format!("no server responds: {why}"))
+}
+
+/// Whether an observation shows how the cluster stands.
+#[must_use]
+pub fn is_seen(observed: &Observation) -> bool {
+    observed.voters.known().is_some() && nodes_unseen(observed).is_none()
+}
+
+/// The health of the last observation, or of the last one before it that
+/// showed any.
+#[must_use]
+pub fn last_known_health(
+    observed: &Observation,
+    members: Option<&Membership>,
+    seen: Option<&(Timestamp, ClusterHealth)>,
+) -> ClusterHealth {
+    let now = cluster_health(observed, members);
+    match seen {
+        Some((at, before)) if now.unseen.is_some() => ClusterHealth {
+            unseen: now.unseen,
+            last_seen: Some(*at),
+            ..before.clone()
+        },
+        _ => now,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::decide::example::Example;
+    use crate::model::{fact::Fact, names::PodName};
+
+    #[test]
+    fn who_serves_who_is_sealed_and_who_does_not_answer() {
+        let mut world = Example::of("2.6.2", 5);
+        if let Fact::Known(health) = &mut world.node(3).health {
+            health.sealed = true;
+        }
+        world.silent(4);
+        let pod = |ordinal| PodName::of("prod", ordinal);
+        let seen = cluster_health(&world.observed, None);
+        assert_eq!(seen.leader, Some(pod(0)));
+        assert_eq!((seen.voters, seen.quorum, seen.serving), (5, 3, 3));
+        assert_eq!(seen.sealed, [pod(3)]);
+        let version = Some("2.6.2".to_owned());
+        assert_eq!(seen.versions[0], (pod(0), version));
+        assert_eq!(seen.versions[4], (pod(4), None));
+    }
+
+    #[test]
+    fn a_node_without_a_vote_carries_no_quorum() {
+        let mut world = Example::three("2.6.2");
+        if let Fact::Known(membership) = &mut world.observed.membership {
+            membership.peers[1].voter = false;
+        }
+        let seen = cluster_health(&world.observed, None);
+        assert_eq!((seen.serving, seen.voters, seen.quorum), (2, 2, 2));
+    }
+
+    #[test]
+    fn what_cannot_be_seen_is_not_down_and_stands_as_it_was_last_seen() {
+        let world = Example::three("2.6.2");
+        let seen = (world.observed.at, cluster_health(&world.observed, None));
+        let bends: [fn(&mut Example); 2] = [
+            |world| world.observed.voters = Fact::Unknown("no answer".to_owned()),
+            |world| (0..3).for_each(|ordinal| world.silent(ordinal)),
+        ];
+        for bend in bends {
+            let mut world = world.clone();
+            bend(&mut world);
+            assert!(!is_seen(&world.observed));
+            assert!(!cluster_health(&world.observed, None).at_risk());
+            let last = last_known_health(&world.observed, None, Some(&seen));
+            assert_eq!(last.leader, seen.1.leader);
+            assert_eq!(last.last_seen, Some(seen.0));
+            let text = last.to_string();
+            assert!(
+                text.starts_with("the cluster cannot be observed ("),
+                "{text}"
+            );
+            assert!(
+                text.contains("last observed at") && text.contains("3 of 3"),
+                "{text}"
+            );
+        }
+    }
+
+    #[test]
+    fn nodes_that_are_down_in_kubernetes_as_well_are_down() {
+        let mut world = Example::three("2.6.2");
+        (0..3).for_each(|ordinal| world.silent(ordinal));
+        world.voters_mut().pods[0].ready = false;
+        assert!(!is_seen(&world.observed), "a majority is Ready");
+        world.voters_mut().pods[1].ready = false;
+        assert!(is_seen(&world.observed));
+        assert!(cluster_health(&world.observed, None).at_risk());
+    }
+}

@@ -1,0 +1,125 @@
+//! What else stops the next command, whatever this run ended for.
+
+use crate::model::{
+    command::Command,
+    names::PodName,
+    next_step::{self, NextStep},
+    node::NodeView,
+    observation::Observation,
+    raft::Membership,
+    record::RunRecord,
+};
+
+use super::{absence, pod_failure};
+use crate::decide::{pinned_target, quorum};
+
+/// What to settle before an unfinished run goes on, one line each, with what to type.
+/// `about` is the pod that is told of already.
+#[must_use]
+pub fn in_the_way(about: Option<&PodName>, run: &RunRecord, observed: &Observation) -> Vec<String> {
+    next_step::lines(&obstacles(about, run, observed))
+}
+
+pub(crate) fn obstacles(
+    about: Option<&PodName>,
+    run: &RunRecord,
+    observed: &Observation,
+) -> Vec<NextStep> {
+    let Some(cluster) = observed.cluster.known() else {
+        return Vec::new();
+    };
+    let mut lines = Vec::new();
+    // What others ask for is what such a run goes on to.
+    if !run.follows_template() && pinned_target::asks_for_another(run, cluster) {
+        lines.push(NextStep::run(
+            format!(
+                "To set the spec back to the run's target, {}",
+                run.target.version
+            ),
+            pinned_target::patch_to_target(run, &cluster.reference),
+        ));
+    }
+    if let Some(membership) = observed.membership.known() {
+        lines.extend(quorum::removal_steps(membership, observed));
+        // The colours have and lose their votes by the run itself.
+        if run.blue_green.is_none() {
+            lines.extend(without_vote(observed).map(|pod| promotion(&pod, Some(membership))));
+        }
+    }
+    let pods = observed.workloads().flat_map(|set| &set.pods);
+    let broken = pods
+        .filter(|pod| Some(&pod.pod.name) != about && pod_failure::class(pod).is_some())
+        .map(|pod| &pod.pod.name);
+    lines.extend(broken.map(|pod| {
+        NextStep::run(
+            format!(
+                "To find out what is wrong with {pod} ({})",
+                absence::in_short(pod, observed)
+            ),
+            Command::kubectl(&cluster.reference.namespace, "describe pod").arg(pod),
+        )
+    }));
+    lines
+}
+
+/// How a pod gets its vote back; autopilot does it within its next round. It is asked for by
+/// its id in the list, which need not be its name.
+#[must_use]
+pub fn give_vote(pod: &PodName, members: Option<&Membership>) -> String {
+    promotion(pod, members).to_string()
+}
+
+pub(crate) fn promotion(pod: &PodName, members: Option<&Membership>) -> NextStep {
+    let peer = members.and_then(|members| members.peer(pod));
+    let id = peer.map_or(pod.as_str(), |peer| &peer.id);
+    // bao reads a value that starts with @ from a file, unless it is escaped.
+    let escape = if id.starts_with('@') { "\\" } else { "" };
+    let command = Command::new("bao", "write sys/storage/raft/promote");
+    NextStep::run(
+        format!("To promote {pod} to a voter"),
+        command.arg(format!("server_id={escape}{id}")),
+    )
+}
+
+/// The pods whose nodes serve, and are in the leader's list without a vote.
+fn without_vote(observed: &Observation) -> impl Iterator<Item = PodName> {
+    let membership = observed.membership.known();
+    observed.possible_voters().filter(move |pod| {
+        let peer = membership.and_then(|membership| membership.peer(pod));
+        let serves = observed.node(pod).is_some_and(NodeView::is_unsealed);
+        serves && peer.is_some_and(|peer| !peer.voter)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{
+        decide::example::Example,
+        model::{fact::Fact, workload::ContainerState},
+    };
+
+    use super::*;
+
+    #[test]
+    fn all_that_stops_the_next_run_is_named_with_what_to_type() {
+        let mut world = Example::three("2.6.2");
+        let run = world.run.clone();
+        assert_eq!(in_the_way(None, &run, &world.observed), [""; 0]);
+        if let Fact::Known(membership) = &mut world.observed.membership {
+            membership.peers[1].voter = false;
+            // The Helm chart's servers have random ids (H5).
+            membership.peers[1].id = "a3f1".to_owned();
+        }
+        world.voters_mut().pods[2].ready = false;
+        world.voters_mut().pods[2].container = ContainerState::Waiting {
+            reason: "ErrImagePull".into(),
+            message: None,
+        };
+        let lines = in_the_way(None, &run, &world.observed);
+        assert_eq!(lines.len(), 2, "{lines:?}");
+        assert!(lines[0].ends_with("server_id=a3f1"), "{lines:?}");
+        assert!(lines[1].contains("prod-2 (not Ready"), "{lines:?}");
+        let about = PodName::of("prod", 2);
+        assert_eq!(in_the_way(Some(&about), &run, &world.observed).len(), 1);
+    }
+}

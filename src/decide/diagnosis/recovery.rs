@@ -1,0 +1,270 @@
+//! Why an unfinished upgrade makes no progress, and which commands finish or undo it.
+
+use crate::model::{
+    blue_green::BlueGreenPhase, blue_green_run::Until, cluster::Cluster, command::Command,
+    fact::Fact, next_step::NextStep, observation::Observation, record::RunRecord, workload::Pod,
+};
+
+use super::{pod_failure, pod_state};
+use crate::decide::{
+    gates, one_way_door,
+    run_choice::{
+        Beginning,
+        declared::{self, Stage},
+        green_has_votes, take_over, upgrade_subcommand,
+    },
+};
+
+/// What `status` reports about an upgrade that no baoctl process is running.
+#[derive(Debug, Default)]
+pub(crate) struct Recovery {
+    /// What keeps it from finishing.
+    pub problems: Vec<String>,
+    /// Commands, the recommended one first.
+    pub next: Vec<NextStep>,
+}
+
+/// Empty if no upgrade is unfinished or declared.
+pub(crate) fn of(cluster: &Cluster, observed: &Observation) -> Recovery {
+    let beginning = Beginning {
+        cluster,
+        observed,
+        user: "",
+        now: observed.at,
+        id: "",
+    };
+    if let Some(run) = cluster.run.known().and_then(Option::as_ref) {
+        let problems = missing_green(run, &beginning).into_iter();
+        return Recovery {
+            problems: problems.chain(failing_pods(observed)).collect(),
+            next: commands(run, &beginning),
+        };
+    }
+    let Some(stage) = declared::stage(cluster, observed) else {
+        return Recovery::default();
+    };
+    let run = match take_over::record(&beginning) {
+        Ok(run) => run,
+        Err(refusal) => {
+            return Recovery {
+                problems: vec![refusal.message],
+                next: Vec::new(),
+            };
+        }
+    };
+    let mut problems = operator_problems(cluster, stage);
+    if stage == Stage::Declared && !is_renamed(&run, cluster) {
+        let command = Command::baoctl(upgrade_subcommand(cluster), &cluster.reference);
+        let next = vec![NextStep::run("To run the declared upgrade", command)];
+        return Recovery { problems, next };
+    }
+    problems.splice(0..0, failing_pods(observed));
+    problems.extend(missing_green(&run, &beginning));
+    if has_discarded_green(&run, observed) {
+        problems.insert(0, format!(
+            "green has volumes but no StatefulSet. The operator deletes green and starts over each \
+             time a green pod fails to start; check that the image {} exists and runs",
+            run.target.image
+        ));
+    }
+    Recovery {
+        problems,
+        next: commands(&run, &beginning),
+    }
+}
+
+/// Whether the status already calls green blue, so that only the final writes are left.
+fn is_renamed(run: &RunRecord, cluster: &Cluster) -> bool {
+    let green = run.blue_green.as_ref().map(|colours| &colours.green);
+    green.is_some() && green == cluster.status.blue_revision()
+}
+
+fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
+    let Beginning {
+        cluster, observed, ..
+    } = *beginning;
+    let forward = |subcommand| beginning.command(subcommand).words(run.verify_flag());
+    let resume = NextStep::run(
+        run.abandoned
+            .as_ref()
+            .map_or("To finish the upgrade", |_| "To finish the rollback"),
+        match cluster.run {
+            Fact::Known(None) => beginning.command("resume"),
+            _ => run.resume_command(&cluster.reference),
+        },
+    );
+    if run.follows_template() || run.is_restart() {
+        return vec![resume];
+    }
+    let colours = run.blue_green.as_ref();
+    let status = cluster.status.blue_green.clone().unwrap_or_default();
+    let can_roll_back = one_way_door::shut_by(&run.from, run, observed).is_none()
+        && colours.is_none_or(|colours| !status.removes_blue(&colours.green));
+    if let Some(abandoned) = &run.abandoned {
+        let command = forward(upgrade_subcommand(cluster)).flag("--to", abandoned);
+        return vec![if can_roll_back {
+            resume
+        } else {
+            NextStep::run(
+                "A rollback is no longer possible. To finish the upgrade",
+                command,
+            )
+        }];
+    }
+    let undo = match colours {
+        Some(colours) if !green_has_votes(beginning, colours) => NextStep::run(
+            "To remove green and keep the old version",
+            beginning.command("upgrade abort"),
+        ),
+        _ => NextStep::run("To roll back", beginning.command("upgrade rollback")),
+    };
+    let undo = (can_roll_back && run.from_image.is_some()).then_some(undo);
+    let mut pods = observed.workloads().flat_map(|set| &set.pods);
+    if pods.any(|pod| is_failing_on_target(pod, run, observed)) {
+        let retarget = colours.is_none();
+        let retarget = retarget.then(|| {
+            NextStep::run(
+                "To move to a corrected version",
+                forward("upgrade rolling").words("--to VERSION"),
+            )
+        });
+        return undo.into_iter().chain(retarget).chain([resume]).collect();
+    }
+    if has_discarded_green(run, observed) {
+        let retry = NextStep::run(
+            "To delete green's volumes and try again",
+            forward("upgrade bluegreen").arg("--delete-leftover-volumes"),
+        );
+        return undo.into_iter().chain([retry]).collect();
+    }
+    let gate = colours
+        .filter(|colours| colours.may_have_arrived(status.phase.as_ref()))
+        .filter(|_| missing_green(run, beginning).is_none());
+    let promote = [NextStep::run(
+        "To continue past the gate",
+        forward("upgrade promote"),
+    )]
+    .into_iter();
+    match gate.map(|colours| colours.until) {
+        // Whether green has caught up is not checked here. `resume` waits for it.
+        Some(Until::Ready) => promote.chain(undo).chain([resume]).collect(),
+        Some(Until::Cutover) => promote.chain(undo).collect(),
+        _ if run.took_over || missing_green(run, beginning).is_some() => {
+            [resume].into_iter().chain(undo).collect()
+        }
+        _ => vec![resume],
+    }
+}
+
+/// Whether volumes are all that is left of a green that never joined.
+fn has_discarded_green(run: &RunRecord, observed: &Observation) -> bool {
+    let (Some(colours), Some(cluster)) = (&run.blue_green, observed.cluster.known()) else {
+        return false;
+    };
+    let parts = observed.colour_parts.known().and_then(Option::as_ref);
+    let status = cluster.status.blue_green.as_ref();
+    let names = colours
+        .green
+        .pods(&cluster.reference.name, run.target.replicas);
+    let members = observed.membership.known();
+    run.abandoned.is_none()
+        && !colours.delete_leftover_volumes
+        && !observed.has_green(&colours.green)
+        && parts.is_some_and(|parts| !parts.green_volumes.is_empty())
+        && !status.is_some_and(|status| status.has_deployed(&colours.green))
+        && !members.is_some_and(|members| names.iter().any(|pod| members.peer(pod).is_some()))
+}
+
+/// Whether a pod of the target fails in a way that another image could fix.
+fn is_failing_on_target(pod: &Pod, run: &RunRecord, observed: &Observation) -> bool {
+    let set = observed.set_of(&pod.pod.name);
+    pod_failure::may_be_mended_by_the_template(pod)
+        && set.is_some_and(|set| gates::is_new(pod, set, run))
+}
+
+fn failing_pods(observed: &Observation) -> impl Iterator<Item = String> {
+    let pods = observed.workloads().flat_map(|set| &set.pods);
+    pods.filter(|pod| pod_failure::class(pod).is_some())
+        .map(|pod| {
+            format!(
+                "pod {} cannot start: {}",
+                pod.pod.name,
+                pod_state::state(pod)
+            )
+        })
+}
+
+/// Reports a green StatefulSet that was deleted or scaled down after its servers had joined.
+fn missing_green(run: &RunRecord, beginning: &Beginning<'_>) -> Option<String> {
+    let Beginning {
+        cluster, observed, ..
+    } = *beginning;
+    let colours = run
+        .blue_green
+        .as_ref()
+        .filter(|_| run.abandoned.is_none())?;
+    let name = colours.green.statefulset(&cluster.reference.name);
+    observed.other_colour.known()?;
+    match observed.workloads().find(|set| set.name == name) {
+        Some(set) if set.replicas < run.target.replicas => Some(format!(
+            "the green StatefulSet {name} was scaled to {} of {} replicas; resuming scales it back up",
+            set.replicas, run.target.replicas
+        )),
+        None if cluster
+            .status
+            .blue_green
+            .as_ref()?
+            .has_deployed(&colours.green) =>
+        {
+            Some(format!(
+                "the green StatefulSet {name} was deleted; resuming creates it again"
+            ))
+        }
+        _ => None,
+    }
+}
+
+/// What the OpenBaoCluster itself shows about the operator's progress.
+fn operator_problems(cluster: &Cluster, stage: Stage) -> Vec<String> {
+    let status = &cluster.status;
+    let mut problems = Vec::new();
+    if cluster.spec.paused == Some(true) {
+        problems.push(match stage {
+            Stage::Declared => "the spec declares an upgrade, and the operator is paused",
+            Stage::Started => "the operator is paused (spec.paused is true)",
+        });
+    } else if stage == Stage::Declared {
+        problems.push("the spec declares an upgrade that the operator has not started");
+    }
+    if status.break_glass {
+        problems.push("the operator is in break-glass mode and waits for spec.breakGlassAck");
+    }
+    let colours = status.blue_green.as_ref().filter(|it| !it.is_idle());
+    let is_syncing = colours.is_some_and(|it| it.phase == Some(BlueGreenPhase::Syncing));
+    if is_syncing && !cluster.spec.blue_green_spec.auto_promote {
+        problems.push("the operator waits because spec.upgrade.blueGreen.autoPromote is false");
+    }
+    let upgrade = status.upgrade.as_ref();
+    let reported = [
+        (
+            "the operator reports",
+            upgrade.and_then(|it| it.failure_message.as_ref()),
+        ),
+        (
+            "the operator's last error is",
+            status.admin_ops_error.as_ref(),
+        ),
+        (
+            "the operator's last failed Job is",
+            colours.and_then(|it| it.last_job_failure.as_ref()),
+        ),
+        (
+            "the operator rolls back because of",
+            colours.and_then(|it| it.rollback_reason.as_ref()),
+        ),
+    ];
+    let reported = reported.into_iter().filter(|_| stage == Stage::Started);
+    let reported = reported.filter_map(|(what, text)| Some(format!("{what}: {}", text?)));
+    let problems = problems.into_iter().map(str::to_owned);
+    problems.chain(reported).collect()
+}

@@ -1,0 +1,307 @@
+//! What a server's own log says about why it does not come up.
+//!
+//! The lines are those of servers of 2.6.2 and 2.7.2 that were started with each
+//! of these faults.
+
+use crate::model::halt::HaltReason;
+
+/// Why a server ended, or cannot lead, and the line that says so.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Cause<'a> {
+    /// In words: a fragment.
+    pub what: &'static str,
+    /// The line.
+    pub line: &'a str,
+}
+
+/// The prefix of the lines that the container wrote before its last restart.
+const PREVIOUS: &str = "previous: ";
+/// A server prints this once its seal, storage and listeners are set up.
+const STARTED: &str = "==> OpenBao server started!";
+const STEP_DOWN_QUEUED: &str = "an earlier step-down is stuck in the queue";
+/// Part of the error with which an old server fails to become active.
+pub(crate) const NEWER_HAS_LED: &str = "failed to load response wrapping policy";
+
+/// Whether a server logged that it cannot lead because a newer version has.
+pub(crate) fn shows_newer_leader(line: &str) -> bool {
+    can_be_a_failure(line) && line.contains(NEWER_HAS_LED) && line.contains("check-and-set")
+}
+
+/// The newest cause that a log names.
+#[must_use]
+pub fn cause(log: &[String]) -> Option<Cause<'_>> {
+    causes(log).next()
+}
+
+/// The newest cause that can explain a halt of this kind.
+pub(crate) fn cause_of(reason: HaltReason, log: &[String]) -> Option<Cause<'_>> {
+    let is_step_down = matches!(
+        reason,
+        HaltReason::StepDownFailed | HaltReason::StepDownIgnored
+    );
+    causes(log).find(|cause| is_step_down || cause.what != STEP_DOWN_QUEUED)
+}
+
+/// Whether a server logged this line at level ERROR, as text or as JSON.
+pub(crate) fn is_error(line: &str) -> bool {
+    level(line).is_some_and(|level| level.eq_ignore_ascii_case("error"))
+}
+
+fn level(line: &str) -> Option<&str> {
+    let line = line.strip_prefix(PREVIOUS).unwrap_or(line);
+    if line.starts_with('{') {
+        // Long lines are truncated, so they cannot be parsed as JSON.
+        return line.split_once("\"@level\":\"")?.1.split('"').next();
+    }
+    let mut words = line.split_whitespace().take(2);
+    words.find_map(|word| word.strip_prefix('[')?.strip_suffix(']'))
+}
+
+/// Whether a line can report a failure. Fatal errors have no level.
+fn can_be_a_failure(line: &str) -> bool {
+    match level(line) {
+        Some(level) => is_error(line) || level.eq_ignore_ascii_case("warn"),
+        // An audit device that writes to stdout logs the errors of clients' requests.
+        None => !line.starts_with('{'),
+    }
+}
+
+/// The causes, newest first.
+fn causes(log: &[String]) -> impl Iterator<Item = Cause<'_>> {
+    let started = log.iter().rposition(|line| line.contains(STARTED));
+    let lines = log.iter().enumerate().rev();
+    lines.filter_map(move |(index, line)| {
+        let text = line.strip_prefix(PREVIOUS).unwrap_or(line);
+        if !can_be_a_failure(text) {
+            return None;
+        }
+        // A later start shows that a startup error is resolved.
+        let is_resolved = started.is_some_and(|started| index < started);
+        let what = startup_error(text).filter(|_| !is_resolved);
+        let what = what.or_else(|| runtime_error(text))?;
+        Some(Cause { what, line })
+    })
+}
+
+/// An error with which a server exits before it has started.
+fn startup_error(line: &str) -> Option<&'static str> {
+    let says = |text: &str| line.contains(text);
+    let any = |texts: &[&str]| texts.iter().any(|text| line.contains(text));
+    let unreachable = || {
+        any(&[
+            "connection refused",
+            "no such host",
+            "i/o timeout",
+            "Client.Timeout",
+            "no route to host",
+            "context deadline exceeded",
+        ])
+    };
+    Some(if says("Error configuring seal") {
+        if says("unknown wrapper") {
+            "this version has no built-in seal of that type (since 2.7, the seals of cloud providers are plugins)"
+        } else if says("no such file") {
+            "a file that its seal requires does not exist"
+        } else if unreachable() {
+            "its seal service is unreachable"
+        } else if says("NoCredentialProviders") {
+            "its seal has no credentials"
+        } else if any(&["Code: 403", "AccessDenied", "bad token"]) {
+            "its seal service rejects its credentials"
+        } else {
+            "its seal cannot be configured"
+        }
+    } else if says("unknown storage type") {
+        "this version does not support the configured storage type"
+    } else if says("error initializing storage") {
+        if says("invalid database") {
+            "its Raft data is corrupt"
+        } else if says("permission denied") {
+            "it does not have permission to open its storage"
+        } else if says("failed to open bolt file: timeout") {
+            "its Raft data is in use by another process"
+        } else {
+            "its storage cannot be opened"
+        }
+    } else if says("Error initializing listener") {
+        if says("loading TLS cert") {
+            "its listener's TLS certificate cannot be loaded"
+        } else if says("address already in use") {
+            "its listener's address is already in use"
+        } else {
+            "its listener cannot be initialized"
+        }
+    } else if says("error loading configuration") {
+        "its configuration cannot be loaded"
+    } else if says("Error creating KMS plugin catalog") {
+        if says("plugin directory") && says("no such file") {
+            "its plugin directory does not exist"
+        } else {
+            "its KMS plugins cannot be initialized"
+        }
+    } else {
+        return None;
+    })
+}
+
+fn runtime_error(line: &str) -> Option<&'static str> {
+    let says = |text: &str| line.contains(text);
+    Some(if shows_newer_leader(line) {
+        "a newer version has been leader, so this version can no longer become leader"
+    } else if says("manual step-down operation already queued") {
+        STEP_DOWN_QUEUED
+    } else if says("failed to setup audit table") {
+        "an audit device cannot be initialized"
+    } else if line.trim_start().starts_with("panic: ") {
+        "the server panicked"
+    } else {
+        return None;
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn of(line: &str) -> Option<&'static str> {
+        let log = [
+            "2026-11-28T09:19:41.940Z [INFO]  proxy environment: http_proxy=\"\"".to_owned(),
+            line.to_owned(),
+        ];
+        cause(&log).map(|cause| cause.what)
+    }
+
+    /// Each line as a real server wrote it.
+    #[test]
+    fn a_server_that_ends_says_why() {
+        for (line, expected) in [
+            (
+                "Error configuring seal \"transit\": Put \"http://127.0.0.1:9/v1/transit/encrypt/k\": dial tcp 127.0.0.1:9: connect: connection refused",
+                "unreachable",
+            ),
+            (
+                "Error configuring seal \"awskms\": unknown wrapper: awskms",
+                "are plugins",
+            ),
+            (
+                "Error configuring seal \"awskms\": error fetching AWS KMS wrapping key information: NoCredentialProviders: no valid providers in chain. Deprecated.",
+                "no credentials",
+            ),
+            (
+                "Error configuring seal \"static\": error reading file at file:///keys/unseal: open /keys/unseal: no such file or directory",
+                "does not exist",
+            ),
+            ("unknown storage type file", "storage type"),
+            (
+                "error initializing storage of type raft: failed to create fsm: failed to open bolt file: invalid database",
+                "corrupt",
+            ),
+            (
+                "error initializing storage of type raft: failed to create fsm: failed to open bolt file: open /bao/data/vault.db: permission denied",
+                "does not have permission",
+            ),
+            (
+                "error initializing storage of type raft: mkdir /proc/nope: no such file or directory",
+                "cannot be opened",
+            ),
+            (
+                "Error initializing listener of type tcp: error loading TLS cert: open /tls/tls.crt: no such file or directory",
+                "TLS certificate",
+            ),
+            (
+                "Error initializing listener of type tcp: listen tcp 127.0.0.1:8200: bind: address already in use",
+                "in use",
+            ),
+            (
+                "error loading configuration from /etc/bao/config.hcl: At 2:2: object expected closing RBRACE got: EOF",
+                "configuration cannot be loaded",
+            ),
+            (
+                "Error creating KMS plugin catalog: expand plugin directory: lstat /nope: no such file or directory",
+                "plugin",
+            ),
+            (
+                "2026-11-24T10:00:00.000Z [ERROR] core: post-unseal setup failed: error=\"failed to load response wrapping policy: check-and-set parameter did not match the current version\"",
+                "a newer version has been leader",
+            ),
+            (
+                "2026-11-27T10:00:00.000Z [ERROR] core: post-unseal setup failed: failed to setup audit table: fault=\"permission denied\"",
+                "audit device",
+            ),
+        ] {
+            let found = of(line);
+            assert!(
+                found.is_some_and(|what| what.contains(expected)),
+                "{line}: {found:?}"
+            );
+        }
+        assert_eq!(
+            of(
+                "2026-11-28T09:19:42.743Z [INFO]  core: Initializing version history cache for core"
+            ),
+            None
+        );
+    }
+
+    fn healthy_logs() -> Vec<Vec<String>> {
+        let folder = concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/tests/it/fixtures/healthy-logs"
+        );
+        let files = std::fs::read_dir(folder).expect("the logs");
+        let read = |file: std::fs::DirEntry| std::fs::read_to_string(file.path()).expect("a log");
+        let texts = files.map(|file| read(file.expect("a file")));
+        texts
+            .map(|text| text.lines().map(str::to_owned).collect())
+            .collect()
+    }
+
+    /// The logs are complete, from servers of the Helm chart that started, led and restarted.
+    #[test]
+    fn no_line_of_a_healthy_server_is_a_cause() {
+        let lines = healthy_logs().concat();
+        assert!(lines.iter().any(|line| line.contains("plugin catalog")));
+        for line in lines {
+            assert_eq!(of(&line), None, "{line}");
+        }
+    }
+
+    #[test]
+    fn a_startup_error_counts_only_if_no_start_follows_it() {
+        let error = ["Error initializing listener of type tcp: bind".to_owned()];
+        for log in healthy_logs() {
+            assert_eq!(cause(&[&error, log.as_slice()].concat()), None);
+            assert!(cause(&[log.as_slice(), &error].concat()).is_some());
+        }
+    }
+
+    #[test]
+    fn similar_text_is_not_a_cause() {
+        for line in [
+            r#"{"@level":"info","@message":"error loading configuration is retried"}"#,
+            r#"{"type":"response","error":"failed to setup audit table"}"#,
+            "2026-11-24T10:00:00.000Z [ERROR] core: failed to load response wrapping policy: context canceled",
+            "2026-11-24T10:00:00.000Z [ERROR] core: failed to create mount entry: plugin not found in the plugin catalog",
+        ] {
+            assert_eq!(of(line), None, "{line}");
+        }
+        let json = r#"{"@level":"error","@message":"failed to setup audit table"}"#;
+        assert!(is_error(json) && of(json).is_some());
+        assert_eq!(of("previous: panic: nil map"), Some("the server panicked"));
+        let queued = ["T [WARN]  core: manual step-down operation already queued".to_owned()];
+        assert_eq!(cause_of(HaltReason::PodNotReady, &queued), None);
+        assert!(cause_of(HaltReason::StepDownIgnored, &queued).is_some());
+    }
+
+    #[test]
+    fn the_newest_cause_counts() {
+        let log = [
+            "previous: unknown storage type file".to_owned(),
+            "error loading configuration from /etc/bao/config.hcl: EOF".to_owned(),
+            "bye".to_owned(),
+        ];
+        let cause = cause(&log).expect("a cause");
+        assert_eq!(cause.what, "its configuration cannot be loaded");
+        assert_eq!(cause.line, log[1]);
+    }
+}

@@ -1,0 +1,358 @@
+//! What only a sequence of observations can show: readings of the applied
+//! index, how long things have held still, how long a wait has lasted.
+//!
+//! A fold over observations, kept in memory. A run that starts again begins with
+//! none of it, which only makes it wait longer.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+use crate::model::{
+    action::Action,
+    blocker::Blocker,
+    fact::Fact,
+    names::{PodName, PodRef, Pool},
+    node::NodeView,
+    observation::Observation,
+    raft::{Identity, Membership},
+    record::RunRecord,
+    service::Service,
+};
+
+use super::{
+    broken::Broken, catch_up_progress::CatchUp, hook_seen::HookSeen, operator_idle::fingerprint,
+};
+pub use super::{
+    caught_up::Reading, leader_since::LeaderSince, member_request::MemberRequest,
+    outage_watch::OutageWatch, recent_commits::Commits, refused_eviction::Refusal,
+    step_down::StepDown, step_down_watch::StepDownWatch, unpaused::Unpaused,
+};
+use crate::decide::{leadership, limits::STEP_DOWN_FORGOTTEN};
+
+/// The memory of one process.
+#[derive(Debug, Clone, Default)]
+pub struct History {
+    /// The agreed leader.
+    pub leader: Option<LeaderSince>,
+    /// The last node that led, and when it was last seen to.
+    pub last_led: Option<(PodName, Duration)>,
+    /// The members as an agreed leader listed them last. Without one there is no list: for
+    /// 14 to 370 ms at every second step-down of real servers, or while no majority is there.
+    pub members: Option<Membership>,
+    /// The entries committed lately.
+    pub commits: Commits,
+    /// When the leader's committed index was last seen to change.
+    pub last_commit_at: Duration,
+    /// The readings of each incarnation, by UID.
+    pub readings: BTreeMap<String, Reading>,
+    /// How those get closer that are behind, by UID.
+    pub catch_ups: BTreeMap<String, CatchUp>,
+    /// The versions of the resource and the StatefulSets when last seen.
+    pub fingerprint: Vec<String>,
+    /// Since when they have been these.
+    pub still_since: Duration,
+    /// What is waited for, and since when.
+    pub waits: Vec<(Blocker, Duration)>,
+    /// Step-downs this process asked for, oldest first.
+    pub step_downs: Vec<StepDown>,
+    /// The evidence needed to evict a leader whose step-down hangs.
+    pub step_down_watch: StepDownWatch,
+    /// The evidence that no voter of the old version can lead.
+    pub stranded: OutageWatch,
+    /// UIDs this process released, and when.
+    pub released: BTreeMap<String, Duration>,
+    /// The pods this process evicted, by name, each time once.
+    pub evicted: Vec<PodName>,
+    /// UIDs of the pods whose nodes have shown that they could lead.
+    pub could_lead: BTreeSet<String>,
+    /// UIDs of the pods whose nodes have last shown that they could not.
+    pub could_not_lead: BTreeSet<String>,
+    /// Who un-paused the operator while this process drove.
+    pub unpaused: Option<Unpaused>,
+    /// The latest refused eviction.
+    pub refused: Option<Refusal>,
+    /// The run record when the command was decided on; `None` where nobody told.
+    pub record_before: Option<Fact<Option<RunRecord>>>,
+    /// The operator was seen to have stopped since this process began.
+    pub operator_quiet: bool,
+    /// This process has seen its own record with `spec.paused=true`.
+    pub begun: bool,
+    /// Pools whose template this process has set.
+    pub image_set: Vec<Pool>,
+    /// The progress last published, as `(partition, completed)`.
+    pub published: Option<(u32, Vec<u32>)>,
+    /// This process has written the status at rest.
+    pub completed: bool,
+    /// Pods that do not come up.
+    pub broken: Broken,
+    /// The changes of members this process asked for last.
+    pub members_asked: BTreeMap<PodName, MemberRequest>,
+    /// The Job of the pre-promotion hook.
+    pub hook: HookSeen,
+    /// The node ID of each new server, by pod UID; `None` if nothing states it.
+    pub identities: BTreeMap<String, Option<Identity>>,
+    /// The latest reading of the Services, if the run tracks any.
+    pub services: Option<Fact<Vec<Service>>>,
+    /// Leader moves seen.
+    pub leader_moves: u32,
+}
+
+impl History {
+    /// Takes one observation in.
+    pub fn observe(&mut self, observed: &Observation, now: Duration) {
+        self.observe_leader(observed, now);
+        self.stranded.observe(observed, now);
+        if let Some(members) = observed.membership.known()
+            && self.members.as_ref() != Some(members)
+        {
+            self.members = Some(members.clone());
+        }
+        let committed = |history: &Self| history.commits.last.map(|(index, _)| index);
+        let before = committed(self);
+        self.observe_indexes(observed, now);
+        if committed(self) != before {
+            self.last_commit_at = now;
+        }
+        // Remembered, since what the operator does until it is paused again shows only later.
+        if self.begun && self.unpaused.is_none() {
+            self.unpaused = Unpaused::seen(observed);
+        }
+        self.hook.observe(&observed.hook);
+        let fingerprint = fingerprint(observed);
+        if fingerprint != self.fingerprint {
+            self.fingerprint = fingerprint;
+            self.still_since = now;
+        }
+    }
+
+    fn observe_leader(&mut self, observed: &Observation, now: Duration) {
+        if let Some(step_down) = self.step_downs.last_mut() {
+            let node = observed.node(&step_down.node.name);
+            let answer = node.and_then(|node| node.leader.known());
+            step_down.left |= answer.is_some_and(|answer| !answer.is_self);
+            self.step_down_watch.observe(&step_down.node, observed, now);
+        }
+        let Ok(leader) = leadership::leader(observed) else {
+            return;
+        };
+        let pod = leader.pod.pod.clone();
+        let same = self
+            .leader
+            .as_ref()
+            .is_some_and(|leader_since| leader_since.pod == pod);
+        let by_its_clock = self
+            .leader
+            .as_ref()
+            .is_some_and(|leader_since| leader_since.has_begun_again(&leader));
+        let has_left = self
+            .pending_step_down()
+            .is_some_and(|step_down| step_down.left && step_down.node == pod);
+        let renewed = same && (has_left || by_its_clock);
+        // A node that goes on leading and answering long after it accepted a
+        // step-down has lost the request; one that is still at it hangs.
+        if let Some(step_down) = self.step_downs.last_mut()
+            && !step_down.settled
+            && step_down.node == pod
+            && now.saturating_sub(step_down.at) > STEP_DOWN_FORGOTTEN
+        {
+            step_down.settled = true;
+        }
+        if !same || renewed {
+            let witnessed = self.leader.is_some();
+            if witnessed {
+                self.leader_moves += 1;
+            }
+            if let Some(step_down) = self.step_downs.last_mut() {
+                (step_down.left, step_down.settled) = (true, true);
+            }
+            self.leader = Some(LeaderSince::seen(&leader, now, witnessed));
+        } else if let Some(leader_since) = &mut self.leader {
+            leader_since.seen_again(&leader);
+        }
+        self.last_led = Some((leader.pod.pod.name.clone(), now));
+    }
+
+    fn observe_indexes(&mut self, observed: &Observation, now: Duration) {
+        let pods = || observed.workloads().flat_map(|workload| &workload.pods);
+        self.broken.observe(pods(), now);
+        let committed = leadership::leader(observed)
+            .ok()
+            .and_then(|leader| leader.node.leader.known()?.committed_index);
+        self.commits.look(committed, now);
+        let mut seen = BTreeMap::new();
+        let mut before = std::mem::take(&mut self.catch_ups);
+        for pod in pods() {
+            let mut reading = self.readings.remove(&pod.pod.uid).unwrap_or_default();
+            let node = observed.node(&pod.pod.name);
+            match node.and_then(|node| node.applied_index().filter(|_| node.is_unsealed())) {
+                Some(applied) => reading.note(applied, committed, now),
+                // A node that does not answer may be restarting: start again.
+                None => reading = Reading::default(),
+            }
+            let applied = node.and_then(NodeView::applied_index);
+            if let (Some(applied), Some(committed)) = (applied, committed)
+                && reading.count < 2
+            {
+                let lag = committed.saturating_sub(applied);
+                let known = before.remove(&pod.pod.uid);
+                let mut catch_up = known.unwrap_or_else(|| CatchUp::begin(lag, now));
+                catch_up.observe(lag, now);
+                self.catch_ups.insert(pod.pod.uid.clone(), catch_up);
+            }
+            seen.insert(pod.pod.uid.clone(), reading);
+        }
+        self.readings = seen;
+    }
+
+    /// Readings at which this incarnation had applied what the leader had
+    /// committed, 2 at most, and the index it has to reach next.
+    #[must_use]
+    pub fn readings(&self, pod: &PodRef) -> (u8, Option<u64>) {
+        self.readings
+            .get(&pod.uid)
+            .map_or((0, None), |reading| (reading.count, reading.mark))
+    }
+
+    /// How an incarnation that is behind gets closer.
+    #[must_use]
+    pub fn catch_up(&self, pod: &PodRef) -> Option<&CatchUp> {
+        self.catch_ups.get(&pod.uid)
+    }
+
+    /// How often this process evicted a pod of this name.
+    #[must_use]
+    pub fn times_replaced(&self, name: &PodName) -> usize {
+        let same = self.evicted.iter().filter(|evicted| *evicted == name);
+        same.count()
+    }
+
+    /// How long the resource and the StatefulSets have held still.
+    #[must_use]
+    pub fn still_for(&self, now: Duration) -> Duration {
+        now.saturating_sub(self.still_since)
+    }
+
+    /// How long the agreed leader has led: by what we saw, or by its own clock
+    /// when it led before we looked.
+    #[must_use]
+    pub fn active_for(&self, leader: &leadership::Leader<'_>, now: Duration) -> Duration {
+        let same = |leader_since: &&LeaderSince| leader_since.pod == leader.pod.pod;
+        match self.leader.as_ref().filter(same) {
+            Some(leader_since) if leader_since.witnessed => now.saturating_sub(leader_since.since),
+            Some(leader_since) => leader
+                .active_for()
+                .unwrap_or_default()
+                .max(now.saturating_sub(leader_since.since)),
+            None => Duration::ZERO,
+        }
+    }
+
+    /// The step-down whose outcome is still open.
+    #[must_use]
+    pub fn pending_step_down(&self) -> Option<&StepDown> {
+        self.step_downs.last().filter(|last| !last.settled)
+    }
+
+    /// Notes that an act succeeded.
+    pub fn acted(&mut self, action: &Action, now: Duration) {
+        match action {
+            Action::StepDown { node } => {
+                self.step_downs.push(StepDown::accepted(node.clone(), now));
+                let caught_up = self.readings.iter().filter(|(_, it)| it.count >= 2);
+                self.step_down_watch
+                    .start(caught_up.map(|(uid, _)| uid.clone()).collect());
+            }
+            Action::Release { pod, by, .. } => {
+                self.released.insert(pod.uid.clone(), now);
+                self.refused = None;
+                if by.is_direct() {
+                    self.evicted.push(pod.name.clone());
+                }
+            }
+            Action::ClearFailure { pod } => drop(self.released.insert(pod.uid.clone(), now)),
+            // Whatever a partition had let go is held again: it is not going.
+            Action::Hold { .. } => self.released.clear(),
+            Action::Begin { .. } => self.begun = true,
+            Action::SetImage { pool, .. } => self.image_set.push(*pool),
+            Action::Complete => self.completed = true,
+            Action::Publish {
+                current_partition,
+                completed_pods,
+            } => self.published = Some((*current_partition, completed_pods.clone())),
+            Action::ChangeMember { member, change, .. } => {
+                MemberRequest::note(&mut self.members_asked, member, *change, now);
+            }
+            Action::TakeLock { .. }
+            | Action::WritePhase { .. }
+            | Action::EmptySelfInit
+            | Action::CreateConfig { .. }
+            | Action::WriteVoterConfig { .. }
+            | Action::CreateStatefulSet { .. }
+            | Action::RunHook { .. }
+            | Action::DeleteHook { .. }
+            | Action::MoveService { .. }
+            | Action::RetainVolumes { .. }
+            | Action::ScaleToNone { .. }
+            | Action::ScaleUp { .. }
+            | Action::DeletePart { .. }
+            | Action::PublishHalt { .. }
+            | Action::CommitEntry { .. }
+            | Action::TakeSnapshot { .. }
+            | Action::Record { .. }
+            | Action::Declare { .. }
+            | Action::DisownTemplate
+            | Action::Unhold { .. }
+            | Action::HandOver { .. }
+            | Action::Relinquish
+            | Action::RemoveRecord => {}
+        }
+    }
+
+    /// Notes that an act's answer was lost. A step-down is taken as accepted: if it was
+    /// not, the leader goes on answering and it is forgotten. So is a hold: if it was not,
+    /// the partition itself shows what it has let go.
+    pub fn unanswered(&mut self, action: &Action, now: Duration) {
+        if matches!(
+            action,
+            Action::StepDown { .. } | Action::Hold { .. } | Action::ChangeMember { .. }
+        ) {
+            self.acted(action, now);
+        }
+        if let (Action::StepDown { .. }, Some(last)) = (action, self.step_downs.last_mut()) {
+            last.accepted = false;
+        }
+    }
+
+    /// Takes in what the run waits for, and tells since when it has waited for
+    /// each.
+    pub fn wait(&mut self, blockers: &[Blocker], now: Duration) {
+        let before = std::mem::take(&mut self.waits);
+        self.waits = blockers
+            .iter()
+            .map(|blocker| {
+                let since = before
+                    .iter()
+                    .find(|(other, _)| other.same_wait(blocker))
+                    .map_or(now, |(_, since)| *since);
+                (blocker.clone(), since)
+            })
+            .collect();
+    }
+
+    /// How long a wait has lasted already.
+    #[must_use]
+    pub fn waited(&self, blocker: &Blocker, now: Duration) -> Duration {
+        self.waits(now)
+            .find(|(other, _)| other.same_wait(blocker))
+            .map_or(Duration::ZERO, |(_, waited)| waited)
+    }
+
+    /// What is waited for, with how long.
+    pub fn waits(&self, now: Duration) -> impl Iterator<Item = (&Blocker, Duration)> {
+        self.waits
+            .iter()
+            .map(move |(blocker, since)| (blocker, now.saturating_sub(*since)))
+    }
+}

@@ -1,0 +1,172 @@
+//! The status at rest: what the operator accepts as such, and when it is written.
+
+use crate::model::{
+    action::Action, blocker::Blocker, cluster::Cluster, image::repository, names::Pool,
+    record::RunRecord, version::Version, workload::UpdateStrategy,
+};
+
+use super::rollout_hold::is_on_delete_at_rest;
+use crate::decide::{Decision, gates, limits::STILL_ACKNOWLEDGED, versions::is, world::World};
+
+/// `docs/facts/operator.md` P6: the version is current, no upgrade, no lock, no
+/// stale error of the upgrade's.
+#[must_use]
+pub fn at_rest_with(cluster: &Cluster, version: &str) -> bool {
+    let same = |text: &str| {
+        text == version
+            || matches!(
+                (text.parse::<Version>(), version.parse::<Version>()),
+                (Ok(a), Ok(b)) if a == b
+            )
+    };
+    cluster.status.current_version.as_deref().is_some_and(same)
+        && same(&cluster.spec.version)
+        && cluster.status.upgrade.is_none()
+        && cluster.status.operation_lock.is_none()
+}
+
+/// The status at rest was written for this run. A restart changes no version, so a status
+/// without a lock says nothing of it but to the process that completed it: somebody may
+/// have removed the lock.
+pub(crate) fn is_at_rest(world: &World<'_>, cluster: &Cluster) -> bool {
+    at_rest_with(cluster, &world.run.target.version.to_string())
+        && (world.history.completed || !world.run.is_restart())
+}
+
+/// The status was completed, by this process or an earlier one: only the end is left.
+pub(crate) fn is_completed(run: &RunRecord, cluster: &Cluster) -> bool {
+    let current = cluster.status.current_version.as_deref();
+    current.is_some_and(|current| is(current, &run.target.version))
+        && cluster.status.upgrade.is_none()
+        && asks_for_target(run, cluster)
+}
+
+/// The resource asks for the run's target. Without an image the operator takes its own, which
+/// is the one that runs, with the version for its tag and no digest.
+pub(crate) fn asks_for_target(run: &RunRecord, cluster: &Cluster) -> bool {
+    let target = &run.target;
+    let is_the_operators = || {
+        if run.cr_only || run.is_restart() {
+            return true;
+        }
+        let before = run.from_image.as_deref();
+        let own = repository(&target.image);
+        // An upgrade that is taken over has the template's image, in which the operator may
+        // have put a digest.
+        let is_own = target.image == format!("{own}:{}", cluster.spec.version)
+            || run.took_over && run.superseded.is_none();
+        before.is_none_or(|before| repository(before) == own) && is_own
+    };
+    let image = cluster.spec.image.as_ref();
+    is(&cluster.spec.version, &target.version)
+        && image.map_or_else(is_the_operators, |image| *image == target.image)
+}
+
+/// What is left to do until a StatefulSet is as the operator has it at rest;
+/// `None` when it is, or there is none.
+#[must_use]
+pub fn unheld(world: &World<'_>, kind: Pool) -> Option<Decision> {
+    let workload = world.observed.workload(kind)?;
+    let held = !is_on_delete_at_rest(world, kind)
+        && !matches!(
+            workload.strategy,
+            UpdateStrategy::RollingUpdate { partition: 0, .. }
+        );
+    // By partition the last release leaves it at 0 already; the annotation
+    // that opened the operator's lock must go all the same.
+    if held || workload.maintenance_ours {
+        return Some(Decision::Act(Action::Unhold { pool: kind }));
+    }
+    (!workload.is_observed()).then(|| Decision::wait(Blocker::NotObserved { pool: kind }))
+}
+
+/// The status at rest, once the operator has answered the write before it.
+#[must_use]
+pub fn complete(world: &World<'_>) -> Decision {
+    // The paused operator answers each status write of ours, from what it read
+    // a moment before, under the same field manager: an answer that is still on
+    // its way would put the version that is current now back.
+    let still = world.history.still_for(world.now);
+    if still < STILL_ACKNOWLEDGED {
+        return Decision::wait(Blocker::NotStill {
+            still_ms: gates::millis(still),
+            needed_ms: gates::millis(STILL_ACKNOWLEDGED),
+        });
+    }
+    Decision::Act(Action::Complete)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::decide::example::Example;
+    use crate::model::{
+        cluster::{OperationLock, UpgradeStatus},
+        intent::Order,
+    };
+
+    #[test]
+    fn rest_is_version_and_current_version_with_nothing_under_way() {
+        let rests = |bend: fn(&mut Cluster)| {
+            let mut world = Example::three("2.7.2");
+            bend(world.cluster());
+            at_rest_with(world.cluster(), "2.7.2")
+        };
+        assert!(rests(|_| ()));
+        assert!(!rests(|cluster| cluster.spec.version = "2.6.2".to_owned()));
+        assert!(!rests(|cluster| cluster.status.current_version = None));
+        assert!(!rests(|cluster| {
+            cluster.status.current_version = Some("2.6.2".to_owned());
+        }));
+        assert!(!rests(|cluster| {
+            cluster.status.upgrade = under_way();
+        }));
+        assert!(!rests(|cluster| {
+            cluster.status.operation_lock = Some(OperationLock {
+                operation: "Backup".to_owned(),
+                holder: "openbaocluster/backup".to_owned(),
+                message: None,
+                renewed_at: None,
+            });
+        }));
+    }
+
+    fn under_way() -> Option<UpgradeStatus> {
+        let mut world = Example::under_way("2.6.2", Order::LeaderLast);
+        world.cluster().status.upgrade.take()
+    }
+
+    #[test]
+    fn the_same_release_may_be_spelt_in_two_ways_and_nonsense_in_one() {
+        let mut world = Example::three("v2.7.2");
+        assert!(at_rest_with(world.cluster(), "2.7.2"));
+        let mut world = Example::three("2.7.2");
+        let cluster = world.cluster();
+        cluster.spec.version = "latest".to_owned();
+        cluster.status.current_version = Some("latest".to_owned());
+        assert!(at_rest_with(cluster, "latest"));
+        assert!(!at_rest_with(cluster, "newest"));
+    }
+
+    /// Where the resource names none, an operator would put its own in its place.
+    #[test]
+    fn an_image_of_another_repository_has_to_be_declared() {
+        let mut world = Example::three("2.7.2");
+        world.cluster().spec.image = None;
+        let mut run = world.run.clone();
+        run.from_image = Some("openbao/openbao:2.6.2".to_owned());
+        let mut asks = |image: &str| {
+            run.target.image = image.to_owned();
+            asks_for_target(&run, world.cluster())
+        };
+        assert!(asks("openbao/openbao:2.7.2"));
+        assert!(!asks("mirror/openbao:2.7.2"));
+        assert!(!asks("openbao/openbao:2.7.2-hardened"));
+        let digest = "a".repeat(64);
+        assert!(!asks(&format!("openbao/openbao:2.7.2@sha256:{digest}")));
+        assert!(!asks(&format!("openbao/openbao@sha256:{digest}")));
+        run.took_over = true;
+        run.target.image = format!("openbao/openbao@sha256:{digest}");
+        assert!(asks_for_target(&run, world.cluster()), "it put it there");
+    }
+}

@@ -1,0 +1,109 @@
+//! The last old pod of an upgrade that an operator before 0.4 left stuck, released by that
+//! operator itself: for whom the admission lock denies every write but those to the
+//! `OpenBaoCluster` (`docs/facts/operator.md` P41).
+//!
+//! The operator is not paused until then.
+
+use crate::model::{
+    action::Action,
+    blocker::Blocker,
+    cluster::Cluster,
+    fact::Fact,
+    halt::{Halt, HaltReason},
+    names::Pool,
+    observation::Observation,
+    workload::{Pod, Workload},
+};
+
+use crate::decide::{
+    Decision, leadership,
+    may_disrupt::{disturbing, in_step},
+    next_pod::step_down,
+    preparing::snapshot,
+    world::World,
+};
+
+/// Why the operator cannot release what is left, if it cannot.
+#[must_use]
+pub fn refused(cluster: &Cluster, observed: &Observation) -> Option<&'static str> {
+    let voters = observed.workload(Pool::Voters);
+    if voters.is_some_and(|voters| old(voters).is_empty()) {
+        // There is nothing left that it would have to release.
+        None
+    } else if cluster.status.accepted_strategy.is_some() {
+        Some(
+            "--cr-only requires an operator version that does not set \
+             status.acceptedUpgradeStrategy: later versions delete all old pods at once on a \
+             retry",
+        )
+    } else if cluster.spec.paused == Some(true) {
+        Some("--cr-only requires a running operator, but the operator is paused")
+    } else if voters.is_none_or(|voters| voters.replicas == 1) {
+        Some("--cr-only requires more than one server, so that another server can become leader")
+    } else if voters.is_none_or(|voters| old(voters).len() > 1) {
+        // It takes an old pod that is still Ready for the new one, and goes on (P26).
+        Some(
+            "--cr-only requires that only one old pod remains: otherwise the operator would \
+             replace several pods at once",
+        )
+    } else {
+        None
+    }
+}
+
+/// What comes before the cluster is taken over; `None` once every pod is new.
+pub(crate) fn next(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+    if !world.run.cr_only || world.history.begun {
+        return None;
+    }
+    let voters = match &world.observed.voters {
+        Fact::Known(voters) => voters,
+        Fact::Unknown(why) => return Some(Decision::unseen("the voters", why)),
+    };
+    let old = old(voters);
+    if !old.is_empty() && cluster.spec.paused == Some(true) {
+        let what = "the operator is paused, so it cannot replace the last old pod";
+        return Some(Decision::Halt(Halt::new(HaltReason::NotReplaced, what)));
+    }
+    // The record first: a snapshot goes into it, and without one nothing is written to a
+    // cluster whose clients are silent, which is how its nodes show that they follow.
+    if matches!(&cluster.run, Fact::Known(None)) {
+        return Some(Decision::Act(Action::Record {
+            record: Box::new(world.run.clone()),
+        }));
+    }
+    if let Some(decision) = snapshot(world) {
+        return Some(decision);
+    }
+    let blockers = disturbing(world, voters, Pool::Voters);
+    if !blockers.is_empty() {
+        return Some(Decision::Wait { blockers });
+    }
+    let pod = match old[..] {
+        [] => return None,
+        [pod] if voters.replicas > 1 => pod,
+        _ => {
+            let what = "--cr-only requires exactly one old pod and more than one server";
+            return Some(Decision::Halt(Halt::new(HaltReason::WorkloadChanged, what)));
+        }
+    };
+    let decision = match leadership::leader(world.observed) {
+        Err(blocker) => Decision::wait(blocker),
+        Ok(leader) if leader.pod.pod == pod.pod => step_down(world, voters, leader.pod),
+        Ok(_) if world.history.released.contains_key(&pod.pod.uid) => {
+            Decision::wait(Blocker::AwaitingReplacement {
+                pod: pod.pod.name.clone(),
+            })
+        }
+        Ok(_) => Decision::Act(Action::ClearFailure {
+            pod: pod.pod.clone(),
+        }),
+    };
+    Some(in_step(world, decision, None))
+}
+
+fn old(voters: &Workload) -> Vec<&Pod> {
+    let pods = voters.pods.iter();
+    pods.filter(|pod| pod.revision != voters.update_revision)
+        .collect()
+}

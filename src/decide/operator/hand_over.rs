@@ -1,0 +1,124 @@
+//! An unfinished rolling upgrade is given to the operator, which goes on from what the
+//! resource says.
+//!
+//! No `requests.retry` is written: a retry deletes every pod that is not on the target at
+//! once, the leader included (`docs/facts/operator.md` P27). Without a failure there is
+//! nothing to retry.
+
+use crate::model::{
+    action::{Action, Hold},
+    blocker::Blocker,
+    cluster::Cluster,
+    fact::Fact,
+    intent::DriverChange,
+    names::Pool,
+    plan::{Plan, PlanStep},
+    record::RunRecord,
+    workload::UpdateStrategy,
+};
+
+use super::{published_progress::progress, rollout_hold::not_on_target};
+use crate::decide::{
+    Decision, may_disrupt::disturbing, operator_idle::acknowledged, versions::is, world::World,
+};
+
+/// Why this run is not the operator's to finish, if it is not.
+#[must_use]
+pub fn refused(run: &RunRecord, cluster: &Cluster) -> Option<&'static str> {
+    if run.blue_green.is_some() {
+        Some("the operator might undo the phases of a blue/green upgrade that it did not start")
+    } else if run.is_restart() {
+        Some("the operator does not recognize a restart as unfinished work")
+    } else if !acknowledged(cluster) {
+        Some("no operator has acknowledged the pause, so nothing would continue the upgrade")
+    } else if cluster.status.accepted_strategy.is_none() {
+        // `docs/facts/operator.md` P28; the field came with the releases that end one.
+        Some("this operator release gets stuck at the last pod of its own rolling upgrades")
+    } else {
+        None
+    }
+}
+
+/// The plan: all that is left, or what comes before the operator does it.
+#[must_use]
+pub fn plan(plan: Plan, driver_change: DriverChange) -> Plan {
+    if driver_change != DriverChange::ToOperator {
+        return plan;
+    }
+    let resource = format!("openbaocluster/{}", plan.cluster.name);
+    let steps = [
+        (
+            "hold the outdated pods with the StatefulSet partition",
+            "the StatefulSets' spec.updateStrategy".to_owned(),
+        ),
+        (
+            "hand the upgrade over to the operator with its current progress",
+            format!("{resource} status.upgrade, status.operationLock"),
+        ),
+        (
+            "return control to the operator, which continues the upgrade",
+            format!("{resource} metadata.managedFields, spec.paused"),
+        ),
+    ];
+    let [hold, hand_over, relinquish] = steps.map(|(text, writes)| PlanStep::writing(text, writes));
+    Plan {
+        steps: vec![hold.internal(), hand_over, relinquish],
+        leader_moves: 0,
+        point_of_no_return: None,
+        ..plan
+    }
+}
+
+/// The next step: every pod is well, what is old is held by the partition, which an
+/// operator leaves alone until it is that pod's turn, and the status says how far it is.
+pub(crate) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
+    if let Fact::Unknown(why) = &world.observed.read_replicas {
+        return Decision::unseen("the read replicas", why);
+    }
+    for pool in [Pool::ReadReplicas, Pool::Voters] {
+        let Some(workload) = world.observed.workload(pool) else {
+            continue;
+        };
+        let blockers = disturbing(world, workload, pool);
+        if !blockers.is_empty() {
+            return Decision::Wait { blockers };
+        }
+        let old = not_on_target(world, workload);
+        let needed = old.iter().map(|pod| pod.ordinal + 1).max().unwrap_or(0);
+        // Not `OnDelete`, whatever holds better while baoctl drives: an operator that goes on
+        // makes it a partition of 0 (`docs/facts/operator.md` P20).
+        let holds = matches!(workload.strategy, UpdateStrategy::RollingUpdate { partition, .. } if partition >= needed);
+        if !holds {
+            let hold = Hold::Partition(needed);
+            return Decision::Act(Action::Hold { pool, hold });
+        }
+        if !workload.is_observed() {
+            return Decision::wait(Blocker::NotObserved { pool });
+        }
+    }
+    let Some((current_partition, completed_pods)) = progress(world) else {
+        return Decision::wait(Blocker::NotObserved { pool: Pool::Voters });
+    };
+    let target = &world.run.target.version;
+    let is_written = cluster.status.operation_lock.is_none()
+        && cluster.status.upgrade.as_ref().is_some_and(|upgrade| {
+            is(&upgrade.target_version, target)
+                && upgrade.current_partition == current_partition
+                && upgrade.failure_reason.is_none()
+        });
+    Decision::Act(if is_written {
+        Action::Relinquish
+    } else {
+        Action::HandOver {
+            current_partition,
+            completed_pods,
+        }
+    })
+}
+
+/// The resource is the operator's again: the last write has arrived.
+pub(crate) fn is_done(world: &World<'_>, cluster: &Cluster) -> bool {
+    let lock = cluster.status.operation_lock.as_ref();
+    world.driver_change == DriverChange::ToOperator
+        && lock.is_none_or(|lock| lock.holder != world.run.holder())
+}

@@ -1,0 +1,9 @@
+//! Rules that apply only under the operator: its lock, its status and its rollouts.
+
+pub mod at_rest;
+pub mod cr_only;
+pub mod hand_over;
+pub mod operation_lock;
+pub mod published_progress;
+pub mod rollout_hold;
+pub mod safe_to_unpause;

@@ -1,0 +1,148 @@
+//! The progress in `status.upgrade`, which the operator and people read.
+
+use crate::model::{
+    action::Action,
+    blocker::Blocker,
+    cluster::Cluster,
+    names::Pool,
+    workload::{Pod, Workload},
+};
+
+use super::at_rest::is_completed;
+use crate::decide::{Decision, gates, limits::RECHECK_ENTRY, requeue, versions::is, world::World};
+
+/// Writes the progress where the run would have to wait, or end, anyway: no pod's
+/// turn is put off for it, and no client that waits for a leader.
+pub(crate) fn publish_meanwhile(
+    world: &World<'_>,
+    cluster: &Cluster,
+    decision: Decision,
+) -> Decision {
+    let is_urgent = match &decision {
+        Decision::Act(_) => true,
+        Decision::Wait { blockers } => {
+            world.history.pending_step_down().is_some()
+                || blockers
+                    .iter()
+                    .any(|blocker| passes_at_once(blocker, world))
+        }
+        Decision::Halt(_) | Decision::Reached(_) | Decision::Done => false,
+    };
+    if is_urgent {
+        return decision;
+    }
+    match publish(world, cluster) {
+        Some(publish) if !takes_back_for_a_moment(&publish, &decision, world) => publish,
+        _ => decision,
+    }
+}
+
+/// A pod between two incarnations is on no target, for tens of milliseconds.
+fn takes_back_for_a_moment(publish: &Decision, wait: &Decision, world: &World<'_>) -> bool {
+    let (Decision::Act(Action::Publish { completed_pods, .. }), Decision::Wait { blockers }) =
+        (publish, wait)
+    else {
+        return false;
+    };
+    let before = world.history.published.iter().flat_map(|(_, done)| done);
+    let takes_back = before.copied().any(|done| !completed_pods.contains(&done));
+    let is_new = |blocker: &Blocker| {
+        matches!(blocker, Blocker::PodMissing { .. })
+            && world.history.waited(blocker, world.now) < requeue::SOON
+    };
+    takes_back && blockers.iter().any(is_new)
+}
+
+/// What the next look is likely to find gone.
+fn passes_at_once(blocker: &Blocker, world: &World<'_>) -> bool {
+    match blocker {
+        Blocker::NotObserved { .. } | Blocker::NotAsked { .. } => true,
+        // Its controller counts a pod that has become Ready within tens of milliseconds.
+        Blocker::BudgetExhausted => world.history.waited(blocker, world.now) < requeue::SOON,
+        Blocker::NotCaughtUp { .. } => requeue::after_one(blocker, world) <= RECHECK_ENTRY,
+        _ => false,
+    }
+}
+
+/// Keeps `status.upgrade` in step with what is seen. Each value is written once
+/// by a process: whoever rewrites it afterwards is not fought with.
+pub(crate) fn publish(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+    // Where nobody keeps a status its pods tell.
+    if world.run.follows_template() || is_completed(world.run, cluster) {
+        return None;
+    }
+    let (partition, completed) = progress(world)?;
+    let upgrade = cluster.status.upgrade.as_ref();
+    let stored = upgrade.is_some_and(|upgrade| {
+        is(&upgrade.target_version, &world.run.target.version)
+            && upgrade.current_partition == partition
+            && same_set(&upgrade.completed_pods, &completed)
+            && upgrade.failure_reason.is_none()
+    });
+    let mut order = upgrade
+        .map(|upgrade| upgrade.completed_pods.clone())
+        .unwrap_or_default();
+    order.retain(|ordinal| completed.contains(ordinal));
+    order.extend(
+        completed
+            .iter()
+            .rev()
+            .filter(|ordinal| !order.contains(ordinal))
+            .copied()
+            .collect::<Vec<_>>(),
+    );
+    let wanted = (partition, order);
+    // As a set: once `status.upgrade` is gone its order is gone with it.
+    let told = world
+        .history
+        .published
+        .as_ref()
+        .is_some_and(|(at, done)| *at == partition && same_set(done, &wanted.1));
+    if told || (stored && world.history.published.is_some()) {
+        return None;
+    }
+    Some(Decision::Act(Action::Publish {
+        current_partition: wanted.0,
+        completed_pods: wanted.1,
+    }))
+}
+
+fn same_set(a: &[u32], b: &[u32]) -> bool {
+    a.len() == b.len() && a.iter().all(|ordinal| b.contains(ordinal))
+}
+
+/// The lowest ordinal from which on every voter is done, and all that are.
+/// A voter counts as done once it was, for as long as it is on the target.
+#[must_use]
+pub fn progress(world: &World<'_>) -> Option<(u32, Vec<u32>)> {
+    // Which revision is the target's shows once the controller has acted.
+    let voters = world
+        .observed
+        .voters
+        .known()
+        .filter(|voters| voters.is_observed() && voters.replicas > 0)?;
+    let published = world.history.published.as_ref();
+    let done: Vec<u32> = voters
+        .pods
+        .iter()
+        .filter(|pod| {
+            gates::on_target(pod, voters, world.run, world.observed)
+                && (published.is_some_and(|(_, before)| before.contains(&pod.ordinal))
+                    || gates::trouble(Pool::Voters, pod, world.run, world.observed, world.history)
+                        .is_empty()
+                        && is_in_step(pod, voters, world))
+        })
+        .map(|pod| pod.ordinal)
+        .collect();
+    let mut partition = voters.replicas;
+    while partition > 0 && done.contains(&(partition - 1)) {
+        partition -= 1;
+    }
+    Some((partition, done))
+}
+
+/// It is not only that the pod was caught up: it has not been cut off since (S7).
+fn is_in_step(pod: &Pod, voters: &Workload, world: &World<'_>) -> bool {
+    voters.replicas <= 1
+        || gates::step_trouble(pod, world.observed, world.history, world.now).is_none()
+}

@@ -1,0 +1,384 @@
+//! The plan for people: what will happen, in order. A projection that nothing
+//! is driven by.
+
+use crate::model::{
+    action::ReleaseBy,
+    intent::Order,
+    names::{ClusterRef, PodName, Pool},
+    observation::Observation,
+    plan::{Plan, PlanStep},
+    record::RunRecord,
+    server_config::changes,
+    survey::Survey,
+    workload::{Pod, Workload},
+};
+
+use super::outline_colours;
+use crate::decide::{
+    at_rest::asks_for_target,
+    downtime, gates, hung_step_down, leadership,
+    order_choice::expected_moves,
+    preflight::{config::to_be_replaced, services::sent_to_sealed_pods},
+    preparing::runs_the_target,
+    start_steps_done::{is_declared, is_locked, is_recorded, seen},
+    statefulset_step::is_held,
+    versions::is_one_way,
+};
+
+/// Lays out what is left to do for a run.
+#[must_use]
+pub fn outline(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
+    let servers = survey.servers.known().map_or(&[][..], Vec::as_slice);
+    let plan = steps(run, survey, order_reason);
+    Plan {
+        step_down_fallback: hung_step_down::in_plan(run, &survey.observed)
+            .filter(|_| plan.leader_moves > 0),
+        config_changes: changes(to_be_replaced(servers, run, &survey.observed)),
+        client_impact: if downtime::is_unavoidable(run) {
+            Some("the cluster has no quorum and serves no requests while a pod restarts".to_owned())
+        } else {
+            sent_to_sealed_pods(survey)
+        },
+        ..plan
+    }
+}
+
+fn steps(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
+    let observed = &survey.observed;
+    let leader = leadership::leader(observed).ok().map(|leader| leader.pod);
+    let reference = observed.cluster.known().map_or_else(
+        || ClusterRef {
+            namespace: String::new(),
+            name: String::new(),
+        },
+        |cluster| cluster.reference.clone(),
+    );
+    if let Some(colours) = &run.blue_green {
+        return outline_colours::outline(run, colours, observed, reference);
+    }
+    let mut draft = Draft {
+        run,
+        observed,
+        resource: format!("openbaocluster/{}", reference.name),
+        leader,
+        steps: Vec::new(),
+        point_of_no_return: None,
+    };
+    let held = [Pool::ReadReplicas, Pool::Voters]
+        .into_iter()
+        .filter_map(|kind| Some((kind, observed.workload(kind)?)))
+        .filter(|(_, workload)| {
+            // Once the image is set, the partition is what moves.
+            let begun = run.target.is_image(workload.image.as_deref());
+            workload.replicas > 0 && !is_held(workload) && !begun
+        })
+        .map(|(kind, workload)| (kind, workload.name.clone()))
+        .collect();
+    if run.follows_template() {
+        draft.record(&reference);
+        draft.snapshot();
+    } else if run.cr_only {
+        draft.snapshot();
+    } else {
+        draft.prepare(held);
+    }
+    for kind in [Pool::ReadReplicas, Pool::Voters] {
+        if let Some(workload) = observed
+            .workload(kind)
+            .filter(|workload| workload.replicas > 0)
+        {
+            draft.pool(kind, workload);
+        }
+    }
+    if run.cr_only {
+        draft.prepare(Vec::new());
+    }
+    if run.follows_template() {
+        draft.write("remove the run record", on_lease(&reference));
+        let chart = observed
+            .cluster
+            .known()
+            .and_then(|cluster| cluster.chart.as_ref());
+        if let Some(change) = chart.and_then(|chart| chart.values_to_change(run)) {
+            draft.say(change);
+        }
+    } else {
+        draft.finish();
+    }
+    let led_by_the_new = leader.is_some_and(|leader| draft.is_done(leader));
+    Plan {
+        cluster: reference,
+        from: run.leaves().clone(),
+        to: run.target.version.clone(),
+        image: run.target.image.clone(),
+        order: run.order,
+        order_reason: order_reason.to_owned(),
+        leader: leader.map(|leader| leader.pod.name.clone()),
+        leader_moves: if led_by_the_new {
+            0
+        } else {
+            let is_steered = leader.is_none() || draft.leads_first();
+            let order = if is_steered {
+                run.order
+            } else {
+                Order::LeaderLast
+            };
+            let ordinal = leader.map(|leader| leader.ordinal);
+            expected_moves(order, ordinal, run.target.replicas)
+        },
+        steps: draft.steps,
+        point_of_no_return: draft.point_of_no_return,
+        colours: None,
+        waivers: run.waivers.clone(),
+        config_changes: Vec::new(),
+        client_impact: None,
+        step_down_fallback: None,
+    }
+}
+
+/// Where the record of a run lies that has no resource.
+fn on_lease(cluster: &ClusterRef) -> String {
+    let annotation = RunRecord::ANNOTATION;
+    format!(
+        "lease/baoctl-{} metadata.annotations[{annotation}]",
+        cluster.name
+    )
+}
+
+/// A plan as it grows.
+struct Draft<'a> {
+    run: &'a RunRecord,
+    observed: &'a Observation,
+    resource: String,
+    leader: Option<&'a Pod>,
+    steps: Vec<PlanStep>,
+    point_of_no_return: Option<usize>,
+}
+
+impl Draft<'_> {
+    fn record(&mut self, cluster: &ClusterRef) {
+        if !is_recorded(self.run, self.observed) {
+            self.write("record the run", on_lease(cluster));
+        }
+    }
+
+    fn prepare(&mut self, held: Vec<(Pool, String)>) {
+        let (run, resource) = (self.run, self.resource.clone());
+        if !is_locked(run, self.observed) {
+            self.write(
+                "acquire the operation lock",
+                format!("{resource} status.operationLock"),
+            );
+        }
+        if !is_recorded(run, self.observed) {
+            self.write(
+                "record the run and pause the operator",
+                format!(
+                    "{resource} metadata.annotations[{}], spec.paused",
+                    RunRecord::ANNOTATION
+                ),
+            );
+        }
+        if self.leads_first() {
+            self.say(
+                "move leadership to ordinal 0, using up to 4 step-downs 12 s apart".to_owned(),
+            );
+        }
+        if !run.cr_only {
+            self.snapshot();
+        }
+        for (kind, name) in held {
+            let text = format!(
+                "hold the {kind} with the partition, so that unpausing the operator does not replace any pod"
+            );
+            let writes = format!("statefulset/{name} spec.updateStrategy");
+            self.steps.push(PlanStep::writing(&text, writes).internal());
+        }
+        let is_asked_for = seen(self.observed, |cluster| is_declared(run, cluster));
+        if !is_asked_for && !run.is_restart() {
+            self.write(
+                &format!(
+                    "set spec.version to {} and spec.image to {}",
+                    run.target.version, run.target.image
+                ),
+                format!("{resource} spec.version, spec.image, status.upgrade, status.conditions"),
+            );
+        }
+    }
+
+    fn snapshot(&mut self) {
+        let file = self.run.snapshot_wanted.as_ref();
+        if let Some(file) = file.filter(|_| self.run.snapshot.is_none()) {
+            self.say(format!("save a Raft snapshot to {file} and verify it"));
+        }
+    }
+
+    /// Whether leadership is brought to ordinal 0 first. Once the target is declared, the
+    /// leader stays until it is the last.
+    fn leads_first(&self) -> bool {
+        let run = self.run;
+        let voters = self.observed.workload(Pool::Voters);
+        let is_set = voters.is_some_and(|voters| run.target.is_image(voters.image.as_deref()));
+        run.order == Order::ReverseOrdinal
+            && !is_set
+            && !seen(self.observed, |cluster| asks_for_target(run, cluster))
+            && self
+                .leader
+                .is_some_and(|leader| leader.ordinal != 0 && !runs_the_target(run, leader))
+    }
+
+    /// Whether a voter runs the target.
+    fn is_done(&self, pod: &Pod) -> bool {
+        let voters = self.observed.workload(Pool::Voters);
+        voters.is_some_and(|voters| gates::on_target(pod, voters, self.run, self.observed))
+    }
+
+    fn pool(&mut self, kind: Pool, workload: &Workload) {
+        let run = self.run;
+        let statefulset = format!("statefulset/{}", workload.name);
+        if !run.target.is_image(workload.image.as_deref()) {
+            self.write(
+                &format!("set the image of the {kind}"),
+                format!("{statefulset} spec.template image"),
+            );
+        }
+        let alone = kind == Pool::Voters && workload.replicas == 1;
+        let ordinals = self.ordinals(kind, workload);
+        // A leader that runs the target stays: nobody is stepped down any more.
+        let is_led_by_the_new = self.leader.is_some_and(|leader| self.is_done(leader));
+        let last = ordinals
+            .last()
+            .copied()
+            .filter(|_| kind == Pool::Voters && !is_led_by_the_new);
+        for ordinal in ordinals {
+            let pod = PodName::of(&workload.name, ordinal);
+            let done = workload
+                .pod(ordinal)
+                .is_some_and(|pod| gates::on_target(pod, workload, run, self.observed));
+            if done {
+                continue;
+            }
+            if last == Some(ordinal) {
+                self.last_voter(&pod, alone);
+            }
+            let is_pair = kind == Pool::Voters && workload.replicas == 2;
+            if is_pair && !is_led_by_the_new && is_one_way(&run.from, &run.target.version) {
+                // The restart forces an election, which the new server can win.
+                self.point_of_no_return.get_or_insert(self.steps.len());
+            }
+            let downtime = if alone || is_pair {
+                ": the cluster is down while it restarts"
+            } else {
+                ""
+            };
+            if self.run.cr_only {
+                self.write(
+                    &format!(
+                        "clear the operator's failure status so that the operator replaces {pod}"
+                    ),
+                    format!("{} status.upgrade", self.resource),
+                );
+                continue;
+            }
+            let evicted = kind == Pool::Voters && self.is_passed_over(ordinal);
+            let is_deleted = downtime::removal(run, self.observed) == ReleaseBy::Deletion;
+            let budget = self.observed.budget.as_ref().filter(|_| is_deleted);
+            let how = budget.map_or_else(String::new, |budget| {
+                let name = &budget.name;
+                format!(
+                    "; delete the pod, because PodDisruptionBudget {name} never allows an eviction"
+                )
+            });
+            self.steps.push(PlanStep {
+                text: format!("replace {pod}{downtime}{how}"),
+                writes: Some(if is_deleted {
+                    format!("pod/{pod} deletion")
+                } else if run.follows_template() || run.is_restart() {
+                    format!("pod/{pod} eviction")
+                } else if evicted {
+                    format!("pod/{pod} eviction, {statefulset} OnDelete until the pod is recreated")
+                } else {
+                    format!("{statefulset} partition {ordinal}")
+                }),
+                pod: Some(pod),
+                pool: Some(kind),
+                internal: false,
+            });
+        }
+    }
+
+    /// Whether a voter goes by eviction: past the leader above it, or last where
+    /// new pods below it must not come back old.
+    fn is_passed_over(&self, ordinal: u32) -> bool {
+        let one_way = is_one_way(&self.run.from, &self.run.target.version);
+        let passes = |leader: &&Pod| {
+            ordinal < leader.ordinal || (one_way && ordinal == leader.ordinal && ordinal > 0)
+        };
+        let old = self.leader.filter(|leader| !self.is_done(leader));
+        !self.leads_first() && old.as_ref().is_some_and(passes)
+    }
+
+    /// The order of a pool's ordinals: whoever leads by then is the last.
+    fn ordinals(&self, kind: Pool, workload: &Workload) -> Vec<u32> {
+        let mut ordinals: Vec<u32> = (0..workload.replicas).rev().collect();
+        if let (Pool::Voters, Some(leader)) = (kind, self.leader) {
+            let last = if self.leads_first() {
+                0
+            } else {
+                leader.ordinal
+            };
+            ordinals.retain(|ordinal| *ordinal != last);
+            ordinals.push(last);
+        }
+        ordinals
+    }
+
+    /// Before the last old voter goes, leadership moves to the new version.
+    fn last_voter(&mut self, pod: &PodName, alone: bool) {
+        let one_way = is_one_way(&self.run.from, &self.run.target.version);
+        if one_way {
+            self.point_of_no_return.get_or_insert(self.steps.len());
+        }
+        if !alone {
+            let forward = if one_way {
+                "; this step is irreversible"
+            } else {
+                ""
+            };
+            let members = self.observed.membership.known();
+            self.say(if members.is_some_and(|members| members.assumed) {
+                format!("wait for another server to become leader when {pod} terminates{forward}")
+            } else {
+                format!("step down {pod}, wait for a new leader, then wait 12 s{forward}")
+            });
+        }
+    }
+
+    fn finish(&mut self) {
+        let resource = self.resource.clone();
+        let strategy = if self.run.is_restart() {
+            ""
+        } else {
+            "; the StatefulSets' spec.updateStrategy back to RollingUpdate, partition 0"
+        };
+        self.write(
+            "write the final status",
+            format!(
+                "{resource} status.currentVersion, status.upgrade, status.operationLock{strategy}"
+            ),
+        );
+        let paused = self.run.paused_before.unwrap_or(false);
+        self.write(
+            "return control to the operator",
+            format!("{resource} metadata.managedFields, spec.paused={paused}"),
+        );
+    }
+
+    fn say(&mut self, text: String) {
+        self.steps.push(PlanStep::says(text));
+    }
+
+    fn write(&mut self, text: &str, writes: String) {
+        self.steps.push(PlanStep::writing(text, writes));
+    }
+}

@@ -1,0 +1,290 @@
+//! The plan of a blue/green run for people.
+
+use crate::model::{
+    blue_green::PromotionHook,
+    blue_green_run::{BlueGreenRun, Until},
+    hook::HookJob,
+    names::{ClusterRef, Pool},
+    observation::Observation,
+    plan::{Plan, PlanStep},
+    record::RunRecord,
+    workload::Workload,
+};
+
+use crate::decide::{
+    blue_green::must_retain,
+    leadership,
+    start_steps_done::{is_declared, is_locked, is_recorded, seen},
+    versions::is_one_way,
+};
+
+/// Lays out what is left to do.
+pub(crate) fn outline(
+    run: &RunRecord,
+    colours: &BlueGreenRun,
+    observed: &Observation,
+    cluster: ClusterRef,
+) -> Plan {
+    let resource = observed.cluster.known();
+    let leader = leadership::leader(observed).ok();
+    let leader = leader.map(|leader| leader.pod.pod.name.clone());
+    let rises = if run.abandoned.is_some() {
+        &colours.blue
+    } else {
+        &colours.green
+    };
+    let rising = rises.pods(&cluster.name, run.target.replicas);
+    let led = leader
+        .as_ref()
+        .is_some_and(|leader| rising.contains(leader));
+    let mut draft = Draft {
+        run,
+        observed,
+        led,
+        colours,
+        replicas: observed.workload(Pool::ReadReplicas),
+        hook: resource.and_then(|it| it.spec.blue_green_spec.pre_promotion_hook.as_ref()),
+        cluster: &cluster.name,
+        steps: Vec::new(),
+        point_of_no_return: None,
+    };
+    draft.own();
+    if run.abandoned.is_some() {
+        draft.back();
+    } else {
+        draft.forward();
+    }
+    let (steps, point_of_no_return) = (draft.steps, draft.point_of_no_return);
+    Plan {
+        from: run.leaves().clone(),
+        to: run.target.version.clone(),
+        image: run.target.image.clone(),
+        order: run.order,
+        order_reason: String::new(),
+        leader,
+        leader_moves: u32::from(colours.until > Until::Ready && !led),
+        steps,
+        point_of_no_return,
+        colours: Some(colours.clone()),
+        waivers: run.waivers.clone(),
+        config_changes: Vec::new(),
+        client_impact: None,
+        step_down_fallback: None,
+        cluster,
+    }
+}
+
+/// A plan as it grows.
+struct Draft<'a> {
+    run: &'a RunRecord,
+    observed: &'a Observation,
+    /// The colour that rises leads.
+    led: bool,
+    colours: &'a BlueGreenRun,
+    replicas: Option<&'a Workload>,
+    hook: Option<&'a PromotionHook>,
+    cluster: &'a str,
+    steps: Vec<PlanStep>,
+    point_of_no_return: Option<usize>,
+}
+
+impl Draft<'_> {
+    fn own(&mut self) {
+        if is_locked(self.run, self.observed) && is_recorded(self.run, self.observed) {
+            return;
+        }
+        let resource = format!("openbaocluster/{}", self.cluster);
+        self.write(
+            "acquire the operation lock, record the run and pause the operator",
+            format!("{resource} status.operationLock, metadata.annotations, spec.paused"),
+        );
+    }
+
+    #[expect(clippy::too_many_lines, reason = "the steps of the plan, in order")]
+    fn forward(&mut self) {
+        let (run, colours) = (self.run, self.colours);
+        let resource = format!("openbaocluster/{}", self.cluster);
+        let green = colours.green.statefulset(self.cluster);
+        let blue = colours.blue.statefulset(self.cluster);
+        if let Some(file) = run
+            .snapshot_wanted
+            .as_ref()
+            .filter(|_| run.snapshot.is_none())
+        {
+            self.say(format!("save a Raft snapshot to {file} and verify it"));
+        }
+        if !seen(self.observed, |cluster| is_declared(run, cluster)) {
+            self.write(
+                &format!(
+                    "set spec.version to {} and spec.image to {}",
+                    run.target.version, run.target.image
+                ),
+                format!("{resource} spec.version, spec.image, status.blueGreen"),
+            );
+        }
+        if !self.is_made(&green) {
+            self.write(
+                "clear the self-init configuration, so that green does not initialize a new cluster",
+                format!("configmap/{}-config-init config.hcl", self.cluster),
+            );
+            self.write(
+                &format!("create green with {} non-voter pods", run.target.replicas),
+                format!(
+                    "configmap/{}, statefulset/{green}",
+                    colours.green.config_map(self.cluster)
+                ),
+            );
+        }
+        let sync = match colours.min_sync_s {
+            0 => String::new(),
+            seconds => format!(" for {seconds} s"),
+        };
+        if !self.led {
+            self.say(format!(
+                "wait until green has joined Raft and is in sync{sync}; the blue servers are unchanged up to this point"
+            ));
+        }
+        if let Some(hook) = self.hook.filter(|_| colours.hook_passed_at.is_none()) {
+            let (image, limit) = (&hook.image, hook.timeout.as_secs());
+            self.write(
+                &format!("run the pre-promotion hook {image} (timeout {limit} s)"),
+                format!("job/{}", HookJob::name_of(self.cluster)),
+            );
+        }
+        if colours.until == Until::Ready {
+            self.say("stop here with exit code 7; continue with `upgrade promote`".to_owned());
+            return;
+        }
+        self.replicas("upgrade");
+        if !self.led {
+            self.cut_over();
+        }
+        self.write(
+            "switch client traffic to green and demote the last blue voter",
+            format!("service/{}-public spec.selector", self.cluster),
+        );
+        if colours.soak_s > 0 {
+            self.say(format!(
+                "monitor green for {} s (soak time)",
+                colours.soak_s
+            ));
+        }
+        if colours.until == Until::Cutover {
+            self.say(
+                "stop here with exit code 7; the blue servers keep running as non-voters"
+                    .to_owned(),
+            );
+            return;
+        }
+        let mut sets = self.observed.workloads();
+        if sets.any(|set| set.name == blue && must_retain(colours, set)) {
+            self.write(
+                "set blue's claim retention policy to Retain, so that Kubernetes keeps its volumes",
+                format!("statefulset/{blue} spec.persistentVolumeClaimRetentionPolicy"),
+            );
+        }
+        let volumes = if colours.delete_blue_volumes {
+            " and delete its volumes"
+        } else {
+            "; keep its volumes"
+        };
+        self.write(
+            &format!("remove blue from Raft, delete its pods{volumes}"),
+            format!(
+                "statefulset/{blue}, configmap/{}",
+                colours.blue.config_map(self.cluster)
+            ),
+        );
+        self.write(
+            "configure green's servers to join as voters; no pod restarts",
+            format!(
+                "configmap/{} config.hcl",
+                colours.green.config_map(self.cluster)
+            ),
+        );
+        self.rest();
+    }
+
+    fn cut_over(&mut self) {
+        self.say(
+            "promote the green servers to voters, then demote the blue standbys, confirming each change".to_owned(),
+        );
+        if is_one_way(&self.run.from, &self.run.target.version) {
+            self.point_of_no_return = Some(self.steps.len());
+        }
+        self.say("step down the blue leader; only a green server can take over".to_owned());
+    }
+
+    /// The StatefulSet of this name is there with its pods.
+    fn is_made(&self, name: &str) -> bool {
+        let mut sets = self.observed.workloads();
+        sets.any(|set| set.name == name && set.replicas > 0)
+    }
+
+    fn back(&mut self) {
+        let colours = self.colours;
+        let green = colours.green.statefulset(self.cluster);
+        let (blue, image) = (
+            colours.blue.statefulset(self.cluster),
+            &self.run.target.image,
+        );
+        let mut sets = self.observed.workloads();
+        if sets.any(|set| set.name == blue && !self.run.target.is_image(set.image.as_deref())) {
+            self.write(
+                &format!("restore the image {image} in blue's template, and replace any blue pod that restarted with another one"),
+                format!("statefulset/{blue} spec.template"),
+            );
+        }
+        self.say(
+            "if green has voters, make blue the voters again, confirming each change, and step down the green leader"
+                .to_owned(),
+        );
+        self.write(
+            "switch client traffic back to blue, if necessary",
+            format!("service/{}-public spec.selector", self.cluster),
+        );
+        self.replicas("roll back");
+        self.write(
+            &format!("set spec.version back to {}", self.run.target.version),
+            format!("openbaocluster/{} spec.version, spec.image", self.cluster),
+        );
+        self.write(
+            "remove green from Raft, delete its pods and delete its volumes",
+            format!(
+                "statefulset/{green}, configmap/{}, persistentvolumeclaims",
+                colours.green.config_map(self.cluster)
+            ),
+        );
+        self.rest();
+    }
+
+    fn replicas(&mut self, what: &str) {
+        let Some(set) = self.replicas.filter(|set| set.replicas > 0) else {
+            return;
+        };
+        self.write(
+            &format!("{what} the read replicas, one at a time ({})", set.replicas),
+            format!(
+                "statefulset/{} spec.template, spec.updateStrategy",
+                set.name
+            ),
+        );
+    }
+
+    fn rest(&mut self) {
+        let resource = format!("openbaocluster/{}", self.cluster);
+        let paused = self.run.paused_before.unwrap_or(false);
+        self.write(
+            "write the final status and return control to the operator",
+            format!("{resource} status, metadata.managedFields, spec.paused={paused}"),
+        );
+    }
+
+    fn say(&mut self, text: String) {
+        self.steps.push(PlanStep::says(text));
+    }
+
+    fn write(&mut self, text: &str, writes: String) {
+        self.steps.push(PlanStep::writing(text, writes));
+    }
+}

@@ -1,0 +1,166 @@
+//! One of each kind of write a run will make, for preflight's dry runs.
+
+use crate::{
+    decide::{blue_green::must_retain, downtime},
+    model::{
+        action::{Action, Hold, ReleaseBy},
+        blue_green::{BlueGreenPhase, BlueGreenStatus},
+        blue_green_run::BlueGreenRun,
+        colour_parts::ColourParts,
+        names::Pool,
+        observation::Observation,
+        record::{RunRecord, TemplateImage},
+        workload::Workload,
+    },
+};
+
+/// One of each kind of write the run will make, fit for a dry run now.
+#[must_use]
+pub fn writes(run: &RunRecord, observed: &Observation) -> Vec<Action> {
+    if let Some(colours) = &run.blue_green {
+        return of_colours(run, colours, observed);
+    }
+    if run.follows_template() || run.is_restart() {
+        let begin = Action::Begin {
+            record: Box::new(run.clone()),
+        };
+        let image =
+            (run.template_image == Some(TemplateImage::Pending)).then(|| Action::SetImage {
+                pool: Pool::Voters,
+                image: run.target.image.clone(),
+            });
+        let voters = observed.workload(Pool::Voters);
+        let eviction = voters.and_then(|voters| release(run, observed, Pool::Voters, voters));
+        let mut writes: Vec<Action> = [begin].into_iter().chain(image).chain(eviction).collect();
+        if !run.follows_template() {
+            writes.extend([Action::TakeLock { displaced: None }, Action::Complete]);
+        }
+        return writes;
+    }
+    let mut writes = vec![
+        Action::TakeLock { displaced: None },
+        Action::Begin {
+            record: Box::new(run.clone()),
+        },
+        Action::Declare {
+            version: run.target.version.clone(),
+            image: run.target.image.clone(),
+        },
+        Action::Publish {
+            current_partition: run.target.replicas,
+            completed_pods: Vec::new(),
+        },
+    ];
+    if !run.cr_only {
+        for pool in [Pool::ReadReplicas, Pool::Voters] {
+            writes.extend(of_pool(run, observed, pool));
+        }
+    }
+    writes.push(Action::Complete);
+    writes
+}
+
+/// What replaces the pods of one StatefulSet.
+fn of_pool(run: &RunRecord, observed: &Observation, pool: Pool) -> Vec<Action> {
+    let workload = observed.workload(pool);
+    let Some(workload) = workload.filter(|workload| workload.replicas > 0) else {
+        return Vec::new();
+    };
+    let mut writes = vec![Action::Hold {
+        pool,
+        hold: Hold::Partition(workload.replicas),
+    }];
+    if pool == Pool::Voters {
+        writes.push(Action::Hold {
+            pool,
+            hold: Hold::OnDelete,
+        });
+    }
+    writes.push(Action::SetImage {
+        pool,
+        image: run.target.image.clone(),
+    });
+    writes.extend(release(run, observed, pool, workload));
+    writes.push(Action::Unhold { pool });
+    writes
+}
+
+/// The release of one pod, where one is there.
+fn release(
+    run: &RunRecord,
+    observed: &Observation,
+    pool: Pool,
+    workload: &Workload,
+) -> Option<Action> {
+    let pod = workload.pods.iter().find(|pod| !pod.terminating)?;
+    Some(Action::Release {
+        pool,
+        pod: pod.pod.clone(),
+        by: if pool == Pool::Voters {
+            downtime::removal(run, observed)
+        } else {
+            ReleaseBy::Partition(workload.replicas)
+        },
+    })
+}
+
+/// The same for a blue/green run. What only exists later cannot be tried now: a
+/// vote, and the deletion of what is not there yet.
+fn of_colours(run: &RunRecord, run_colours: &BlueGreenRun, observed: &Observation) -> Vec<Action> {
+    let mut writes = vec![
+        Action::TakeLock { displaced: None },
+        Action::Begin {
+            record: Box::new(run.clone()),
+        },
+        Action::Declare {
+            version: run.target.version.clone(),
+            image: run.target.image.clone(),
+        },
+        Action::WritePhase {
+            status: Box::new(BlueGreenStatus {
+                green_revision: Some(run_colours.green.clone()),
+                ..BlueGreenStatus::at_rest(run_colours.blue.clone(), run.from_image.clone())
+                    .entering(BlueGreenPhase::DeployingGreen, run.started_at)
+            }),
+        },
+    ];
+    let parts = observed.colour_parts.known().and_then(Option::as_ref);
+    if parts.is_some_and(ColourParts::founds) {
+        writes.push(Action::EmptySelfInit);
+    }
+    if !observed.has_green(&run_colours.green) {
+        if parts.is_some_and(|parts| parts.green_config.is_none()) {
+            writes.push(Action::CreateConfig {
+                revision: run_colours.green.clone(),
+            });
+        }
+        writes.push(Action::CreateStatefulSet {
+            revision: run_colours.green.clone(),
+            image: run.target.image.clone(),
+        });
+    }
+    writes.extend(of_pool(run, observed, Pool::ReadReplicas));
+    if parts.is_some_and(|parts| parts.public_service.is_some()) {
+        writes.push(Action::MoveService {
+            revision: run_colours.green.clone(),
+        });
+    }
+    let blue =
+        (observed.cluster.known()).map(|it| run_colours.blue.statefulset(&it.reference.name));
+    let mut sets = observed.workloads();
+    let blue = sets.find(|set| Some(&set.name) == blue.as_ref());
+    if run.abandoned.is_none() && blue.is_some_and(|blue| must_retain(run_colours, blue)) {
+        writes.push(Action::RetainVolumes {
+            revision: run_colours.blue.clone(),
+        });
+    }
+    let resource = observed.cluster.known();
+    let hook = resource.and_then(|it| it.spec.blue_green_spec.pre_promotion_hook.as_ref());
+    if let Some(hook) = hook.filter(|_| run.abandoned.is_none()) {
+        writes.push(Action::RunHook {
+            image: hook.image.clone(),
+        });
+    }
+    writes.push(Action::Complete);
+    writes
+}

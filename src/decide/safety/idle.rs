@@ -1,0 +1,42 @@
+//! A run without a token on a cluster that no client writes to.
+
+use std::time::Duration;
+
+use crate::model::{
+    blocker::Blocker, blocker_text::WRITE_LOOP, command::Command, next_step::NextStep,
+    observation::Observation,
+};
+
+use super::leadership;
+use crate::decide::world::World;
+
+/// The advice to generate writes.
+pub(crate) fn remedy() -> NextStep {
+    NextStep::run(
+        "If the cluster is idle, generate writes with any token until the upgrade finishes",
+        Command::new("sh", "-c").arg(WRITE_LOOP),
+    )
+}
+
+/// Whether the run uses no token, and so cannot commit an entry itself.
+pub(crate) fn cannot_write(observed: &Observation) -> bool {
+    observed.membership.known().is_some_and(|it| it.assumed)
+}
+
+/// Whether a standby is not behind, but waits for an entry that nothing will commit.
+pub(crate) fn needs_write(blocker: &Blocker, world: &World<'_>) -> bool {
+    let Blocker::NotCaughtUp {
+        applied, wanted, ..
+    } = blocker
+    else {
+        return false;
+    };
+    let leader = leadership::leader(world.observed).ok();
+    let committed = leader.and_then(|leader| leader.node.leader.known()?.committed_index);
+    cannot_write(world.observed)
+        && committed.is_some_and(|committed| *applied >= committed && *wanted > committed)
+        && world.now.saturating_sub(world.history.last_commit_at) >= QUIET
+}
+
+/// How long the cluster must have committed nothing to count as idle.
+const QUIET: Duration = Duration::from_secs(3);

@@ -1,0 +1,181 @@
+//! Who is missing where nobody leads.
+
+use crate::model::{
+    halt::Halt, names::PodName, observation::Observation, raft, raft::Membership, workload::Pod,
+};
+
+use super::{gates, quorum};
+use crate::decide::{absence, world::World};
+
+/// Completes a halt for want of a leader with whose votes are missing, or with the
+/// pod whose log may say why none of them leads.
+pub(crate) fn explain(mut halt: Halt, world: &World<'_>) -> Halt {
+    let observed = world.observed;
+    let members = world.history.members.as_ref();
+    let down = down(observed, members);
+    let missing = members.and_then(|members| outvoted(members, observed));
+    let why: Vec<&str> = down
+        .iter()
+        .map(|(_, why)| why.as_str())
+        .chain(missing.as_deref())
+        .collect();
+    if !why.is_empty() {
+        halt.message = format!("{}; {}", halt.message, why.join("; "));
+    }
+    if missing.is_some() {
+        halt = halt.next(
+            "To restore quorum, bring the missing voters back online or recover with \
+             raft/peers.json (https://openbao.org/docs/concepts/integrated-storage)",
+        );
+    } else if halt.pod.is_none() {
+        let first = down.into_iter().next().map(|(pod, _)| pod);
+        halt.pod = first.or_else(|| one_that_fails(world));
+    }
+    halt
+}
+
+/// Where strangers vote and so few others that nobody can be elected without them:
+/// who they are. The leader's list of before is the only one there is.
+fn outvoted(members: &Membership, observed: &Observation) -> Option<String> {
+    let strangers = quorum::strangers(members, observed);
+    let voters = members.voters().count();
+    let (alive, needed) = (
+        quorum::alive(members, observed).count(),
+        raft::quorum(voters),
+    );
+    (!strangers.is_empty() && alive < needed).then(|| {
+        format!(
+            "{} of {voters} voters respond, but a quorum requires {needed}; the last known Raft \
+             configuration has voters with no matching pod: {}",
+            alive,
+            strangers.join(", ")
+        )
+    })
+}
+
+/// All answer and none leads: a new one, whose own setup may have failed, or any.
+fn one_that_fails(world: &World<'_>) -> Option<PodName> {
+    let pods = || world.observed.candidates_for_leader();
+    let is_new = |pod: &&Pod| {
+        let set = world.observed.set_of(&pod.pod.name);
+        set.is_some_and(|set| gates::is_new(pod, set, world.run))
+    };
+    let pod = pods().find(is_new).or_else(|| pods().next())?;
+    Some(pod.pod.name.clone())
+}
+
+/// The pods whose votes are missing, each with what is the matter with it: the ones
+/// to mend first where no leader can be elected. None where all of them answer.
+#[must_use]
+fn down(observed: &Observation, members: Option<&Membership>) -> Vec<(PodName, String)> {
+    let Some(voters) = observed.voters.known() else {
+        return Vec::new();
+    };
+    let has_vote = |name: &PodName| match members {
+        // Under blue/green those of either colour may.
+        Some(members) => members.peer(name).is_some_and(|peer| peer.voter),
+        None => voters.pod_names().any(|pod| pod == *name),
+    };
+    observed
+        .possible_voters()
+        .filter(has_vote)
+        .filter_map(|name| {
+            let why = match observed.pod(&name) {
+                None => gates::missing(&name, observed.set_of(&name)).to_string(),
+                Some(_) => format!("{name} {}", absence::why(&name, observed)?),
+            };
+            Some((name, why))
+        })
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        decide::example::Example,
+        model::{
+            fact::Fact, halt::HaltReason, intent::Order, raft::Peer, workload::ContainerState,
+        },
+    };
+
+    fn explained(world: &Example) -> Halt {
+        explain(
+            Halt::new(HaltReason::NoLeader, "no node says it is active"),
+            &world.world(),
+        )
+    }
+
+    #[test]
+    fn a_voter_that_is_no_pod_is_named_although_nobody_lists_it_any_more() {
+        let mut world = Example::of("2.6.2", 1);
+        if let Fact::Known(members) = &mut world.observed.membership {
+            let stranger = Peer {
+                id: "prod-lost".to_owned(),
+                pod: None,
+                ..members.peers[0].clone()
+            };
+            members.peers.push(stranger);
+        }
+        world.pass(std::time::Duration::from_secs(1));
+        world.claims(0, false);
+        world.observed.membership = Fact::Unknown("no leader is agreed on".to_owned());
+        let halt = explained(&world);
+        assert_eq!(
+            halt.message,
+            "no node says it is active; 1 of 2 voters respond, but a quorum requires 2; the last \
+             known Raft configuration has voters with no matching pod: prod-lost"
+        );
+        assert!(halt.next[0].contains("peers.json"), "{:?}", halt.next);
+    }
+
+    #[test]
+    fn where_all_answer_the_log_of_a_new_one_may_tell() {
+        let mut world = Example::under_way("2.6.2", Order::LeaderLast);
+        world.finish(2);
+        world.claims(0, false);
+        assert_eq!(explained(&world).pod, Some(PodName::of("prod", 2)));
+        let mut alone = Example::of("2.6.2", 1);
+        alone.claims(0, false);
+        assert_eq!(explained(&alone).pod, Some(PodName::of("prod", 0)));
+    }
+
+    #[test]
+    fn each_that_is_missing_is_named_with_what_is_the_matter() {
+        let mut example = Example::three("2.6.2");
+        assert_eq!(down(&example.observed, None), []);
+        if let Fact::Known(health) = &mut example.node(0).health {
+            health.sealed = true;
+        }
+        example.silent(1);
+        example.down(2);
+        example.voters_mut().pods[2].container = ContainerState::Waiting {
+            reason: "ErrImagePull".to_owned(),
+            message: None,
+        };
+        let why: Vec<String> = down(&example.observed, None)
+            .into_iter()
+            .map(|(_, why)| why)
+            .collect();
+        assert_eq!(
+            why,
+            [
+                "prod-0 is sealed",
+                "prod-1 is not responding: connection refused",
+                "prod-2 is not Ready: ErrImagePull",
+            ]
+        );
+        let Fact::Known(mut members) = example.observed.membership.clone() else {
+            panic!("members")
+        };
+        members.peers[1].voter = false;
+        let voting = down(&example.observed, Some(&members));
+        assert_eq!(voting.len(), 2, "prod-1 has no vote: {voting:?}");
+        example.voters_mut().pods.remove(2);
+        let last = down(&example.observed, None).pop().map(|(_, why)| why);
+        assert_eq!(
+            last.as_deref(),
+            Some("prod-2 has not been recreated by the StatefulSet controller yet")
+        );
+    }
+}

@@ -1,0 +1,326 @@
+//! Who leads, by the nodes' own answers.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+
+use crate::model::{
+    blocker::Blocker,
+    names::PodName,
+    node::{LeaderAnswer, NodeView},
+    observation::Observation,
+    raft::quorum,
+    workload::{ContainerState, Pod, Workload},
+};
+
+use crate::decide::start_steps_done;
+
+/// The active node, agreed.
+#[derive(Debug, Clone, Copy)]
+pub struct Leader<'a> {
+    /// Its pod.
+    pub pod: &'a Pod,
+    /// Its answers.
+    pub node: &'a NodeView,
+}
+
+impl Leader<'_> {
+    /// How long it has been active by its own clock, when it says so. Both
+    /// times come from the same node, so no clock of ours is involved; the
+    /// server's time has whole seconds, so this errs on the short side.
+    #[must_use]
+    pub fn active_for(&self) -> Option<Duration> {
+        let since = self.node.leader.known()?.active_time?;
+        Duration::try_from(self.server_time()?.duration_since(since)).ok()
+    }
+
+    /// The time by its own clock, in whole seconds.
+    #[must_use]
+    pub fn server_time(&self) -> Option<Timestamp> {
+        self.node.health.known()?.server_time
+    }
+}
+
+/// Whether nobody leads, and every other pod with a process says so itself.
+#[must_use]
+pub fn nobody_leads_but_for(observed: &Observation, workload: &Workload, pod: &Pod) -> bool {
+    let runs = |other: &Pod| matches!(other.container, ContainerState::Running { .. });
+    let answers = |other: &Pod| {
+        observed
+            .node(&other.pod.name)
+            .is_some_and(|node| node.leader.known().is_some())
+    };
+    let mut others = workload.pods.iter().filter(|other| other.pod != pod.pod);
+    matches!(leader(observed), Err(Blocker::NoLeader))
+        && others.all(|other| answers(other) || !runs(other))
+}
+
+/// The agreed leader, or why there is none.
+///
+/// Leadership is `is_self` answered by exactly one node, named by enough others
+/// that together they are a majority, and contradicted by nobody: a standby
+/// that names another has not caught up with a change yet, and nothing is done
+/// in the middle of a change.
+///
+/// # Errors
+/// The blocker that says what was seen instead.
+pub fn leader(observed: &Observation) -> Result<Leader<'_>, Blocker> {
+    let workload = observed.voters.known().ok_or_else(|| Blocker::Unseen {
+        what: "the voters".to_owned(),
+        why: observed.voters.unknown().unwrap_or_default().to_owned(),
+    })?;
+    let Some(pod) = sole_claimant(observed) else {
+        let claims: Vec<PodName> = claimants(observed)
+            .map(|pod| pod.pod.name.clone())
+            .collect();
+        return Err(if claims.is_empty() {
+            Blocker::NoLeader
+        } else {
+            Blocker::TwoLeaders { claims }
+        });
+    };
+    let mut agree = 1;
+    let mut others = Vec::new();
+    let removed = being_removed(observed);
+    for other in observed
+        .candidates_for_leader()
+        .filter(|other| other.pod.name != pod.pod.name && !removed.contains(&other.pod.name))
+    {
+        match named_leader(observed, other) {
+            Some(named) if named == pod.pod.name => agree += 1,
+            Some(_) => others.push(other.pod.name.clone()),
+            None => {}
+        }
+    }
+    let needed = quorum(workload.replicas as usize);
+    match answers(observed, pod) {
+        Some(node) if agree >= needed && others.is_empty() => Ok(Leader { pod, node }),
+        _ => Err(Blocker::LeaderDisputed {
+            leader: pod.pod.name.clone(),
+            agree,
+            needed,
+            others,
+        }),
+    }
+}
+
+/// The pod that serves clients: it says that it leads, and a majority says so too.
+/// A node that is cut off goes on naming whoever led before. That is reason enough
+/// to wait with every act ([`leader`]), and no outage.
+#[must_use]
+pub fn followed(observed: &Observation) -> Option<PodName> {
+    match leader(observed) {
+        Ok(leader) => Some(leader.pod.pod.name.clone()),
+        Err(Blocker::LeaderDisputed {
+            leader,
+            agree,
+            needed,
+            ..
+        }) if agree >= needed => Some(leader),
+        Err(_) => None,
+    }
+}
+
+/// The pods of the colour whose members are being removed: from then on each names
+/// whoever led last for as long as it runs (`docs/facts/openbao.md` O17).
+fn being_removed(observed: &Observation) -> Vec<PodName> {
+    let falling = || {
+        let cluster = observed.cluster.known()?;
+        let run = cluster.run.known()?.as_ref()?;
+        let (_, falling) = run.rising_and_falling()?;
+        let green = &run.blue_green.as_ref()?.green;
+        let status = cluster.status.blue_green.as_ref();
+        let begun = if run.abandoned.is_some() {
+            start_steps_done::is_declared(run, cluster)
+        } else {
+            status.is_some_and(|status| status.removes_blue(green))
+        };
+        begun.then(|| falling.pods(&cluster.reference.name, run.target.replicas))
+    };
+    falling().unwrap_or_default()
+}
+
+/// The nodes that say of themselves that they are active, agreed or not.
+pub fn claimants(observed: &Observation) -> impl Iterator<Item = &Pod> {
+    observed
+        .candidates_for_leader()
+        .filter(|pod| answers(observed, pod).is_some_and(NodeView::is_active))
+}
+
+/// The only node that says so, if there is just one: not yet agreed.
+#[must_use]
+pub fn sole_claimant(observed: &Observation) -> Option<&Pod> {
+    let mut claims = claimants(observed);
+    claims.next().filter(|_| claims.next().is_none())
+}
+
+fn answers<'a>(observed: &'a Observation, pod: &Pod) -> Option<&'a NodeView> {
+    observed.node(&pod.pod.name)
+}
+
+/// The pod a node names as leader. An address that is no pod of ours is no
+/// opinion.
+fn named_leader(observed: &Observation, pod: &Pod) -> Option<PodName> {
+    let answer = answers(observed, pod)?.leader.known()?;
+    if answer.is_self {
+        return Some(pod.pod.name.clone());
+    }
+    pod_named_by(answer, observed).map(|found| found.pod.name.clone())
+}
+
+/// The leader's pod according to a response. Behind a load balancer all servers share one
+/// API address, and only the cluster address identifies the pod.
+pub(crate) fn pod_named_by<'a>(
+    answer: &LeaderAnswer,
+    observed: &'a Observation,
+) -> Option<&'a Pod> {
+    let mut addresses = answer
+        .leader_cluster_address
+        .iter()
+        .chain(&answer.leader_address);
+    addresses.find_map(|address| pod_at(observed.candidates_for_leader(), address))
+}
+
+/// The pod an API address belongs to: exactly its name as the first label of
+/// the host, or exactly its IP.
+#[must_use]
+pub fn pod_at<'a>(pods: impl IntoIterator<Item = &'a Pod>, address: &str) -> Option<&'a Pod> {
+    let host = address.split_once("://").map_or(address, |(_, rest)| rest);
+    let host = host.split('/').next()?;
+    let host = match host.rsplit_once(':') {
+        Some((host, port)) if port.chars().all(|c| c.is_ascii_digit()) => host,
+        _ => host,
+    };
+    let host = host.trim_start_matches('[').trim_end_matches(']');
+    let label = host.split('.').next()?;
+    pods.into_iter().find(|pod| {
+        pod.pod.name.as_str() == label || pod.ip.as_deref().is_some_and(|ip| ip == host)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::decide::example::Example;
+    use crate::model::fact::Fact;
+
+    #[test]
+    fn one_claim_and_agreement_make_a_leader() {
+        let world = Example::three("2.6.2");
+        assert_eq!(leader(&world.observed).expect("a leader").pod.ordinal, 0);
+    }
+
+    #[test]
+    fn the_cluster_address_identifies_a_leader_behind_a_shared_api_address() {
+        let mut world = Example::three("2.6.2");
+        for ordinal in 0..3 {
+            if let Fact::Known(answer) = &mut world.node(ordinal).leader {
+                answer.leader_address = Some("http://prod-active:8200".to_owned());
+                answer.leader_cluster_address = Some("https://prod-0.internal:8201".to_owned());
+            }
+        }
+        assert_eq!(leader(&world.observed).expect("a leader").pod.ordinal, 0);
+    }
+
+    #[test]
+    fn a_standby_that_names_another_blocks() {
+        let mut world = Example::three("2.6.2");
+        world.names_leader(2, 1);
+        let blocker = leader(&world.observed).expect_err("disputed");
+        assert_eq!(blocker.code(), "LeaderDisputed");
+    }
+
+    #[test]
+    fn two_claims_and_none_are_both_refused() {
+        let mut world = Example::three("2.6.2");
+        world.claims(1, true);
+        assert_eq!(
+            leader(&world.observed).expect_err("two").code(),
+            "TwoLeaders"
+        );
+        world.claims(1, false);
+        world.claims(0, false);
+        assert_eq!(
+            leader(&world.observed).expect_err("none").code(),
+            "NoLeader"
+        );
+    }
+
+    #[test]
+    fn whom_a_majority_follows_serves_although_one_that_is_cut_off_names_another() {
+        let mut world = Example::three("2.6.2");
+        world.names_leader(2, 1);
+        assert!(leader(&world.observed).is_err());
+        assert_eq!(followed(&world.observed), Some(PodName("prod-0".into())));
+        world.names_leader(1, 2);
+        assert_eq!(followed(&world.observed), None, "only one of three");
+    }
+
+    #[test]
+    fn a_minority_that_agrees_with_itself_is_no_leader() {
+        let mut world = Example::three("2.6.2");
+        world.silent(1);
+        world.silent(2);
+        assert_eq!(
+            leader(&world.observed).expect_err("alone").code(),
+            "LeaderDisputed"
+        );
+    }
+
+    #[test]
+    fn addresses_match_whole_names_only() {
+        let world = Example::of("2.6.2", 12);
+        let workload = world.voters();
+        let at = |address: &str| pod_at(&workload.pods, address).map(|pod| pod.ordinal);
+        assert_eq!(at("https://prod-1.prod.vault.svc:8200"), Some(1));
+        assert_eq!(at("https://prod-11.prod.vault.svc:8200"), Some(11));
+        assert_eq!(at("https://prod-1b.prod.vault.svc:8200"), None);
+        assert_eq!(at("https://10.244.0.10:8200"), Some(0));
+        assert_eq!(at("https://10.244.0.1:8200"), None);
+    }
+
+    #[test]
+    fn an_address_is_read_with_and_without_scheme_port_and_brackets() {
+        let mut world = Example::three("2.6.2");
+        world.voters_mut().pods[2].ip = Some("fd00::a".to_owned());
+        let workload = world.voters();
+        let at = |address: &str| pod_at(&workload.pods, address).map(|pod| pod.ordinal);
+        assert_eq!(at("prod-1.prod.vault.svc"), Some(1));
+        assert_eq!(at("https://prod-1.prod.vault.svc:8200/ui/"), Some(1));
+        assert_eq!(at("https://[fd00::a]:8200"), Some(2));
+        assert_eq!(at("https://[fd00::a]"), Some(2));
+    }
+
+    #[test]
+    fn an_address_that_is_no_pod_is_no_opinion_and_silence_neither() {
+        let mut world = Example::of("2.6.2", 5);
+        world.silent(4);
+        if let Fact::Known(answer) = &mut world.node(3).leader {
+            answer.leader_address = Some("https://bao.example:8200".to_owned());
+        }
+        assert_eq!(
+            leader(&world.observed).expect("three of five").pod.ordinal,
+            0
+        );
+        world.silent(2);
+        let Err(Blocker::LeaderDisputed { agree, needed, .. }) = leader(&world.observed) else {
+            panic!("two of five lead nobody")
+        };
+        assert_eq!((agree, needed), (2, 3));
+    }
+
+    #[test]
+    fn how_long_a_leader_leads_is_by_its_own_clock() {
+        let mut world = Example::three("2.6.2");
+        world.pass(Duration::ZERO);
+        let of = |world: &Example| leader(&world.observed).expect("a leader").active_for();
+        let before = of(&world).expect("both times");
+        assert!(before > Duration::from_secs(86_400), "{before:?}");
+        world.pass(Duration::from_secs(7));
+        assert_eq!(of(&world), Some(before + Duration::from_secs(7)));
+        if let Fact::Known(answer) = &mut world.node(0).leader {
+            answer.active_time = None;
+        }
+        assert_eq!(of(&world), None);
+    }
+}

@@ -1,0 +1,203 @@
+//! The door that opens one way, seen from either side: whoever leads now, or was
+//! ever recorded to have led, decides whether a version can still lead.
+
+use crate::model::{
+    action::Action,
+    halt::{Halt, HaltReason},
+    node::NodeView,
+    observation::Observation,
+    record::RunRecord,
+    version::Version,
+    workload::Pod,
+};
+
+use super::{
+    leadership,
+    versions::{door_ahead, is_one_way},
+};
+use crate::decide::{Decision, world::World};
+
+/// The newest version any node leads with now, or was recorded to have led with.
+#[must_use]
+pub fn newest_led<'a>(run: &'a RunRecord, observed: &'a Observation) -> Option<&'a Version> {
+    newest_leading(run, observed)
+        .into_iter()
+        .chain(&run.newest_active)
+        .max()
+}
+
+/// The newest version that leads, or will in a moment: a voter that is alone
+/// elects itself as soon as it is unsealed, and may be gone again before anybody
+/// has seen it lead.
+#[must_use]
+pub(crate) fn newest_leading<'a>(
+    run: &RunRecord,
+    observed: &'a Observation,
+) -> Option<&'a Version> {
+    let voters = observed.voters.known();
+    let alone = voters.filter(|voters| voters.replicas == 1 && run.blue_green.is_none());
+    let unsealed = |pod: &Pod| {
+        let node = observed.node(&pod.pod.name)?;
+        let health = node.health.known()?;
+        (!health.sealed).then(|| node.version()).flatten()
+    };
+    let alone = alone.and_then(|voters| voters.pods.first());
+    let leading =
+        leadership::claimants(observed).filter_map(|pod| observed.node(&pod.pod.name)?.version());
+    leading.chain(alone.and_then(unsealed)).max()
+}
+
+/// The version beyond a door that has led and so keeps this one from leading.
+#[must_use]
+pub fn shut_by<'a>(
+    version: &Version,
+    run: &'a RunRecord,
+    observed: &'a Observation,
+) -> Option<&'a Version> {
+    newest_led(run, observed).filter(|newest| is_one_way(version, newest))
+}
+
+/// Whether the run has yet to pass a point of no return. The record alone cannot answer this:
+/// the new version may have become leader while baoctl was not running.
+pub(crate) fn is_ahead(run: &RunRecord, observed: &Observation) -> bool {
+    door_ahead(run) && shut_by(&run.from, run, observed).is_none()
+}
+
+/// Whether an act may let the new version lead for the first time: leadership is free
+/// then, and somebody new could take it. So does the record that is written right before
+/// a step-down: by it every later run takes the door for shut.
+#[must_use]
+pub fn opens(action: &Action, run: &RunRecord, observed: &Observation) -> bool {
+    let is_beyond = |version: &Version| is_one_way(&run.from, version);
+    let (leaves, restarts) = match action {
+        Action::StepDown { node } => (&node.name, false),
+        Action::Release { pod, .. } => (&pod.name, true),
+        Action::Record { record } => {
+            let shuts = record.newest_active.as_ref().is_some_and(is_beyond);
+            let is_shut = newest_leading(run, observed).is_some_and(is_beyond);
+            return door_ahead(run) && shuts && !is_shut;
+        }
+        _ => return false,
+    };
+    let is_new = |pod: &Pod| {
+        let version = observed.node(&pod.pod.name).and_then(NodeView::version);
+        version.is_some_and(is_beyond)
+    };
+    let voters: Vec<&Pod> = observed.candidates_for_leader().collect();
+    let alone = voters.iter().all(|pod| pod.pod.name == *leaves);
+    // Restarting one of two voters forces an election, which the new server can win.
+    let forces_election = run.target.replicas == 2 && run.blue_green.is_none();
+    let mut leaders = leadership::claimants(observed).peekable();
+    // What comes back new may be what a quorum lacks, and lead.
+    let leaderless = leaders.peek().is_none();
+    let leads = leaders.any(|pod| pod.pod.name == *leaves);
+    let another = voters
+        .iter()
+        .any(|pod| pod.pod.name != *leaves && is_new(pod));
+    door_ahead(run)
+        && ((restarts && (alone || leaderless || forces_election)) || (leads && another))
+}
+
+/// The pod whose replacement would let somebody lead again, where every voter
+/// serves, all are of the old version, and none can lead: a new one led while
+/// nobody looked, and came back old. The partition brings a pod below it back so.
+#[must_use]
+pub(crate) fn stranded<'a>(run: &RunRecord, observed: &'a Observation) -> Option<&'a Pod> {
+    let target = &run.target;
+    let voters = observed.voters.known()?;
+    let has_begun = target.is_image(voters.image.as_deref());
+    let is_old = |pod: &Pod| {
+        let node = observed.node(&pod.pod.name);
+        node.is_some_and(|node| {
+            let version = node.version();
+            node.is_unsealed() && version.is_some_and(|it| is_one_way(it, &target.version))
+        })
+    };
+    let all = voters.pods.len() == voters.replicas as usize && voters.pods.iter().all(is_old);
+    let stranded = run.blue_green.is_none() && has_begun && all;
+    let last = voters.pods.iter().max_by_key(|pod| pod.ordinal);
+    last.filter(|_| stranded)
+}
+
+/// Nothing is done towards a target that could not lead: each pod that went there
+/// would be one less that can.
+#[must_use]
+pub(crate) fn halt(world: &World<'_>) -> Option<Halt> {
+    let target = &world.run.target.version;
+    let newest = shut_by(target, world.run, world.observed)?;
+    Some(Halt::new(
+        HaltReason::BeyondTheDoor,
+        format!(
+            "a {newest} server has been leader, so {target} servers can no longer become \
+             leader; continuing would leave the cluster without a leader"
+        ),
+    ))
+}
+
+/// On the way back somebody of the version it goes to has to lead now: a newer
+/// node may have shut the door without ever saying that it leads
+/// (`docs/facts/openbao.md` O2).
+#[must_use]
+pub(crate) fn unknown(world: &World<'_>) -> Option<Decision> {
+    let target = &world.run.target.version;
+    let newer = world
+        .observed
+        .nodes
+        .values()
+        .filter_map(NodeView::version)
+        .any(|version| is_one_way(target, version));
+    let leaderless = leadership::leader(world.observed).err()?;
+    newer.then(|| Decision::wait(leaderless))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        decide::example::Example,
+        model::{action::ReleaseBy, fact::Fact, names::Pool},
+    };
+
+    fn opens_by(world: &Example, step_down: bool, ordinal: usize) -> bool {
+        let pod = world.voters().pods[ordinal].pod.clone();
+        let action = if step_down {
+            Action::StepDown { node: pod }
+        } else {
+            Action::Release {
+                pool: Pool::Voters,
+                pod,
+                by: ReleaseBy::Eviction,
+            }
+        };
+        opens(&action, &world.run, &world.observed)
+    }
+
+    #[test]
+    fn the_door_opens_where_leadership_is_free_and_somebody_new_may_take_it() {
+        let mut world = Example::three("2.6.2");
+        assert!(!opens_by(&world, true, 0), "all are old");
+        assert!(!opens_by(&world, false, 2), "a standby goes");
+        world.replace(2);
+        assert!(opens_by(&world, true, 0));
+        assert!(opens_by(&world, false, 0));
+        assert!(!opens_by(&world, false, 1), "the leader stays");
+        let mut leaderless = Example::three("2.6.2");
+        if let Fact::Known(answer) = &mut leaderless.node(0).leader {
+            answer.is_self = false;
+        }
+        assert!(opens_by(&leaderless, false, 1), "it may be elected");
+        let mut record = world.run.clone();
+        record.newest_active = Some("2.7.2".parse().expect("a version"));
+        let record = Action::Record {
+            record: Box::new(record),
+        };
+        assert!(opens(&record, &world.run, &world.observed));
+        world.run.newest_active = Some("2.7.2".parse().expect("a version"));
+        assert!(!opens_by(&world, true, 0), "it is behind us");
+        assert!(opens_by(&Example::of("2.6.2", 2), false, 1), "it may win");
+        assert!(
+            opens_by(&Example::of("2.6.2", 1), false, 0),
+            "it comes back new"
+        );
+    }
+}

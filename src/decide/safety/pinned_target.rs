@@ -1,0 +1,128 @@
+//! What a run aims at is pinned: what the resource asks for otherwise stops it (S9).
+
+use serde_json::json;
+
+use crate::model::{
+    cluster::Cluster,
+    command::Command,
+    halt::{Halt, HaltReason},
+    names::ClusterRef,
+    record::RunRecord,
+};
+
+use super::versions::is;
+use crate::decide::{at_rest::asks_for_target, start_steps_done::is_declared, world::World};
+
+/// Why the run may not go on, if somebody has changed what it aims at.
+pub(crate) fn target_changed(world: &World<'_>, cluster: &Cluster) -> Option<Halt> {
+    let run = world.run;
+    let halt = |what: String| Some(Halt::new(HaltReason::TargetChanged, what));
+    if cluster.spec.replicas != run.target.replicas {
+        return halt(format!(
+            "spec.replicas is {}, but was {} when the run started",
+            cluster.spec.replicas, run.target.replicas
+        ));
+    }
+    if let Some(what) = version_changed(run, cluster) {
+        return halt(what);
+    }
+    let declared = is(&cluster.spec.version, &run.target.version);
+    // An unfinished run may have been given another image; until this process
+    // has declared it, the earlier one still stands there.
+    let image = cluster.spec.image.as_deref();
+    if declared
+        && (world.history.published.is_some() || run.is_restart())
+        && image.is_some_and(|image| image != run.target.image)
+    {
+        return halt(format!(
+            "spec.image is {}, but the run's target is {}",
+            image.unwrap_or_default(),
+            run.target.image
+        ));
+    }
+    None
+}
+
+/// What the resource asks for, and who wrote it, where that is neither the target
+/// nor, before it was declared, what the run leaves.
+#[must_use]
+pub fn version_changed(run: &RunRecord, cluster: &Cluster) -> Option<String> {
+    let version = cluster.spec.version.as_str();
+    let declared = is(version, &run.target.version);
+    let mut earlier = run
+        .abandoned
+        .iter()
+        .chain(&run.superseded)
+        .chain([&run.from]);
+    let expected = earlier.any(|earlier| is(version, earlier));
+    if declared || (expected && !has_begun(run, cluster)) {
+        return None;
+    }
+    let writers = cluster.version_owners.iter().map(String::as_str);
+    let others: Vec<&str> = writers.filter(|owner| *owner != "baoctl").collect();
+    let by = if others.is_empty() {
+        String::new()
+    } else {
+        format!(" (written by {})", others.join(", "))
+    };
+    let target = &run.target.version;
+    Some(format!(
+        "spec.version is {version}{by}, but the run's target is {target}"
+    ))
+}
+
+/// What the resource asks for where a blue/green run has declared its target, and
+/// somebody took it back: each phase is written after the declaration (S9). An operator
+/// that finds the version that is current with a phase under way deletes green
+/// (`docs/facts/operator.md` P33).
+#[must_use]
+pub fn taken_back(run: &RunRecord, cluster: &Cluster) -> Option<String> {
+    let colours = run
+        .blue_green
+        .as_ref()
+        .filter(|_| run.abandoned.is_none())?;
+    let status = cluster.status.blue_green.as_ref()?;
+    let under_way = !status.is_idle() && status.green_revision.as_ref() == Some(&colours.green);
+    // The operator's own upgrade does not need spec.image.
+    let is_taken_over = run.took_over && asks_for_target(run, cluster);
+    (under_way && !is_declared(run, cluster) && !is_taken_over).then(|| {
+        format!(
+            "the spec names {} ({}), but the run's target is {} ({})",
+            cluster.spec.version,
+            cluster.spec.image.as_deref().unwrap_or("no image"),
+            run.target.version,
+            run.target.image
+        )
+    })
+}
+
+/// Whether the resource asks for anything but what the run aims at.
+#[must_use]
+pub(crate) fn asks_for_another(run: &RunRecord, cluster: &Cluster) -> bool {
+    cluster.spec.replicas != run.target.replicas
+        || version_changed(run, cluster).is_some()
+        || taken_back(run, cluster).is_some()
+        || (has_begun(run, cluster) && !is_declared(run, cluster))
+}
+
+/// The command that makes the resource ask for the run's target again.
+#[must_use]
+pub fn ask_for_target(run: &RunRecord, cluster: &ClusterRef) -> String {
+    patch_to_target(run, cluster).to_string()
+}
+
+pub(crate) fn patch_to_target(run: &RunRecord, cluster: &ClusterRef) -> Command {
+    let target = &run.target;
+    let spec = json!({
+        "version": target.version, "image": target.image, "replicas": target.replicas,
+    });
+    let command = Command::kubectl(&cluster.namespace, "patch openbaocluster").arg(&cluster.name);
+    command.merge_patch(&json!({ "spec": spec }))
+}
+
+/// Whether the target was declared and published, by this process or an earlier
+/// one of the same run.
+fn has_begun(run: &RunRecord, cluster: &Cluster) -> bool {
+    let upgrade = cluster.status.upgrade.as_ref();
+    upgrade.is_some_and(|upgrade| is(&upgrade.target_version, &run.target.version))
+}

@@ -1,0 +1,141 @@
+//! Whether the Services that reached the leader before a run still work.
+
+use crate::model::{
+    blocker::Blocker,
+    fact::Fact,
+    names::Pool,
+    observation::Observation,
+    record::RunRecord,
+    revision::Revision,
+    service::{ACTIVE_LABEL, Service, TrackedService},
+    waiver::Waiver,
+    workload::Pod,
+};
+
+use super::leadership;
+use crate::decide::{history::History, world::World};
+
+/// The preflight check. Ignoring it also turns off the gates in this file.
+pub(crate) const CHECK: &str = "service.selectors";
+
+/// A Service that selects by one of these addresses one pod, whether or not that pod leads.
+const PER_POD: [&str; 2] = [
+    "statefulset.kubernetes.io/pod-name",
+    "apps.kubernetes.io/pod-index",
+];
+
+/// The Services that reach the leader now, with the labels that new pods must have too.
+pub(crate) fn to_track(services: &[Service], observed: &Observation) -> Vec<TrackedService> {
+    let (Ok(leader), Some(voters)) = (leadership::leader(observed), observed.voters.known()) else {
+        return Vec::new();
+    };
+    // A pod that was recreated from the new template may already lack a label.
+    let is_old =
+        |pod: &&Pod| pod.revision == leader.pod.revision || pod.revision != voters.update_revision;
+    let old: Vec<&Pod> = voters.pods.iter().filter(is_old).collect();
+    let reaching = services.iter().filter(|service| {
+        service.endpoints.contains(&leader.pod.pod)
+            && !PER_POD
+                .iter()
+                .any(|key| service.selector.contains_key(*key))
+    });
+    let track = |service: &Service| {
+        let (mut matched, mut present) = (Vec::new(), Vec::new());
+        // A blue/green run changes the revision in the selector at the cutover.
+        let selector = service
+            .selector
+            .iter()
+            .filter(|(key, _)| *key != Revision::LABEL);
+        for (key, value) in selector {
+            if key == ACTIVE_LABEL {
+                present.push(key.clone());
+            } else if old.iter().all(|pod| pod.labels.get(key) == Some(value)) {
+                matched.push(key.clone());
+            } else if old.iter().all(|pod| pod.labels.contains_key(key)) {
+                present.push(key.clone());
+            }
+        }
+        TrackedService {
+            name: service.name.clone(),
+            matched,
+            present,
+        }
+    };
+    reaching.map(track).collect()
+}
+
+/// Whether a run has Services to verify.
+pub(crate) fn are_tracked(run: &RunRecord) -> bool {
+    !run.services.is_empty() && !run.waivers.contains(&Waiver::IgnoreCheck(CHECK.to_owned()))
+}
+
+fn last_read(history: &History) -> Result<&[Service], Blocker> {
+    let why = match &history.services {
+        Some(Fact::Known(services)) => return Ok(services),
+        Some(Fact::Unknown(why)) => why,
+        None => "they have not been read yet",
+    };
+    Err(Blocker::Unseen {
+        what: "the Services".to_owned(),
+        why: why.to_owned(),
+    })
+}
+
+/// Blocks on a new pod that a Service could not select as it selected the old pods. A
+/// rollback is never blocked, because it is how the user fixes this.
+pub(crate) fn unselectable(
+    pod: &Pod,
+    run: &RunRecord,
+    observed: &Observation,
+    history: &History,
+) -> Option<Blocker> {
+    if !are_tracked(run) || run.abandoned.is_some() {
+        return None;
+    }
+    let set = observed.set_of(&pod.pod.name)?;
+    let read_replicas = observed.workload(Pool::ReadReplicas);
+    if read_replicas.is_some_and(|read| read.uid == set.uid) {
+        return None;
+    }
+    let services = match last_read(history) {
+        Ok(services) => services,
+        Err(unseen) => return Some(unseen),
+    };
+    run.services.iter().find_map(|tracked| {
+        let service = services.iter().find(|it| it.name == tracked.name)?;
+        let label = service.selector.iter().find_map(|(key, value)| {
+            let own = pod.labels.get(key);
+            if tracked.matched.contains(key) && own != Some(value) {
+                Some(format!("{key}={value}"))
+            } else {
+                (tracked.present.contains(key) && own.is_none()).then(|| key.clone())
+            }
+        })?;
+        Some(Blocker::NotSelected {
+            pod: pod.pod.name.clone(),
+            service: service.name.clone(),
+            label,
+        })
+    })
+}
+
+/// Blocks the end of a run until every tracked Service reaches the leader.
+pub(crate) fn leader_unreached(world: &World<'_>) -> Option<Blocker> {
+    if !are_tracked(world.run) {
+        return None;
+    }
+    let (leader, services) = match (leadership::leader(world.observed), last_read(world.history)) {
+        (Ok(leader), Ok(services)) => (&leader.pod.pod, services),
+        (Err(blocker), _) | (_, Err(blocker)) => return Some(blocker),
+    };
+    let reaches = |name: &String| {
+        let mut services = services.iter();
+        services.any(|service| service.name == *name && service.endpoints.contains(leader))
+    };
+    let names = world.run.services.iter().map(|tracked| &tracked.name);
+    let services: Vec<String> = names.filter(|name| !reaches(name)).cloned().collect();
+    (!services.is_empty()).then(|| Blocker::LeaderUnreached {
+        leader: leader.name.clone(),
+        services,
+    })
+}

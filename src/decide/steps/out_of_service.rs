@@ -1,0 +1,31 @@
+//! A pod that is to be made elsewhere because its node is away.
+
+use crate::model::{
+    command::Command,
+    halt::{Halt, HaltReason},
+    next_step::NextStep,
+    observation::Observation,
+    workload::Disruption,
+};
+
+use crate::decide::pod_failure;
+
+/// How to have a pod made elsewhere whose node is away; `None` where no node is lost,
+/// or others are served from it: the taint would evict them, too.
+pub(crate) fn out_of_service(halt: &Halt, observed: &Observation) -> Option<NextStep> {
+    let pod = observed.pod(halt.pod.as_ref()?).filter(|pod| !pod.ready)?;
+    let is_lost = halt.reason == HaltReason::NodeLost
+        || pod_failure::class(pod) == Some(pod_failure::Class::NodeLost)
+        || pod.disruption.as_ref().is_some_and(Disruption::is_by_taint);
+    let node = pod.node.as_deref().filter(|_| is_lost)?;
+    let mut others = observed.workloads().flat_map(|set| &set.pods);
+    let shared = others
+        .any(|other| other.ready && other.node.as_deref() == Some(node) && other.pod != pod.pod);
+    (!shared).then(|| {
+        let taint = "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute";
+        NextStep::run(
+            format!("Confirm that {node} is powered off and that the volume can attach to another node. Then reschedule the pod"),
+            Command::new(Command::KUBECTL, "taint nodes").arg(node).arg(taint),
+        )
+    })
+}

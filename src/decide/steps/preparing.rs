@@ -1,0 +1,138 @@
+//! What comes before the pods: leadership at ordinal 0 where the
+//! order needs it, the raft snapshot, the declaration.
+
+use crate::model::{
+    action::Action,
+    blocker::Blocker,
+    cluster::Cluster,
+    fact::Fact,
+    halt::{Halt, HaltReason},
+    intent::Order,
+    names::Pool,
+    record::RunRecord,
+    workload::Pod,
+};
+
+use super::statefulset_step;
+use crate::decide::{
+    Decision,
+    at_rest::{asks_for_target, is_completed},
+    gates, heirs, leadership,
+    limits::{TRIES_TO_LEAD_FIRST, TRIES_TO_STEP_DOWN},
+    may_disrupt::{disturbing, in_step},
+    published_progress,
+    world::World,
+};
+
+/// What comes before the first change to a pod: leadership at ordinal 0 where
+/// the order needs it, the snapshot, the declaration.
+pub(crate) fn prepare(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+    let run = world.run;
+    if run.is_restart() {
+        // The resource asks for what runs already.
+        return snapshot(world);
+    }
+    // A change of image that the spec declared first looks complete in the status.
+    let voters = world.observed.voters.known();
+    let is_pending = voters.is_some_and(|voters| !run.target.is_image(voters.image.as_deref()));
+    if is_completed(run, cluster) && !is_pending {
+        return snapshot(world).filter(|_| run.took_over);
+    }
+    let declared = asks_for_target(run, cluster);
+    if (!declared || is_pending && world.history.published.is_none())
+        && run.order == Order::ReverseOrdinal
+        && let Some(decision) = lead_first(world)
+    {
+        return Some(decision);
+    }
+    if let Some(decision) = snapshot(world) {
+        return Some(decision);
+    }
+    if !declared {
+        if let Some(decision) = statefulset_step::hold(world) {
+            return Some(decision);
+        }
+        return Some(Decision::Act(Action::Declare {
+            version: run.target.version.clone(),
+            image: run.target.image.clone(),
+        }));
+    }
+    // Whoever looks at the resource learns of each run before it changes a pod.
+    if world.history.published.is_none() {
+        return published_progress::publish(world, cluster);
+    }
+    None
+}
+
+/// The snapshot that is wanted, before anything is disturbed (S14).
+pub(crate) fn snapshot(world: &World<'_>) -> Option<Decision> {
+    let run = world.run;
+    let file = run.snapshot_wanted.as_ref();
+    let file = file.filter(|_| run.snapshot.is_none())?;
+    let leader = gates::settled_leader(world.observed, world.history, world.now);
+    Some(match leader {
+        Ok(leader) => Decision::Act(Action::TakeSnapshot {
+            node: leader.pod.pod.clone(),
+            file: file.clone(),
+        }),
+        Err(blocker) => Decision::wait(blocker),
+    })
+}
+
+/// Whether a pod has the image that the run brings, whatever the template asks for. A leader
+/// that has keeps its place: it is not replaced again, and past a one-way door nobody who is
+/// old could take over.
+pub(crate) fn runs_the_target(run: &RunRecord, pod: &Pod) -> bool {
+    run.target.is_image(pod.image.as_deref())
+}
+
+/// Leadership must sit on ordinal 0 while all nodes are old; each attempt is a
+/// step-down that cannot be aimed.
+fn lead_first(world: &World<'_>) -> Option<Decision> {
+    let voters = match &world.observed.voters {
+        Fact::Known(voters) => voters,
+        Fact::Unknown(why) => return Some(Decision::unseen("the voters", why)),
+    };
+    if voters.replicas == 1 || world.run.target.is_image(voters.image.as_deref()) {
+        return None;
+    }
+    if let Some(pending) = world.history.pending_step_down() {
+        return Some(Decision::wait(Blocker::SteppingDown {
+            node: pending.node.name.clone(),
+        }));
+    }
+    let leader = match leadership::leader(world.observed) {
+        Ok(leader) => leader,
+        Err(blocker) => return Some(Decision::wait(blocker)),
+    };
+    if leader.pod.ordinal == 0 || runs_the_target(world.run, leader.pod) {
+        return None;
+    }
+    let asked = world.history.step_downs.iter();
+    let in_vain = asked.filter(|asked| asked.node == leader.pod.pod).count();
+    let is_in_vain = in_vain >= TRIES_TO_STEP_DOWN;
+    if is_in_vain {
+        let still = heirs::still_leads(world, &leader.pod.pod, in_vain);
+        if still.reason == HaltReason::StepDownIgnored {
+            return Some(Decision::Halt(still));
+        }
+    }
+    let tries = world.history.step_downs.len();
+    if is_in_vain || tries >= TRIES_TO_LEAD_FIRST {
+        return Some(Decision::Halt(Halt::new(
+            HaltReason::LeaderNotFirst,
+            format!(
+                "{} is the leader instead of ordinal 0 after {tries} step-downs: OpenBao cannot \
+                 transfer leadership to a specific server",
+                leader.pod.pod.name
+            ),
+        )));
+    }
+    let blockers = disturbing(world, voters, Pool::Voters);
+    Some(if blockers.is_empty() {
+        let step_down = heirs::step_down(world, voters, leader.pod);
+        in_step(world, step_down, None)
+    } else {
+        Decision::Wait { blockers }
+    })
+}

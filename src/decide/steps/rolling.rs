@@ -1,0 +1,146 @@
+//! The next step of a rolling upgrade.
+
+use crate::model::{
+    action::Action,
+    cluster::Cluster,
+    fact::Fact,
+    halt::{Halt, HaltReason},
+    intent::DriverChange,
+    names::Pool,
+    record::RunRecord,
+};
+
+use super::{
+    changed_record, hung_step_down, preparing::prepare, statefulset_step, stranded, template,
+};
+use crate::decide::{
+    Decision,
+    at_rest::{complete, is_at_rest, unheld},
+    blue_green, cr_only, hand_over, one_way_door,
+    operation_lock::{is_only_locked, own, quiet},
+    pinned_target::target_changed,
+    published_progress::{publish, publish_meanwhile},
+    timeouts,
+    world::World,
+};
+
+/// Decides. Every rule is asked in the same order in every pass, from what is
+/// seen now: nothing remembers which step it was at.
+#[must_use]
+pub fn decide(world: &World<'_>) -> Decision {
+    timeouts::bounded(next(world), world)
+}
+
+fn next(world: &World<'_>) -> Decision {
+    let cluster = match &world.observed.cluster {
+        Fact::Known(cluster) => cluster,
+        Fact::Unknown(why) => return Decision::unseen("the cluster resource", why),
+    };
+    let follows = world.run.follows_template();
+    let is_another = cluster.deleting || cluster.uid != world.run.target.cluster_uid;
+    if is_another && !follows {
+        return Decision::Halt(Halt::new(
+            HaltReason::ClusterGone,
+            "the OpenBaoCluster is being deleted, or was replaced by another with the same name",
+        ));
+    }
+    let first = if follows {
+        template::before_the_pods(world, cluster)
+    } else {
+        take_over(world, cluster)
+    };
+    if let Some(decision) = first {
+        return decision;
+    }
+    if let Some(decision) = learned(world) {
+        return decision;
+    }
+    if let Some(halt) = one_way_door::halt(world) {
+        return Decision::Halt(halt);
+    }
+    if let Some(wait) = one_way_door::unknown(world) {
+        return wait;
+    }
+    if let Some(decision) = hung_step_down::next(world) {
+        return decision;
+    }
+    if let Some(run) = &world.run.blue_green {
+        return blue_green::next(world, cluster, run);
+    }
+    if !follows && let Some(decision) = prepare(world, cluster) {
+        return decision;
+    }
+    if world.driver_change == DriverChange::ToOperator {
+        return hand_over::next(world, cluster);
+    }
+    if let Some(decision) = stranded::next(world) {
+        return decision;
+    }
+    for kind in [Pool::ReadReplicas, Pool::Voters] {
+        match statefulset_step::next(world, kind) {
+            statefulset_step::Next::Done => {}
+            statefulset_step::Next::Decided(decision) => {
+                return publish_meanwhile(world, cluster, decision);
+            }
+        }
+    }
+    if follows {
+        return template::after_the_pods();
+    }
+    publish(world, cluster).unwrap_or_else(|| finish(world, cluster))
+}
+
+/// What makes the cluster this run's: the operator keeps off, and wants what the run does.
+fn take_over(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+    let changed = || target_changed(world, cluster).map(Decision::Halt);
+    // Nothing is written for what has changed while a person was asked.
+    let is_new = !world.history.begun
+        && cluster.run == Fact::Known(None)
+        && !is_only_locked(world.run, cluster);
+    cr_only::next(world, cluster)
+        .or_else(|| is_new.then(changed).flatten())
+        .or_else(|| changed_record::decided_by(world, cluster))
+        .or_else(|| own(world, cluster))
+        .or_else(changed)
+        .or_else(|| quiet(world, cluster))
+}
+
+/// Facts that no later run could observe go into the record as soon as they are
+/// seen.
+fn learned(world: &World<'_>) -> Option<Decision> {
+    let run = world.run;
+    let stored = world.observed.cluster.known()?.run.known()?.as_ref();
+    if stored.is_some_and(|stored| stored.target.admitted_image != run.target.admitted_image) {
+        return Some(Decision::Act(Action::Record {
+            record: Box::new(run.clone()),
+        }));
+    }
+    let newest = one_way_door::newest_leading(run, world.observed)?;
+    if run
+        .newest_active
+        .as_ref()
+        .is_none_or(|known| known < newest)
+    {
+        return Some(Decision::Act(Action::Record {
+            record: Box::new(RunRecord {
+                newest_active: Some(newest.clone()),
+                ..run.clone()
+            }),
+        }));
+    }
+    None
+}
+
+/// Every pod was verified in this one observation (S8): strategy, status,
+/// ownership.
+fn finish(world: &World<'_>, cluster: &Cluster) -> Decision {
+    for kind in [Pool::ReadReplicas, Pool::Voters] {
+        if let Some(decision) = unheld(world, kind) {
+            return decision;
+        }
+    }
+    if is_at_rest(world, cluster) {
+        return Decision::Act(Action::Relinquish);
+    }
+    complete(world)
+}

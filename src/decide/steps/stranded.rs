@@ -1,0 +1,89 @@
+//! Ends the outage in which no voter can lead after an irreversible upgrade.
+//!
+//! A server of the new version became leader, and its pod was then recreated on the old version
+//! because it is below the partition. The old servers win elections but fail to become active
+//! (`docs/facts/openbao.md` O1). One server of the new version restores service.
+
+use std::time::Duration;
+
+use crate::model::{
+    action::Action,
+    intent::DriverChange,
+    names::Pool,
+    record::RunRecord,
+    waiver::Waiver,
+    workload::{Pod, Workload},
+};
+
+use super::next_pod;
+use crate::decide::{Decision, one_way_door, world::World};
+
+/// How long the cluster must have had no leader. The slowest measured election took 18.9 s (O30).
+const LEADERLESS_FOR: Duration = Duration::from_secs(20);
+
+/// The minimum time between two searches of the logs.
+const LOG_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Whether the decision depends on the servers' logs, and they were not searched recently.
+pub(crate) fn needs_logs(world: &World<'_>) -> bool {
+    let seen = &world.history.stranded;
+    let is_due = |at| world.now.saturating_sub(at) >= LOG_INTERVAL;
+    !seen.confirmed && seen.logs_read_at.is_none_or(is_due) && candidate(world).is_some()
+}
+
+/// The next action towards one voter of the new version. With `None`, the run waits for a leader
+/// and then halts with the manual fix.
+pub(crate) fn next(world: &World<'_>) -> Option<Decision> {
+    let (pod, set) = candidate(world).filter(|_| world.history.stranded.confirmed)?;
+    let run = world.run;
+    if one_way_door::is_ahead(run, world.observed) {
+        // Later runs must refuse a rollback, although baoctl never saw the new version lead.
+        let record = Box::new(RunRecord {
+            newest_active: Some(run.target.version.clone()),
+            ..run.clone()
+        });
+        return Some(Decision::Act(Action::Record { record }));
+    }
+    let old: Vec<&Pod> = set.pods.iter().collect();
+    let release = next_pod::release(world, set, Pool::Voters, pod, &old);
+    matches!(release, Decision::Act(_)).then_some(release)
+}
+
+/// Explains the release of a pod while there is no leader.
+pub(crate) fn warning(world: &World<'_>, decision: &Decision) -> Option<String> {
+    let Decision::Act(Action::Release { pod, .. }) = decision else {
+        return None;
+    };
+    let (from, to) = (&world.run.from, &world.run.target.version);
+    (next(world).as_ref() == Some(decision)).then(|| {
+        format!(
+            "the cluster has no leader: the server logs show that {to} has led, and all voters \
+             run {from}, which can no longer lead; upgrading {pod} to restore service"
+        )
+    })
+}
+
+/// The pod to upgrade if the logs confirm the cause.
+fn candidate<'w>(world: &World<'w>) -> Option<(&'w Pod, &'w Workload)> {
+    let (run, history) = (world.run, world.history);
+    let since = history.stranded.leaderless_since?;
+    let is_allowed = run.waivers.contains(&Waiver::AcceptOneWay)
+        && !run.until_no_return
+        && !run.cr_only
+        && world.driver_change != DriverChange::ToOperator
+        && (run.snapshot_wanted.is_none() || run.snapshot.is_some());
+    if !is_allowed || world.now.saturating_sub(since) < LEADERLESS_FOR {
+        return None;
+    }
+    let pod = one_way_door::stranded(run, world.observed)?;
+    let set = world.observed.voters.known()?;
+    // A server that does not respond may be the leader, and a released pod is about to stop.
+    let is_idle = |pod: &Pod| {
+        let node = world.observed.node(&pod.pod.name);
+        node.is_some_and(|node| node.leader.known().is_some())
+            && !pod.terminating
+            && !history.released.contains_key(&pod.pod.uid)
+    };
+    let is_due = set.is_observed() && pod.revision != set.update_revision;
+    (is_due && !next_pod::is_past(set, pod) && set.pods.iter().all(is_idle)).then_some((pod, set))
+}

@@ -1,0 +1,175 @@
+//! A run that brings the pods to a template that no operator writes: what comes before the
+//! pods, and after them. Nobody has to be kept from them, and nothing to be declared.
+
+use crate::model::{
+    action::Action,
+    blocker::Blocker,
+    cluster::Cluster,
+    fact::Fact,
+    halt::{Halt, HaltReason},
+    names::Pool,
+    record::{RunRecord, TemplateImage},
+    waiver::Waiver,
+    workload::{UpdateStrategy, Workload},
+};
+
+use super::{changed_record, preparing};
+use crate::decide::{
+    Decision, gates,
+    operation_lock::{record_removed, stored_run},
+    world::World,
+};
+
+/// The record, and a template that is still the one that was pinned (S9). `None` once the
+/// pods are next.
+pub(crate) fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+    let run = world.run;
+    // Some upgrades of the chart need another StatefulSet over the same pods: it is deleted
+    // without them, and made anew.
+    if cluster.deleting {
+        return Some(Decision::unseen("the StatefulSet", "it is being deleted"));
+    }
+    if cluster.uid != run.target.cluster_uid {
+        let name = &cluster.reference.name;
+        let what = format!("StatefulSet {name} was deleted and recreated during the run");
+        return Some(Decision::Halt(Halt::new(HaltReason::TargetChanged, what)));
+    }
+    let stored = match stored_run(run, cluster) {
+        Ok(stored) => stored,
+        Err(halt) => return Some(Decision::Halt(halt)),
+    };
+    let voters = match &world.observed.voters {
+        Fact::Known(voters) => voters,
+        Fact::Unknown(why) => return Some(Decision::unseen("the StatefulSet", why)),
+    };
+    if world.history.begun && stored.is_none() {
+        // It is removed last, once each pod was verified.
+        return Some(if is_rolled(world, voters) {
+            Decision::Done
+        } else {
+            Decision::Halt(record_removed())
+        });
+    }
+    if let Some(decision) = changed_record::decided_by(world, cluster) {
+        return Some(decision);
+    }
+    if let Some(what) = moved(world, voters) {
+        return Some(Decision::Halt(Halt::new(HaltReason::TargetChanged, what)));
+    }
+    if let Some(halt) = replaces_by_itself(run, voters) {
+        return Some(Decision::Halt(halt));
+    }
+    if !world.history.begun && (stored != Some(run) || cluster.pause_requested.is_some()) {
+        return Some(Decision::Act(Action::Begin {
+            record: Box::new(run.clone()),
+        }));
+    }
+    if let Some(decision) = image_set(world, voters) {
+        return Some(decision);
+    }
+    match &world.observed.active_jobs {
+        Fact::Unknown(why) => return Some(Decision::unseen("the snapshot Jobs", why)),
+        // It holds back every step-down for as long as it lasts (`docs/facts/openbao.md` O10).
+        Fact::Known(jobs) if !jobs.is_empty() => {
+            return Some(Decision::wait(Blocker::JobsRunning { jobs: jobs.clone() }));
+        }
+        Fact::Known(_) => {}
+    }
+    preparing::snapshot(world)
+}
+
+/// What follows the write of the image, where the run makes it itself: its new revision is
+/// pinned, and then whoever writes the template gets it back. In this order, since the mark
+/// that goes last may be all that shows whose the image is.
+fn image_set(world: &World<'_>, voters: &Workload) -> Option<Decision> {
+    let run = world.run;
+    // Whose the image is may show by its revision alone.
+    let is_pending = run.template_image == Some(TemplateImage::Pending);
+    if is_pending && voters.is_managed_by_baoctl && !voters.is_observed() {
+        return Some(Decision::wait(Blocker::NotObserved { pool: Pool::Voters }));
+    }
+    if !has_set_its_image(run, voters) {
+        // Whoever only follows the template may lack the right to write it.
+        let owns = voters.is_managed_by_baoctl && run.template_image.is_some();
+        return owns.then_some(Decision::Act(Action::DisownTemplate));
+    }
+    if !voters.is_observed() {
+        return Some(Decision::wait(Blocker::NotObserved { pool: Pool::Voters }));
+    }
+    let mut record = run.clone();
+    record.template_image = Some(TemplateImage::Written);
+    record.target.revision = Some(voters.update_revision.clone());
+    let stored = voters.image.clone();
+    record.target.admitted_image = stored.filter(|stored| *stored != run.target.image);
+    Some(Decision::Act(Action::Record {
+        record: Box::new(record),
+    }))
+}
+
+/// The run's own image stands in the template, and the revision that came of it is not
+/// pinned yet. Admission may have stored it otherwise than it was asked for, and the answer
+/// that said so may be lost: then baoctl's entry among the managers shows whose it is.
+pub(crate) fn has_set_its_image(run: &RunRecord, voters: &Workload) -> bool {
+    let has_moved = || run.target.revision.as_ref() != Some(&voters.update_revision);
+    run.template_image == Some(TemplateImage::Pending)
+        && (run.target.is_image(voters.image.as_deref())
+            || voters.is_managed_by_baoctl && has_moved())
+}
+
+/// Why no pod is let go here: under any strategy but `OnDelete` Kubernetes replaces them by
+/// itself, the leader like any other, as soon as the pod before is Ready.
+fn replaces_by_itself(run: &RunRecord, voters: &Workload) -> Option<Halt> {
+    let waiver = Waiver::IgnoreCheck("chart.strategy".to_owned());
+    let sets_image = run.template_image == Some(TemplateImage::Pending);
+    if voters.strategy == UpdateStrategy::OnDelete || !sets_image && run.waivers.contains(&waiver) {
+        return None;
+    }
+    let what = format!(
+        "the update strategy of StatefulSet {} is now {} instead of OnDelete, so Kubernetes \
+         replaces its pods automatically",
+        voters.name, voters.strategy
+    );
+    Some(Halt::new(HaltReason::WorkloadChanged, what))
+}
+
+/// Every pod was verified in this one observation (S8).
+pub(crate) const fn after_the_pods() -> Decision {
+    Decision::Act(Action::RemoveRecord)
+}
+
+/// What has become of the template since the run was begun or resumed.
+fn moved(world: &World<'_>, voters: &Workload) -> Option<String> {
+    let target = &world.run.target;
+    if voters.replicas != target.replicas {
+        return Some(format!(
+            "StatefulSet {} has {} replicas, but had {} when the run started",
+            voters.name, voters.replicas, target.replicas
+        ));
+    }
+    // Its revision has no name before the controller has seen it.
+    let is_same = !voters.is_observed()
+        || target.revision.as_ref() == Some(&voters.update_revision)
+        || has_set_its_image(world.run, voters);
+    let is_pending = world.run.template_image == Some(TemplateImage::Pending);
+    if is_same && (is_pending || target.is_image(voters.image.as_deref())) {
+        return None;
+    }
+    let who = voters
+        .template_by
+        .as_deref()
+        .unwrap_or("another user or controller");
+    let what = format!(
+        "{who} changed the pod template of StatefulSet {} during the run",
+        voters.name
+    );
+    Some(match &voters.image {
+        Some(image) if target.is_image(Some(image)) => what,
+        Some(image) => format!("{what}: the image is now {image}"),
+        None => format!("{what}: the template no longer specifies an image"),
+    })
+}
+
+fn is_rolled(world: &World<'_>, voters: &Workload) -> bool {
+    let new = |pod: &&_| gates::is_new(pod, voters, world.run);
+    voters.pods.iter().filter(new).count() == voters.replicas as usize
+}

@@ -1,0 +1,267 @@
+//! How long each wait may last, and the halt it becomes.
+
+use std::time::Duration;
+
+use crate::model::{
+    blocker::Blocker,
+    halt::{Halt, HaltReason},
+    names::PodName,
+    workload::{Disruption, Pod, Workload},
+};
+
+use super::{limits::START_TIMEOUT, merge_blockers::joined};
+use crate::decide::{
+    Decision, blocked_eviction, catch_up_progress::CatchUp, gates, heirs, leaderless, pod_failure,
+    pod_state, unseal, world::World,
+};
+
+const SECOND: Duration = Duration::from_secs(1);
+const MINUTE: Duration = Duration::from_secs(60);
+
+/// Turns a wait that has lasted too long into a halt. Every deadline belongs to
+/// one wait, none to the run: the third pod has as much time as the first
+/// (strimzi#3710 is what happens otherwise).
+#[must_use]
+pub fn bounded(mut decision: Decision, world: &World<'_>) -> Decision {
+    let Decision::Wait { blockers } = &mut decision else {
+        return decision;
+    };
+    *blockers = joined(std::mem::take(blockers), world);
+    blockers.sort();
+    blockers.dedup();
+    blockers
+        .iter()
+        .find_map(|blocker| overdue(blocker, world))
+        .map_or(decision, Decision::Halt)
+}
+
+/// How long until the first of these waits becomes a halt.
+#[must_use]
+pub fn left(blockers: &[Blocker], world: &World<'_>) -> Option<Duration> {
+    blockers
+        .iter()
+        .map(|blocker| {
+            let (timeout, _) = timeout(blocker, world);
+            timeout.saturating_sub(waited(blocker, world))
+        })
+        .min()
+}
+
+/// How long a wait has lasted, from its own beginning.
+fn waited(blocker: &Blocker, world: &World<'_>) -> Duration {
+    let since = match blocker {
+        Blocker::SteppingDown { .. } => world.history.pending_step_down().map(|pending| pending.at),
+        // A pull that fails after a long start has only just failed.
+        Blocker::PodNotReady { pod, .. } => world
+            .pod(pod)
+            .and_then(|pod| world.history.broken.since(pod)),
+        // One that comes closer is not pod_failure, however long it takes (vault#11983).
+        Blocker::NotCaughtUp { pod, .. } => {
+            let closer = world
+                .pod(pod)
+                .and_then(|pod| world.history.catch_up(&pod.pod))
+                .map(CatchUp::closer_at);
+            let waited = world.history.waited(blocker, world.now);
+            closer.map(|closer| closer.max(world.now.saturating_sub(waited)))
+        }
+        _ => None,
+    };
+    since.map_or_else(
+        || world.history.waited(blocker, world.now),
+        |since| world.now.saturating_sub(since),
+    )
+}
+
+fn overdue(blocker: &Blocker, world: &World<'_>) -> Option<Halt> {
+    let waited = waited(blocker, world);
+    let pod = blocker.pod().and_then(|name| world.pod(name));
+    let (timeout, reason) = timeout(blocker, world);
+    if waited < timeout {
+        return None;
+    }
+    let mut halt = Halt::new(
+        reason,
+        match pod.and_then(pod_state::detail) {
+            Some(detail) if matches!(blocker, Blocker::PodNotReady { .. }) => {
+                format!(
+                    "{} is not Ready: {detail}; waited {} s",
+                    name(blocker),
+                    waited.as_secs()
+                )
+            }
+            _ if timeout.is_zero() => blocker.to_string(),
+            // By this process: whoever waited before it may have seen the same.
+            _ => format!("{blocker}; waited {} s", waited.as_secs()),
+        },
+    );
+    halt.pod = heirs::suspect(reason, world)
+        .or_else(|| blocker.pod())
+        .cloned();
+    Some(match blocker {
+        Blocker::NoLeader => leaderless::explain(halt, world),
+        Blocker::BudgetExhausted => match &world.observed.budget {
+            Some(budget) => halt.evidence(budget.to_string()),
+            None => halt,
+        },
+        Blocker::CannotLead { pod } => {
+            let others = heirs::that_could_not(world.observed);
+            let others: Vec<&str> = others
+                .filter(|other| *other != pod)
+                .map(PodName::as_str)
+                .collect();
+            if !others.is_empty() {
+                halt.message = format!(
+                    "{}; the same applies to {}",
+                    halt.message,
+                    others.join(", ")
+                );
+            }
+            halt
+        }
+        _ => halt,
+    })
+}
+
+fn name(blocker: &Blocker) -> &str {
+    blocker.pod().map_or("", PodName::as_str)
+}
+
+fn workload_of<'w>(pod: &Pod, world: &World<'w>) -> Option<&'w Workload> {
+    let mut workloads = world.observed.workloads();
+    workloads.find(|workload| workload.pods.iter().any(|other| other.pod == pod.pod))
+}
+
+fn is_new(pod: &Pod, world: &World<'_>) -> bool {
+    workload_of(pod, world).is_some_and(|workload| gates::is_new(pod, workload, world.run))
+}
+
+/// How long a pod may take to end, as its template has it: an hour is as good as for ever.
+fn grace(pod: &Pod, world: &World<'_>) -> Duration {
+    let seconds = workload_of(pod, world).map_or(0, |workload| workload.grace_seconds);
+    Duration::from_secs(seconds.clamp(0, 3600).unsigned_abs())
+}
+
+fn is_on_a_lost_node(pod: &Pod) -> bool {
+    pod.disruption.as_ref().is_some_and(Disruption::is_by_taint)
+}
+
+/// The timeout for one wait, and what it becomes when it is used up.
+fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
+    let pod = blocker.pod().and_then(|name| world.pod(name));
+    let start = |old| {
+        if pod.is_some_and(|pod| is_new(pod, world)) {
+            world.start_timeout
+        } else {
+            old
+        }
+    };
+    match blocker {
+        Blocker::Unseen { .. } | Blocker::NotObserved { .. } | Blocker::NotAsked { .. } => {
+            (2 * MINUTE, HaltReason::Unobservable)
+        }
+        Blocker::OperatorNotPaused | Blocker::NotStill { .. } => {
+            (5 * MINUTE, HaltReason::WaitedTooLong)
+        }
+        // The operator's executor gives up after 10 min
+        // (`docs/facts/operator.md` P29).
+        Blocker::JobsRunning { .. } => (12 * MINUTE, HaltReason::WaitedTooLong),
+        // The slowest election measured took 18.9 s (`docs/facts/openbao.md`
+        // O30).
+        Blocker::NoLeader | Blocker::TwoLeaders { .. } | Blocker::LeaderDisputed { .. } => {
+            (2 * MINUTE, HaltReason::NoLeader)
+        }
+        Blocker::LeaderUnsettled { .. } => (5 * MINUTE, HaltReason::NoLeader),
+        // The leader first finishes the requests that run there; a snapshot
+        // download has no cap (O10). This applies if `hung_step_down` cannot
+        // evict the leader.
+        Blocker::SteppingDown { .. } => (30 * MINUTE, HaltReason::StepDownFailed),
+        Blocker::PodMissing { why: None, .. } => (5 * MINUTE, HaltReason::NotReplaced),
+        // A webhook that does not answer is back within minutes; a quota or a
+        // policy stays what it is.
+        Blocker::PodMissing { why: Some(why), .. } if why.contains("failed calling webhook") => {
+            (5 * MINUTE, HaltReason::PodRefused)
+        }
+        Blocker::PodMissing { why: Some(_), .. } => (MINUTE, HaltReason::PodRefused),
+        Blocker::NotAvailable { needed_ms, .. } => (
+            Duration::from_millis(*needed_ms) + 2 * MINUTE,
+            HaltReason::WaitedTooLong,
+        ),
+        Blocker::AwaitingReplacement { .. } => (2 * MINUTE, HaltReason::NotReplaced),
+        Blocker::PodTerminating { .. } if pod.is_some_and(is_on_a_lost_node) => {
+            (MINUTE, HaltReason::NodeLost)
+        }
+        // 30 s of grace by default; a paused node needs up to 10 s of it.
+        Blocker::PodTerminating { .. } => (
+            (3 * MINUTE).max(pod.map_or(Duration::ZERO, |pod| grace(pod, world)) + MINUTE),
+            HaltReason::StuckTerminating,
+        ),
+        Blocker::PodNotReady { .. } => match pod.and_then(pod_failure::class) {
+            Some(class) => (class.timeout(), class.reason()),
+            None => (start(START_TIMEOUT), HaltReason::PodNotReady),
+        },
+        Blocker::NodeSilent { .. } => (start(5 * MINUTE), HaltReason::PodNotReady),
+        Blocker::NodeSealed {
+            unseal: Some(_), ..
+        } => (unseal::TIMEOUT.max(world.start_timeout), HaltReason::Sealed),
+        Blocker::NodeSealed { .. } => (90 * SECOND, HaltReason::Sealed),
+        // With `retry_join`, an empty server joins within seconds.
+        Blocker::NodeEmpty { .. } => (90 * SECOND, HaltReason::NotInitialized),
+        Blocker::WrongNodeId { .. } => (Duration::ZERO, HaltReason::NodeIdChanged),
+        // The server labels its pod as it starts, and retries a failed attempt.
+        Blocker::NotSelected { .. } => (30 * SECOND, HaltReason::ServiceMismatch),
+        Blocker::LeaderUnreached { .. } => (2 * MINUTE, HaltReason::ServiceMismatch),
+        Blocker::WrongVersion { .. } | Blocker::WrongRevision { .. } => {
+            (10 * SECOND, HaltReason::UnexpectedRevision)
+        }
+        Blocker::WrongCluster { .. } => (10 * SECOND, HaltReason::ForeignNode),
+        // Autopilot removes dead servers by itself, where it may; a pod that is
+        // restarting is back within minutes.
+        Blocker::VotersAreNoPods { .. } => (MINUTE, HaltReason::VotersAreNoPods),
+        // Every voter is up, so waiting adds none.
+        Blocker::NoQuorumMargin { alive, voters, .. }
+            if alive == voters && world.run.blue_green.is_none() =>
+        {
+            (Duration::ZERO, HaltReason::NoQuorumMargin)
+        }
+        Blocker::NoQuorumMargin { .. } => (5 * MINUTE, HaltReason::NoQuorumMargin),
+        // One that lost its volume gets its vote back once it is in step.
+        Blocker::NotVoter { .. } => (start(10 * MINUTE), HaltReason::NotVoter),
+        Blocker::NotCaughtUp { .. } => (start(10 * MINUTE), HaltReason::NotCaughtUp),
+        Blocker::NeedsWrite => (
+            world.start_timeout.max(10 * MINUTE),
+            HaltReason::NotCaughtUp,
+        ),
+        // It joins before it is unsealed, or never (O25, O26).
+        Blocker::NotMember { .. } => (MINUTE, HaltReason::NotMember),
+        // Six of autopilot's rounds.
+        Blocker::VotePending { vote: true, .. } => (MINUTE, HaltReason::NotVoter),
+        Blocker::VotePending { vote: false, .. } => (MINUTE, HaltReason::WaitedTooLong),
+        // As long as was asked for, and then it is over.
+        Blocker::Syncing { needed_ms, .. } | Blocker::Soaking { needed_ms, .. } => (
+            Duration::from_millis(*needed_ms) + 10 * MINUTE,
+            HaltReason::WaitedTooLong,
+        ),
+        // Its Job ends with its deadline, unless nobody acts on that.
+        Blocker::HookRunning { limit_ms, .. } => (
+            Duration::from_millis(*limit_ms) + 2 * MINUTE,
+            HaltReason::HookFailed,
+        ),
+        Blocker::Verifying { limit_ms, .. } => {
+            (Duration::from_millis(*limit_ms), HaltReason::VerifyFailed)
+        }
+        Blocker::HookGoing { .. } => (3 * MINUTE, HaltReason::WaitedTooLong),
+        Blocker::VolumesGoing { .. } => (5 * MINUTE, HaltReason::VolumesLeft),
+        // The controller updates claims at once or never; they are read every 10 s.
+        Blocker::VolumesOwned { .. } => (30 * SECOND, HaltReason::VolumesOwned),
+        // Measured: 0.3 to 0.5 s (`docs/facts/kubernetes.md` K26).
+        Blocker::EndpointsLag { .. } => (2 * MINUTE, HaltReason::WaitedTooLong),
+        // Its setup takes moments, and is not tried again.
+        Blocker::CannotLead { .. } => (15 * SECOND, HaltReason::CannotLead),
+        _ if blocked_eviction::is_permanent(blocker, world) => {
+            (Duration::ZERO, HaltReason::EvictionBlocked)
+        }
+        Blocker::BudgetExhausted
+        | Blocker::BudgetStatus { .. }
+        | Blocker::EvictionRefused { .. } => (10 * MINUTE, HaltReason::WaitedTooLong),
+    }
+}

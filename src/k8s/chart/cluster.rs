@@ -1,0 +1,262 @@
+//! A cluster of the plain Helm chart: recognised by its StatefulSet, and read into the
+//! model as if it had a resource.
+
+use std::rc::Rc;
+
+use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Container};
+use kube::ResourceExt;
+use serde_json::json;
+
+use super::lease_record::Notes;
+use crate::{
+    k8s::{
+        adapter::Kube,
+        client::fields::LONGEST,
+        operator::cluster,
+        workload::statefulsets::{image, server},
+    },
+    model::{
+        chart::{Chart, TemplateOwner},
+        cluster::Cluster,
+        image::tag,
+        names::{ClusterRef, Pool},
+        sanitize::sanitized,
+        workload::Pod,
+    },
+    ports::{Clock, Freshness, PortError},
+};
+
+impl<C: Clock + 'static> Kube<C> {
+    /// The cluster by the StatefulSet of its name; `None` where there is none of the
+    /// chart's.
+    pub(crate) async fn chart_cluster(
+        &self,
+        freshness: Freshness,
+    ) -> Result<Option<Cluster>, PortError> {
+        let name = &self.reference.name;
+        let Some(set) = self.statefulset(name, Pool::Voters, freshness).await? else {
+            return Ok(None);
+        };
+        let Some(chart) = chart(&set) else {
+            return Ok(None);
+        };
+        let pods = match self.chart.get() {
+            Some(_) => self.pods(freshness).await?,
+            None => self.list("pods", &chart.selector).await?.0,
+        };
+        let workload = self.workloads.of(Rc::clone(&set), pods)?;
+        let notes = self.notes(freshness).await?;
+        cluster_of(&set, chart, &self.reference, (&workload.pods, &notes)).map(Some)
+    }
+}
+
+/// The cluster behind a StatefulSet of the chart's.
+///
+/// Its version is the one that its template asks for. What runs is told by the pods:
+/// under `OnDelete` nobody replaces them. `notes` are those of the lease.
+fn cluster_of(
+    set: &StatefulSet,
+    chart: Chart,
+    reference: &ClusterRef,
+    (pods, notes): (&[Pod], &Notes),
+) -> Result<Cluster, PortError> {
+    let wanted = image(set);
+    let version = |image: Option<&String>| image.and_then(|image| tag(image).map(str::to_owned));
+    let old = pods.iter().find(|pod| pod.image != wanted);
+    let running = old.or(pods.first()).and_then(|pod| pod.image.as_ref());
+    let plain_template = server(set).is_some_and(is_plain);
+    let mixed_tls = pods.iter().any(|pod| pod.plain_http != plain_template);
+    let spec = set.spec.as_ref();
+    let object = json!({
+        "metadata": {
+            "namespace": reference.namespace, "name": reference.name,
+            "uid": set.uid(), "resourceVersion": set.resource_version(),
+            "generation": set.metadata.generation, "annotations": notes,
+        },
+        "spec": {
+            "version": version(wanted.as_ref()).unwrap_or_else(|| "unknown".to_owned()),
+            "image": wanted,
+            "replicas": spec.and_then(|spec| spec.replicas).unwrap_or(1),
+            "tls": { "enabled": !plain_template && !mixed_tls },
+        },
+        "status": { "currentVersion": version(running) },
+    });
+    let object =
+        serde_json::from_value(object).map_err(|error| PortError::Other(error.to_string()))?;
+    Ok(Cluster {
+        chart: Some(Chart { mixed_tls, ..chart }),
+        ..cluster::parse(&object)?
+    })
+}
+
+/// What there is of the chart; `None` where the StatefulSet is not its
+/// (`docs/facts/chart.md` H3).
+pub(crate) fn chart(set: &StatefulSet) -> Option<Chart> {
+    let spec = set.spec.as_ref()?;
+    let labels = spec.selector.match_labels.as_ref()?;
+    let is_server = labels.get("component").is_some_and(|part| part == "server");
+    server(set)?;
+    if !is_server || !set.owner_references().is_empty() {
+        return None;
+    }
+    let selector: Vec<String> = labels
+        .iter()
+        .map(|(key, value)| format!("{key}={value}"))
+        .collect();
+    Some(Chart {
+        selector: sanitized(&selector.join(","), LONGEST),
+        headless_service: sanitized(spec.service_name.as_deref()?, LONGEST),
+        owner: owner(set),
+        mixed_tls: false,
+    })
+}
+
+/// Without TLS the chart names the port `http`, and gives its own commands an address
+/// that begins so (`docs/facts/chart.md` H6).
+pub(crate) fn is_plain(server: &Container) -> bool {
+    let mut ports = server.ports.iter().flatten();
+    let mut variables = server.env.iter().flatten();
+    ports.any(|port| port.name.as_deref() == Some("http"))
+        || variables.any(|one| {
+            let value = one.value.as_deref();
+            one.name == "BAO_ADDR" && value.is_some_and(|value| value.starts_with("http://"))
+        })
+}
+
+/// Whoever would write the template again.
+fn owner(set: &StatefulSet) -> Option<TemplateOwner> {
+    type Called = fn(String) -> TemplateOwner;
+    // What Argo CD writes there is no name.
+    let argo_cd = |_| TemplateOwner::ArgoCd;
+    let marks: [(&str, Called); 5] = [
+        ("argocd.argoproj.io/tracking-id", argo_cd),
+        ("argocd.argoproj.io/instance", argo_cd),
+        (
+            "kustomize.toolkit.fluxcd.io/name",
+            TemplateOwner::FluxKustomization,
+        ),
+        (
+            "helm.toolkit.fluxcd.io/name",
+            TemplateOwner::FluxHelmRelease,
+        ),
+        ("meta.helm.sh/release-name", TemplateOwner::HelmRelease),
+    ];
+    let marked = marks.iter().find_map(|(mark, who)| {
+        let value = set.annotations().get(*mark).or(set.labels().get(*mark))?;
+        Some(who(sanitized(value, LONGEST)))
+    });
+    match marked {
+        None | Some(TemplateOwner::HelmRelease(_)) if is_synced(set) => Some(TemplateOwner::ArgoCd),
+        marked => marked,
+    }
+}
+
+/// The image of the server's container among the fields that somebody manages.
+const IMAGE: &str = r#"/f:spec/f:template/f:spec/f:containers/k:{"name":"openbao"}/f:image"#;
+
+/// Argo CD writes the image: before 3.0 it marks nothing by default, for it tracks by a label that
+/// the chart sets anyway (`docs/facts/chart.md` H13).
+fn is_synced(set: &StatefulSet) -> bool {
+    let mut managers = set.managed_fields().iter();
+    managers.any(|entry| {
+        let manager = entry.manager.as_deref();
+        let fields = entry.fields_v1.as_ref();
+        manager.is_some_and(|name| name.starts_with("argocd"))
+            && fields.is_some_and(|fields| fields.0.pointer(IMAGE).is_some())
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::Value;
+
+    use super::*;
+
+    /// As the chart 0.29.2 renders it, without what is not read here.
+    fn rendered(bend: impl FnOnce(&mut Value)) -> Option<Cluster> {
+        let labels = json!({ "app.kubernetes.io/name": "openbao",
+            "app.kubernetes.io/instance": "bao", "component": "server" });
+        let mut set = json!({
+            "metadata": { "name": "bao-openbao", "uid": "1", "resourceVersion": "7",
+                "annotations": { "meta.helm.sh/release-name": "bao" } },
+            "spec": {
+                "replicas": 3, "serviceName": "bao-openbao-internal",
+                "selector": { "matchLabels": labels },
+                "updateStrategy": { "type": "OnDelete" },
+                "template": { "spec": { "containers": [{
+                    "name": "openbao", "image": "quay.io/openbao/openbao:2.7.2",
+                    "ports": [{ "name": "http", "containerPort": 8200 }],
+                }] } },
+            },
+        });
+        bend(&mut set);
+        let reference = ClusterRef {
+            namespace: "vault".to_owned(),
+            name: "bao-openbao".to_owned(),
+        };
+        let set = serde_json::from_value(set).expect("a StatefulSet");
+        let chart = chart(&set)?;
+        let cluster = cluster_of(&set, chart, &reference, (&[], &Notes::new()));
+        Some(cluster.expect("readable"))
+    }
+
+    #[test]
+    fn the_charts_statefulset_stands_for_the_resource_it_lacks() {
+        let cluster = rendered(|_| ()).expect("the chart's");
+        let chart = cluster.chart.expect("a chart");
+        assert_eq!(
+            chart.selector,
+            "app.kubernetes.io/instance=bao,app.kubernetes.io/name=openbao,component=server"
+        );
+        assert_eq!(chart.headless_service, "bao-openbao-internal");
+        assert_eq!(
+            chart.owner,
+            Some(TemplateOwner::HelmRelease("bao".to_owned()))
+        );
+        assert_eq!(cluster.spec.version, "2.7.2");
+        assert!(cluster.spec.plain_http);
+    }
+
+    #[test]
+    fn another_statefulset_is_not_taken_for_one() {
+        let owned = json!([{ "apiVersion": "openbao.org/v1alpha1", "kind": "OpenBaoCluster",
+            "name": "prod", "uid": "2" }]);
+        let others: [(&str, Value); 3] = [
+            ("/metadata/ownerReferences", owned),
+            ("/spec/selector/matchLabels/component", json!("injector")),
+            ("/spec/template/spec/containers/0/name", json!("vault")),
+        ];
+        for (pointer, value) in others {
+            let (parent, field) = pointer.rsplit_once('/').expect("a field");
+            let found = rendered(|set| {
+                set.pointer_mut(parent).expect("a parent")[field] = value;
+            });
+            assert_eq!(found, None, "{pointer}");
+        }
+    }
+
+    #[test]
+    fn who_would_write_the_template_again_is_named() {
+        let owner = |mark: &str| {
+            let cluster = rendered(|set| {
+                set["metadata"]["labels"] = json!({ mark: "bao" });
+            });
+            let owner = cluster.expect("the chart's").chart.expect("a chart").owner;
+            owner.expect("an owner").to_string()
+        };
+        assert_eq!(
+            owner("helm.toolkit.fluxcd.io/name"),
+            "the Flux HelmRelease bao"
+        );
+        assert_eq!(owner("argocd.argoproj.io/instance"), "Argo CD");
+        let unmarked = rendered(|set| {
+            set["metadata"]["annotations"] = json!({});
+            set["metadata"]["managedFields"] = json!([{ "manager": "argocd-controller", "operation": "Update",
+                    "fieldsType": "FieldsV1", "fieldsV1": { "f:spec": { "f:template": {
+                        "f:spec": { "f:containers": { "k:{\"name\":\"openbao\"}": {
+                            "f:image": {} } } } } } } }]);
+        });
+        let chart = unmarked.expect("the chart's").chart.expect("a chart");
+        assert_eq!(chart.owner, Some(TemplateOwner::ArgoCd));
+    }
+}

@@ -1,0 +1,4 @@
+//! Clusters of the Helm chart, which have no OpenBaoCluster.
+
+pub(super) mod cluster;
+pub(super) mod lease_record;

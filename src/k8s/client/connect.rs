@@ -1,0 +1,224 @@
+//! Clients from a kubeconfig or from inside a pod.
+
+use std::{net::IpAddr, path::PathBuf};
+
+use kube::{Client, Config, client::ClientBuilder, config::ExecInteractiveMode};
+
+use super::{
+    configuration::{self, Found},
+    count::RequestCounts,
+    errors::chain,
+    http_client,
+    request_deadline::RequestDeadline,
+};
+use crate::k8s::operator::account::OperatorAccount;
+
+/// Where to connect to and as whom, as the command line says.
+#[derive(Debug, Clone, Default)]
+pub struct Target {
+    /// `--kubeconfig`; `$KUBECONFIG` or the file in the home directory otherwise.
+    pub kubeconfig: Option<PathBuf>,
+    /// `--context`.
+    pub context: Option<String>,
+    /// `--as`.
+    pub user: Option<String>,
+    /// `--as-group`.
+    pub groups: Vec<String>,
+}
+
+/// Why there is no connection. Nothing was asked of a server yet.
+#[derive(Debug, thiserror::Error)]
+pub enum ConnectError {
+    /// No kubeconfig and not inside a pod, or an unusable one.
+    #[error("cannot load the Kubernetes configuration: {0}")]
+    Configuration(String),
+    /// `--context` names one that the kubeconfig does not have.
+    #[error("the kubeconfig has no context {wanted:?}")]
+    NoContext {
+        /// What was typed.
+        wanted: String,
+        /// Those it has.
+        known: Vec<String>,
+    },
+    /// The kubeconfig switches certificate verification off.
+    #[error(
+        "the kubeconfig sets insecure-skip-tls-verify for {0}, which baoctl does not support; \
+         add the API server's CA certificate to the kubeconfig instead"
+    )]
+    Insecure(String),
+    /// What is sent there, tokens included, could be read and changed by anybody on
+    /// the way.
+    #[error(
+        "{0} does not use TLS; baoctl allows plain HTTP only for an API server on this machine"
+    )]
+    Plain(String),
+    /// Groups without a user.
+    #[error("--as-group requires --as")]
+    GroupsWithoutUser,
+    /// The client could not be built.
+    #[error("cannot set up the connection: {0}")]
+    Client(String),
+}
+
+/// A way to one cluster.
+pub struct Connection {
+    config: Config,
+    context: Option<String>,
+    in_cluster: bool,
+    counts: RequestCounts,
+    deadline: RequestDeadline,
+}
+
+impl Connection {
+    /// Reads the configuration; connects when the first request is sent.
+    ///
+    /// # Errors
+    ///
+    /// No configuration, or one that baoctl refuses.
+    pub async fn open(target: &Target, deadline: RequestDeadline) -> Result<Self, ConnectError> {
+        // The process's only provider; a second call finds it installed.
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        if target.user.is_none() && !target.groups.is_empty() {
+            return Err(ConnectError::GroupsWithoutUser);
+        }
+        let Found {
+            mut config,
+            context,
+            in_cluster,
+        } = configuration::find(target).await?;
+        if config.cluster_url.scheme_str() == Some("http") && !is_local(&config.cluster_url) {
+            return Err(ConnectError::Plain(config.cluster_url.to_string()));
+        }
+        if config.accept_invalid_certs {
+            return Err(ConnectError::Insecure(config.cluster_url.to_string()));
+        }
+        // It resends any verb up to 15 times, writes included, later than
+        // anyone expects (`docs/facts/kubernetes.md` K19).
+        config.default_retry = false;
+        // The audit log says who it was.
+        config.headers.push((
+            http::header::USER_AGENT,
+            http::HeaderValue::from_static(concat!("baoctl/", env!("CARGO_PKG_VERSION"))),
+        ));
+        config.connect_timeout = Some(deadline.limit());
+        if let Some(user) = &target.user {
+            impersonate(&mut config, user, &target.groups);
+        }
+        Ok(Self {
+            config,
+            context,
+            in_cluster,
+            counts: RequestCounts::default(),
+            deadline,
+        })
+    }
+
+    /// The same, whose login plugin may neither ask nor write on the terminal.
+    #[must_use]
+    pub fn without_asking(mut self) -> Self {
+        if let Some(plugin) = &mut self.config.auth_info.exec {
+            plugin.interactive_mode = Some(ExecInteractiveMode::Never);
+        }
+        self
+    }
+
+    /// A client of the own identity.
+    ///
+    /// # Errors
+    ///
+    /// Unusable certificates, tokens or proxies.
+    pub fn client(&self) -> Result<Client, ConnectError> {
+        self.build(self.config.clone())
+    }
+
+    /// A client that impersonates the operator, for the locked writes only. It
+    /// takes the place of `--as`: the server knows no impersonation in two
+    /// steps.
+    ///
+    /// # Errors
+    ///
+    /// Unusable certificates, tokens or proxies.
+    pub fn impersonating(&self, account: &OperatorAccount) -> Result<Client, ConnectError> {
+        let mut config = self.config.clone();
+        impersonate(&mut config, &account.user(), &account.groups());
+        self.build(config)
+    }
+
+    /// The namespace of the context.
+    #[must_use]
+    pub fn default_namespace(&self) -> &str {
+        &self.config.default_namespace
+    }
+
+    /// The configuration is that of the pod this runs in: only then are the pods'
+    /// own addresses certain to lead to the same cluster.
+    #[must_use]
+    pub const fn is_in_cluster(&self) -> bool {
+        self.in_cluster
+    }
+
+    /// The server's address, for messages.
+    #[must_use]
+    pub fn server(&self) -> String {
+        let address = self.config.cluster_url.to_string();
+        address.trim_end_matches('/').to_owned()
+    }
+
+    /// The context of the kubeconfig that leads there; none inside a pod.
+    #[must_use]
+    pub fn context(&self) -> Option<&str> {
+        self.context.as_deref()
+    }
+
+    /// The requests sent by all clients of this connection.
+    #[must_use]
+    pub fn counts(&self) -> &RequestCounts {
+        &self.counts
+    }
+
+    fn build(&self, config: Config) -> Result<Client, ConnectError> {
+        let client = if config.proxy_url.is_none() {
+            http_client::without_delay(&config, &self.counts, &self.deadline)
+        } else {
+            ClientBuilder::try_from(config).map(|builder| {
+                let builder = builder.with_layer(&self.deadline);
+                builder.with_layer(&self.counts).build()
+            })
+        };
+        client.map_err(|error| ConnectError::Client(chain(&error)))
+    }
+}
+
+/// Whether an address is one of this machine.
+fn is_local(address: &http::Uri) -> bool {
+    let host = address.host().unwrap_or_default();
+    let ip = host.trim_start_matches('[').trim_end_matches(']');
+    host == "localhost" || ip.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
+}
+
+fn impersonate(config: &mut Config, user: &str, groups: &[String]) {
+    config.auth_info.impersonate = Some(user.to_owned());
+    config.auth_info.impersonate_uid = None;
+    config.auth_info.impersonate_groups = (!groups.is_empty()).then(|| groups.to_vec());
+    config.auth_info.impersonate_user_extra = None;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_this_machine_is_spoken_to_without_tls() {
+        let local = |text: &str| is_local(&text.parse().expect("an address"));
+        for address in [
+            "http://127.0.0.1:8001",
+            "http://localhost:8001",
+            "http://[::1]:8001",
+        ] {
+            assert!(local(address), "{address}");
+        }
+        for address in ["http://10.0.0.1:8001", "http://localhost.example:8001"] {
+            assert!(!local(address), "{address}");
+        }
+    }
+}

@@ -1,0 +1,244 @@
+//! What a failed call to the API server means to the engine.
+
+use std::iter::successors;
+
+use kube::core::Status;
+
+use super::{hidden_credentials, request_deadline::Overdue};
+use crate::{model::sanitize::is_hostile, ports::PortError};
+
+/// Longest text taken over from a server: an admission message can quote a
+/// whole object.
+const LONGEST: usize = 400;
+
+/// A server's text for a terminal and for a condition: one line, no control
+/// characters (a hostile image or webhook must not drive the terminal), capped.
+pub(crate) fn clean(text: &str) -> String {
+    capped(text, LONGEST)
+}
+
+/// The same with another cap.
+pub(crate) fn capped(text: &str, longest: usize) -> String {
+    let mut out = String::new();
+    let mut space = false;
+    for (taken, c) in text.trim().chars().enumerate() {
+        if taken >= longest {
+            out.push('…');
+            break;
+        }
+        let blank = c.is_whitespace() || is_hostile(c);
+        if !blank {
+            out.push(c);
+        } else if !space && !out.is_empty() {
+            out.push(' ');
+        }
+        space = blank;
+    }
+    out
+}
+
+/// Maps an error of a call about `what` (`statefulset prod`).
+pub(crate) fn port_error(what: &str, error: kube::Error) -> PortError {
+    if let kube::Error::Service(cause) = &error
+        && let Some(overdue) = cause.downcast_ref::<Overdue>()
+    {
+        return PortError::NoAnswer(overdue.to_string());
+    }
+    match error {
+        kube::Error::Api(status) => refusal(what, &status),
+        // The connection could not be made, or broke: a write may have happened.
+        kube::Error::HyperError(_) | kube::Error::Service(_) | kube::Error::ReadEvents(_) => {
+            PortError::NoAnswer(format!("{what}: {}", chain(&error)))
+        }
+        other => PortError::Other(format!("{what}: {}", chain(&other))),
+    }
+}
+
+/// An error with its causes, which is where hyper keeps the reason.
+pub(crate) fn chain(error: &(dyn std::error::Error + 'static)) -> String {
+    let mut causes = successors(Some(error), |error| error.source());
+    if let Some(text) = causes.find_map(hidden_credentials::told) {
+        return clean(&text);
+    }
+    let mut text = error.to_string();
+    let mut cause = error.source();
+    while let Some(inner) = cause {
+        let inner_text = inner.to_string();
+        if !text.contains(&inner_text) {
+            text.push_str(": ");
+            text.push_str(&inner_text);
+        }
+        cause = inner.source();
+    }
+    clean(&text)
+}
+
+fn refusal(what: &str, status: &Status) -> PortError {
+    let message = text_of(status);
+    if let Some(policy) = denying_policy(&status.message) {
+        return PortError::Denied {
+            policy: Some(policy),
+            message,
+        };
+    }
+    match status.code {
+        401 => PortError::Unauthenticated(message),
+        403 if is_denied_by_plugin(&status.message) => PortError::Denied {
+            policy: None,
+            message,
+        },
+        403 => PortError::Forbidden(message),
+        404 => PortError::NotFound(what.to_owned()),
+        409 => PortError::Conflict {
+            what: what.to_owned(),
+        },
+        400 | 422 => PortError::Invalid(message),
+        429 => PortError::TooManyRequests(message),
+        // The one 500 that is an answer: whoever asks again hears it again.
+        500 if status.message.contains("more than one PodDisruptionBudget") => PortError::Denied {
+            policy: None,
+            message,
+        },
+        // A gateway's timeout, a webhook that is away, an etcd member that restarts or
+        // loses its leader: each says in words of its own that it does not know whether
+        // the write was stored (kubernetes#65062, kubernetes#94155).
+        500 | 502..=504 => PortError::NoAnswer(format!("{what}: {message}")),
+        _ => PortError::Other(format!("{what}: {message}")),
+    }
+}
+
+/// The message with the causes it does not already contain: a refused eviction
+/// keeps the budget's numbers there.
+fn text_of(status: &Status) -> String {
+    let mut text = status.message.clone();
+    if let Some(details) = &status.details {
+        for cause in &details.causes {
+            if !cause.message.is_empty() && !text.contains(&cause.message) {
+                text.push_str(" (");
+                text.push_str(&cause.message);
+                text.push(')');
+            }
+        }
+    }
+    if text.is_empty() {
+        text.clone_from(&status.reason);
+    }
+    clean(&text)
+}
+
+/// The policy or webhook named in an admission denial. Policies answer with
+/// 422 or 403 depending on their `reason`, so only the text tells.
+fn denying_policy(message: &str) -> Option<String> {
+    let between = |open: &str, close: char| {
+        let rest = &message[message.find(open)? + open.len()..];
+        rest.find(close).map(|end| clean(&rest[..end]))
+    };
+    if message.contains("denied request") || message.contains("denied the request") {
+        between("ValidatingAdmissionPolicy '", '\'')
+            .or_else(|| between("admission webhook \"", '"'))
+    } else {
+        None
+    }
+}
+
+/// A 403 of an admission plugin and not of authorization: quotas, pod security.
+fn is_denied_by_plugin(message: &str) -> bool {
+    message.contains("exceeded quota") || message.contains("violates PodSecurity")
+}
+
+#[cfg(test)]
+mod tests {
+    use kube::core::{
+        Status,
+        response::{StatusCause, StatusDetails},
+    };
+
+    use super::*;
+
+    fn answer(code: u16, message: &str) -> PortError {
+        let status = Status::failure(message, "").with_code(code);
+        port_error("statefulset prod", kube::Error::Api(Box::new(status)))
+    }
+
+    #[test]
+    fn an_admission_policy_is_named_whatever_the_code() {
+        for code in [403, 422] {
+            let error = answer(
+                code,
+                "statefulsets.apps \"prod\" is forbidden: ValidatingAdmissionPolicy \
+                 'lock-managed-resource-mutations' with binding 'lock' denied request: no",
+            );
+            assert!(
+                matches!(&error, PortError::Denied { policy: Some(name), .. }
+                    if name == "lock-managed-resource-mutations"),
+                "{error:?}"
+            );
+        }
+        let error = answer(
+            400,
+            "admission webhook \"a.example\" denied the request: no",
+        );
+        assert!(
+            matches!(&error, PortError::Denied { policy: Some(name), .. } if name == "a.example"),
+            "{error:?}"
+        );
+    }
+
+    #[test]
+    fn authorization_and_admission_plugins_are_told_apart() {
+        assert!(matches!(
+            answer(403, "User \"a\" cannot patch resource \"statefulsets\""),
+            PortError::Forbidden(_)
+        ));
+        assert!(matches!(
+            answer(403, "pods \"x\" is forbidden: exceeded quota: q"),
+            PortError::Denied { policy: None, .. }
+        ));
+    }
+
+    #[test]
+    fn codes_become_kinds() {
+        assert!(matches!(answer(404, "no"), PortError::NotFound(_)));
+        assert!(matches!(answer(409, "no"), PortError::Conflict { .. }));
+        assert!(matches!(answer(422, "no"), PortError::Invalid(_)));
+        assert!(matches!(answer(504, "no"), PortError::NoAnswer(_)));
+        let closing = "rpc error: code = Unavailable desc = transport is closing";
+        for unknown in ["etcdserver: leader changed", closing] {
+            assert!(matches!(answer(500, unknown), PortError::NoAnswer(_)));
+        }
+        let budgets = "This pod has more than one PodDisruptionBudget, which the eviction \
+                       subresource does not support.";
+        assert!(matches!(answer(500, budgets), PortError::Denied { .. }));
+    }
+
+    #[test]
+    fn a_refused_eviction_says_what_the_budget_says() {
+        let mut status = Status::failure("Cannot evict pod", "TooManyRequests").with_code(429);
+        status.details = Some(StatusDetails {
+            name: String::new(),
+            group: String::new(),
+            kind: String::new(),
+            uid: String::new(),
+            causes: vec![StatusCause {
+                reason: "DisruptionBudget".to_owned(),
+                message: "needs 2 healthy pods and has 2".to_owned(),
+                field: String::new(),
+            }],
+            retry_after_seconds: 10,
+        });
+        let error = port_error("pod prod-2", kube::Error::Api(Box::new(status)));
+        assert_eq!(
+            error,
+            PortError::TooManyRequests(
+                "Cannot evict pod (needs 2 healthy pods and has 2)".to_owned()
+            )
+        );
+    }
+
+    #[test]
+    fn texts_are_one_capped_line_without_control_characters() {
+        assert_eq!(clean("a\u{1b}[31m\n\n b"), "a [31m b");
+        assert_eq!(clean("a\u{202e}b\u{9b}c"), "a b c");
+        assert_eq!(capped("abcdef", 3), "abc…");
+    }
+}

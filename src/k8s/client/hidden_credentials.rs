@@ -1,0 +1,91 @@
+//! Errors of the client whose own text quotes credentials, in words of ours.
+
+use std::error::Error;
+
+use kube::{client::AuthError, config::KubeconfigError};
+
+/// What is said of such an error; `None` for one that quotes nothing.
+///
+/// That of a login plugin holds its environment, its arguments and what it printed, that of a
+/// kubeconfig the lines around the mistake, and that of a proxy its address with the password.
+pub(crate) fn told(error: &(dyn Error + 'static)) -> Option<String> {
+    if let Some(error) = error.downcast_ref::<AuthError>() {
+        return match error {
+            AuthError::AuthExecRun { out, .. } => Some(format!(
+                "the kubeconfig's login plugin failed ({}); run kubectl to see the plugin's \
+                 output",
+                out.status
+            )),
+            AuthError::AuthExecParse(_) | AuthError::ParseTokenKey(_) => {
+                Some("the kubeconfig's login plugin did not return a valid credential".to_owned())
+            }
+            _ => None,
+        };
+    }
+    if let Some(KubeconfigError::Parse(error)) = error.downcast_ref() {
+        let line = error.location().map(|at| format!(", line {}", at.line()));
+        let line = line.unwrap_or_default();
+        return Some(format!("the kubeconfig is not valid YAML{line}"));
+    }
+    match error.downcast_ref::<kube::Error>()? {
+        kube::Error::ProxyProtocolUnsupported { proxy_url }
+        | kube::Error::ProxyProtocolDisabled { proxy_url, .. } => Some(format!(
+            "proxies with the scheme {:?} are not supported",
+            proxy_url.scheme_str().unwrap_or_default()
+        )),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{os::unix::process::ExitStatusExt as _, process};
+
+    use kube::config::Kubeconfig;
+
+    use super::*;
+    use crate::k8s::client::errors::{chain, port_error};
+
+    #[test]
+    fn a_login_plugin_that_fails_is_not_quoted() {
+        let failed = || AuthError::AuthExecRun {
+            cmd: "AWS_SECRET_ACCESS_KEY=s3cret aws --token=s3cret".to_owned(),
+            out: Box::new(process::Output {
+                status: process::ExitStatus::from_raw(256),
+                stdout: b"s3cret".to_vec(),
+                stderr: b"s3cret".to_vec(),
+            }),
+        };
+        let at_the_start = chain(&kube::Error::Auth(failed()));
+        let in_a_run = port_error("pod x", kube::Error::Service(Box::new(failed()))).to_string();
+        for text in [at_the_start, in_a_run] {
+            assert!(
+                text.contains("login plugin failed (exit status: 1)"),
+                "{text}"
+            );
+            assert!(!text.contains("s3cret"), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_kubeconfig_that_is_broken_is_not_quoted() {
+        let broken = "users:\n- name: x\n  user:\n    token: s3cret\n    password: @s3cret\n";
+        let error = Kubeconfig::from_yaml(broken).expect_err("no plain value begins so");
+        let text = chain(&error);
+        assert!(text.contains("not valid YAML, line 5"), "{text}");
+        assert!(!text.contains("s3cret"), "{text}");
+    }
+
+    #[test]
+    fn the_password_of_a_proxy_is_not_told() {
+        let proxy_url = "socks5h://joe:s3cret@proxy:1080"
+            .parse()
+            .expect("an address");
+        let proxy_url = Box::new(proxy_url);
+        let text = chain(&kube::Error::ProxyProtocolUnsupported { proxy_url });
+        assert!(
+            text.contains("socks5h") && !text.contains("s3cret"),
+            "{text}"
+        );
+    }
+}

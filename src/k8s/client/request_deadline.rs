@@ -1,0 +1,156 @@
+//! The deadline of each request to the API server.
+
+use std::{
+    pin::Pin,
+    sync::Arc,
+    task::{Context, Poll, ready},
+    time::Duration,
+};
+
+use futures::{
+    FutureExt,
+    future::{BoxFuture, Either, select},
+};
+use http::{Request, Response, header::UPGRADE};
+use http_body::{Body, Frame, SizeHint};
+use tower::{BoxError, Layer, Service};
+
+use super::count::verb;
+
+/// Lets so much time pass.
+type Sleep = Arc<dyn Fn(Duration) -> BoxFuture<'static, ()> + Send + Sync>;
+
+/// How long a request may take, with the whole of a short answer. A healthy API server takes
+/// milliseconds; a half-open connection never answers (kube#1798).
+#[derive(Clone)]
+pub struct RequestDeadline {
+    limit: Duration,
+    sleep: Sleep,
+}
+
+/// There was no answer in time: the request may have been carried out.
+#[derive(Debug, thiserror::Error)]
+#[error("timed out after {} s", .0.as_secs_f64())]
+pub(crate) struct Overdue(Duration);
+
+impl RequestDeadline {
+    /// So long, as this counts time.
+    pub fn new(
+        limit: Duration,
+        sleep: impl Fn(Duration) -> BoxFuture<'static, ()> + Send + Sync + 'static,
+    ) -> Self {
+        Self {
+            limit,
+            sleep: Arc::new(sleep),
+        }
+    }
+
+    /// The same for setting up a connection.
+    pub(crate) const fn limit(&self) -> Duration {
+        self.limit
+    }
+}
+
+impl<S> Layer<S> for RequestDeadline {
+    type Service = WithRequestDeadline<S>;
+
+    fn layer(&self, inner: S) -> Self::Service {
+        WithRequestDeadline {
+            inner,
+            deadline: self.clone(),
+        }
+    }
+}
+
+/// A service whose requests have a deadline.
+#[derive(Clone)]
+pub struct WithRequestDeadline<S> {
+    inner: S,
+    deadline: RequestDeadline,
+}
+
+impl<S, B, R> Service<Request<B>> for WithRequestDeadline<S>
+where
+    S: Service<Request<B>, Response = Response<R>>,
+    S::Error: Into<BoxError>,
+    S::Future: Send + 'static,
+{
+    type Response = Response<WithDeadline<R>>;
+    type Error = BoxError;
+    type Future = BoxFuture<'static, Result<Self::Response, BoxError>>;
+
+    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), BoxError>> {
+        self.inner.poll_ready(cx).map_err(Into::into)
+    }
+
+    fn call(&mut self, request: Request<B>) -> Self::Future {
+        let RequestDeadline { limit, sleep } = &self.deadline;
+        // Whoever opens a port-forward has a deadline of their own, with the handshakes
+        // behind it.
+        let opens_a_stream = request.headers().contains_key(UPGRADE);
+        let (limit, passed) = (*limit, (!opens_a_stream).then(|| sleep(*limit)));
+        let is_long = is_long(&request);
+        let answer = Box::pin(self.inner.call(request));
+        Box::pin(async move {
+            let (answer, passed) = match passed {
+                None => (answer.await, None),
+                Some(passed) => match select(answer, passed).await {
+                    Either::Left((answer, passed)) => (answer, Some(passed).filter(|_| !is_long)),
+                    Either::Right(_) => return Err(Overdue(limit).into()),
+                },
+            };
+            let answer = answer.map_err(Into::into)?;
+            Ok(answer.map(|inner| WithDeadline {
+                inner,
+                limit,
+                passed,
+            }))
+        })
+    }
+}
+
+/// Whether an answer may take longer than its beginning: a watch goes on for as long as
+/// somebody listens, and a log has megabytes.
+fn is_long<B>(request: &Request<B>) -> bool {
+    let uri = request.uri();
+    verb(request.method(), uri) == "watch" || uri.path().ends_with("/log")
+}
+
+/// The body of an answer, which ends in the same time.
+pub struct WithDeadline<B> {
+    inner: B,
+    limit: Duration,
+    passed: Option<BoxFuture<'static, ()>>,
+}
+
+impl<B> Body for WithDeadline<B>
+where
+    B: Body + Unpin,
+    B::Error: Into<BoxError>,
+{
+    type Data = B::Data;
+    type Error = BoxError;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<B::Data>, BoxError>>> {
+        if let Poll::Ready(frame) = Pin::new(&mut self.inner).poll_frame(cx) {
+            return Poll::Ready(frame.map(|frame| frame.map_err(Into::into)));
+        }
+        let Some(passed) = &mut self.passed else {
+            return Poll::Pending;
+        };
+        ready!(passed.poll_unpin(cx));
+        self.passed = None;
+        Poll::Ready(Some(Err(Overdue(self.limit).into())))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.inner.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.inner.size_hint()
+    }
+}

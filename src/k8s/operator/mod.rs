@@ -1,0 +1,18 @@
+//! Objects that exist only under the operator: the OpenBaoCluster, its status and its Jobs.
+
+pub(super) mod account;
+pub(super) mod blue_green;
+pub(super) mod by_name;
+pub(super) mod cluster;
+pub(super) mod colours;
+pub(super) mod hook;
+pub(super) mod hook_job;
+pub(super) mod job_spec;
+pub(super) mod jobs;
+pub(super) mod locked_objects;
+pub(super) mod ownership;
+pub(super) mod public_service;
+pub(super) mod schema;
+pub(super) mod status;
+pub(super) mod status_field_owners;
+pub(super) mod status_writes;

@@ -1,0 +1,46 @@
+//! What each StatefulSet was in the model when it was last read: most looks find the same
+//! objects in the watches' copies again.
+
+use std::{cell::RefCell, rc::Rc};
+
+use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Pod};
+
+use super::statefulsets;
+use crate::{model::workload::Workload, ports::PortError};
+
+/// One entry for each StatefulSet of a cluster.
+#[derive(Default)]
+pub(crate) struct WorkloadCache(RefCell<Vec<Entry>>);
+
+/// It keeps the objects, so that no others can come to have their addresses.
+struct Entry {
+    set: Rc<StatefulSet>,
+    pods: Vec<Rc<Pod>>,
+    workload: Workload,
+}
+
+impl WorkloadCache {
+    /// The StatefulSet with its pods in the model; `pods` may hold others' pods too.
+    pub(crate) fn of(
+        &self,
+        set: Rc<StatefulSet>,
+        pods: Vec<Rc<Pod>>,
+    ) -> Result<Workload, PortError> {
+        let mut entries = self.0.borrow_mut();
+        let same = entries.iter().find(|entry| {
+            let known = entry.pods.iter().map(Rc::as_ptr);
+            Rc::ptr_eq(&entry.set, &set) && known.eq(pods.iter().map(Rc::as_ptr))
+        });
+        if let Some(entry) = same {
+            return Ok(entry.workload.clone());
+        }
+        let workload = statefulsets::parse(&set, pods.iter().map(|pod| &**pod))?;
+        entries.retain(|entry| entry.workload.name != workload.name);
+        entries.push(Entry {
+            set,
+            pods,
+            workload: workload.clone(),
+        });
+        Ok(workload)
+    }
+}

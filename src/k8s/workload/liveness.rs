@@ -1,0 +1,124 @@
+//! Whether the kubelet leaves a sealed server alone.
+
+use k8s_openapi::api::core::v1::{Container, Probe};
+
+use crate::model::{fact::Fact, sanitize::sanitized};
+
+/// What a sealed server's `sys/health` answers unless the path says otherwise
+/// (`docs/facts/openbao.md` O13).
+const SEALED: u16 = 503;
+
+/// The longest part of a probe that is shown, in characters.
+const LONGEST: usize = 100;
+
+/// Whether the liveness probe of a server's container passes while it is sealed. Where it does
+/// not, the container is restarted over and over, each time without the keys that were given
+/// so far (`docs/facts/chart.md` H11).
+pub(crate) fn spares_sealed(server: Option<&Container>) -> Fact<bool> {
+    let Some(probe) = server.and_then(|server| server.liveness_probe.as_ref()) else {
+        return Fact::Known(true);
+    };
+    match probe {
+        Probe {
+            http_get: Some(get),
+            ..
+        } => by_path(get.path.as_deref().unwrap_or("/")),
+        Probe {
+            exec: Some(exec), ..
+        } => by_command(&exec.command.as_deref().unwrap_or_default().join(" ")),
+        Probe {
+            tcp_socket: Some(_),
+            ..
+        } => Fact::Known(true),
+        _ => Fact::Unknown("its liveness probe has an unrecognized type".to_owned()),
+    }
+}
+
+fn by_path(path: &str) -> Fact<bool> {
+    let (asked, query) = path.split_once('?').unwrap_or((path, ""));
+    match asked.trim_matches('/') {
+        "v1/sys/health" => {
+            let code = query
+                .split('&')
+                .find_map(|pair| pair.strip_prefix("sealedcode="))
+                .map_or(Some(SEALED), |code| code.parse().ok());
+            // The kubelet takes these for success.
+            Fact::Known(code.is_some_and(|code| (200..400).contains(&code)))
+        }
+        "v1/sys/seal-status" => Fact::Known(true),
+        _ => Fact::Unknown(format!(
+            "its liveness probe requests {}",
+            sanitized(path, LONGEST)
+        )),
+    }
+}
+
+fn by_command(command: &str) -> Fact<bool> {
+    let words: Vec<&str> = command.split_whitespace().collect();
+    let is_plain = !command.contains(['|', '&', ';', '$']);
+    if words.contains(&"/utils/bao-probe") && words.contains(&"-mode=liveness") {
+        // The operator's own (`docs/facts/operator.md` P42).
+        Fact::Known(true)
+    } else if is_plain && words.windows(2).any(|pair| pair == ["bao", "status"]) {
+        // Its exit code is 2 then.
+        Fact::Known(false)
+    } else {
+        Fact::Unknown(format!(
+            "its liveness probe runs {}",
+            sanitized(command, LONGEST)
+        ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn with(probe: &Value) -> Fact<bool> {
+        let server = json!({ "name": "openbao", "livenessProbe": probe });
+        spares_sealed(Some(&serde_json::from_value(server).expect("a container")))
+    }
+
+    fn path(path: &str) -> Fact<bool> {
+        with(&json!({ "httpGet": { "path": path, "port": 8200, "scheme": "HTTP" } }))
+    }
+
+    fn command(command: &[&str]) -> Fact<bool> {
+        with(&json!({ "exec": { "command": command } }))
+    }
+
+    #[test]
+    fn a_probe_of_the_chart_restarts_a_sealed_server_unless_its_path_says_otherwise() {
+        assert_eq!(spares_sealed(None), Fact::Known(true));
+        assert_eq!(
+            path("/v1/sys/health?standbyok=true"),
+            Fact::Known(false),
+            "the chart's own"
+        );
+        let spared = "/v1/sys/health?standbyok=true&sealedcode=204&uninitcode=204";
+        assert_eq!(path(spared), Fact::Known(true));
+        assert_eq!(path("/v1/sys/health?sealedcode=429"), Fact::Known(false));
+        assert_eq!(path("/v1/sys/health?sealedcode=x"), Fact::Known(false));
+        assert_eq!(path("/v1/sys/seal-status"), Fact::Known(true));
+        assert_eq!(
+            with(&json!({ "tcpSocket": { "port": 8200 } })),
+            Fact::Known(true)
+        );
+    }
+
+    #[test]
+    fn a_command_is_known_where_it_is_one_of_openbaos() {
+        let shell = |text: &str| command(&["/bin/sh", "-ec", text]);
+        assert_eq!(shell("bao status -tls-skip-verify"), Fact::Known(false));
+        assert_eq!(
+            command(&["/utils/bao-probe", "-mode=liveness", "-timeout=4s"]),
+            Fact::Known(true)
+        );
+        for unclear in ["bao status || [ $? = 2 ]", "/usr/local/bin/alive"] {
+            let why = shell(unclear).unknown().map(str::to_owned);
+            assert!(why.is_some_and(|why| why.ends_with(unclear)), "{unclear}");
+        }
+    }
+}

@@ -1,0 +1,15 @@
+//! Objects that both platforms have: StatefulSets, pods and what they depend on.
+
+pub(super) mod budgets;
+pub(super) mod cache;
+pub(super) mod claims;
+pub(super) mod config_files;
+pub(super) mod evidence;
+pub(super) mod kube_nodes;
+pub(super) mod liveness;
+pub(super) mod pods;
+pub(super) mod port;
+pub(super) mod quotas;
+pub(super) mod services;
+pub(super) mod statefulset_writes;
+pub(super) mod statefulsets;

@@ -1,0 +1,45 @@
+//! The Services of a namespace, with their endpoints.
+
+use std::rc::Rc;
+
+use k8s_openapi::api::{core::v1::Service as Stored, discovery::v1::EndpointSlice};
+use kube::ResourceExt;
+
+use crate::{
+    k8s::{adapter::Kube, client::errors::clean, operator::public_service::endpoints},
+    model::service::Service,
+    ports::{Clock, PortError},
+};
+
+impl<C: Clock + 'static> Kube<C> {
+    pub(crate) async fn read_services(&self) -> Result<Vec<Service>, PortError> {
+        let ((services, _), (slices, _)) = futures::try_join!(
+            self.list::<Stored>("services", ""),
+            self.list::<EndpointSlice>("endpointslices", ""),
+        )?;
+        Ok(services.iter().map(|it| parse(it, &slices)).collect())
+    }
+}
+
+fn parse(service: &Stored, slices: &[Rc<EndpointSlice>]) -> Service {
+    let name = service.name_any();
+    let carries_traffic = |slice: &&Rc<EndpointSlice>| {
+        // A slice has no ports if its pods lack the named target port.
+        slice.labels().get("kubernetes.io/service-name") == Some(&name)
+            && slice.ports.as_ref().is_some_and(|ports| !ports.is_empty())
+    };
+    let slices: Vec<_> = slices.iter().filter(carries_traffic).cloned().collect();
+    let ready = endpoints(&slices).into_iter().filter(|it| it.ready);
+    let spec = service.spec.as_ref();
+    let selector = spec.iter().flat_map(|spec| spec.selector.iter().flatten());
+    Service {
+        name: clean(&name),
+        selector: selector
+            .map(|(key, value)| (clean(key), clean(value)))
+            .collect(),
+        headless: spec.is_some_and(|spec| spec.cluster_ip.as_deref() == Some("None")),
+        publishes_not_ready: spec
+            .is_some_and(|spec| spec.publish_not_ready_addresses == Some(true)),
+        endpoints: ready.map(|endpoint| endpoint.pod).collect(),
+    }
+}
