@@ -10,11 +10,12 @@
 //! ui       -> event, model                          folds events
 //! decide   -> model                                 pure
 //! sim      -> k8s, bao, ports, model                the embedded cluster
-//! k8s, bao -> ports, model                          adapters
+//! k8s, bao -> ports, input, model                   adapters
 //! cli      -> model                                 what was typed
 //! ports    -> model
 //! event    -> model
-//! logging  -> nothing
+//! logging  -> model
+//! input    -> nothing                               reads users' files
 //! ```
 //!
 //! `tests/it/layering.rs` reads the `use` lines and holds the arrows.
@@ -26,6 +27,7 @@ pub mod decide;
 pub mod engine;
 pub mod error;
 pub mod event;
+mod input;
 pub mod k8s;
 pub mod logging;
 pub mod model;

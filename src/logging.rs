@@ -6,9 +6,25 @@ use tracing_subscriber::{
     EnvFilter, Layer as _, fmt, layer::SubscriberExt as _, registry, util::SubscriberInitExt as _,
 };
 
+use crate::model::ci_commands::escape_text;
+
 /// Details, and what the libraries say. They stay below debug, where they would print
 /// whole requests.
 const ALL: &str = "info,baoctl=debug";
+
+/// Log lines quote errors from the cluster. The subscriber writes each line in one call.
+struct EscapedStderr;
+
+impl io::Write for EscapedStderr {
+    fn write(&mut self, line: &[u8]) -> io::Result<usize> {
+        io::stderr().write_all(escape_text(&String::from_utf8_lossy(line)).as_bytes())?;
+        Ok(line.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        io::stderr().flush()
+    }
+}
 
 /// Starts logging: warnings, with one `-v` what baoctl does, with two the
 /// details and what the libraries say. Before that, what they fail at is told by
@@ -21,7 +37,7 @@ pub fn start(verbosity: u8, color: bool, file: Option<File>) {
         _ => ALL,
     };
     let lines = fmt::layer()
-        .with_writer(io::stderr)
+        .with_writer(|| EscapedStderr)
         .with_ansi(color)
         .with_target(verbosity > 1);
     // A warning stands among what a person reads, and in a rehearsal beside another

@@ -3,6 +3,8 @@
 use rustls::RootCertStore;
 use rustls_pki_types::{CertificateDer, pem::PemObject};
 
+use crate::input::normalize_pem;
+
 /// The certificates a cluster's servers are verified against: these and no
 /// others, the system's roots included.
 #[derive(Debug, Clone)]
@@ -27,7 +29,7 @@ impl Trust {
     /// When it has none, or one that cannot be read.
     pub fn from_pem(bundle: &[u8]) -> Result<Self, NoTrust> {
         let mut roots = RootCertStore::empty();
-        for certificate in CertificateDer::pem_slice_iter(bundle) {
+        for certificate in CertificateDer::pem_slice_iter(&normalize_pem(bundle)) {
             let certificate =
                 certificate.map_err(|error| NoTrust::Unreadable(error.to_string()))?;
             roots

@@ -1,6 +1,6 @@
 //! The real ports of one cluster, from what was typed.
 
-use std::{env, fs, path::Path, rc::Rc};
+use std::{env, path::Path, rc::Rc};
 
 use secrecy::{ExposeSecret, SecretSlice, SecretString};
 
@@ -12,6 +12,7 @@ use crate::{
         target::TargetArgs,
     },
     error::Error,
+    input,
     k8s::{self, Direct, Kube, OperatorAccount, PortForward},
     model::{
         cluster::Cluster, exit_code::ExitCode, intent::StepDownVia, names::ClusterRef,
@@ -253,7 +254,7 @@ fn ca_from_environment() -> Result<Vec<u8>, Error> {
 }
 
 fn read(flag: &str, file: &Path) -> Result<Vec<u8>, Error> {
-    fs::read(file).map_err(|error| {
+    input::read_pem(file).map_err(|error| {
         Error::new(
             ExitCode::Usage,
             format!("cannot read {flag} {}", file.display()),
@@ -325,15 +326,13 @@ fn token(
         ));
     }
     if let Some(file) = &access.token_file {
-        let text = fs::read_to_string(file)
-            .map(SecretString::from)
-            .map_err(|error| {
-                Error::new(
-                    ExitCode::Usage,
-                    format!("cannot read --token-file {}", file.display()),
-                )
-                .because(error)
-            })?;
+        let text = input::read_token(file).map_err(|error| {
+            Error::new(
+                ExitCode::Usage,
+                format!("cannot read --token-file {}", file.display()),
+            )
+            .because(error)
+        })?;
         return given(&text, "--token-file");
     }
     if let Ok(text) = env::var("BAO_TOKEN")
@@ -351,7 +350,7 @@ fn token(
 }
 
 fn given(text: &SecretString, source: &str) -> Result<TokenSource<AccountJwt<SystemClock>>, Error> {
-    let token = text.expose_secret().trim();
+    let token = input::trim_token(text.expose_secret());
     if token.is_empty() {
         return Err(Error::new(
             ExitCode::Usage,

@@ -1,14 +1,15 @@
 //! Reads a recording that this or an earlier release wrote.
 
-use std::{fs, path::Path};
+use std::path::Path;
 
 use jiff::{civil::DateTime, tz::Offset};
-use serde::Deserialize as _;
+use serde::{Deserialize as _, de::IgnoredAny};
 use serde_json::{Value, json};
 
 use crate::{
     error::Error,
     event::{Event, SCHEMA},
+    input::{self, Limit},
     model::{exit_code::ExitCode, sanitize::sanitized},
     ui::document::{API_VERSION, Document, UpgradeResult},
 };
@@ -39,7 +40,7 @@ impl LineError {
         let cause = sanitized(&self.to_string(), LONGEST_QUOTE);
         let message = format!("{}, line {line}: {cause}", file.display());
         Error::new(ExitCode::Usage, message).hint(match self {
-            Self::Invalid(_) => "Pass a UTF-8 file written by --record or -o ndjson",
+            Self::Invalid(_) => "Pass a file written by --record or -o ndjson",
             _ => "Upgrade baoctl, then run this command again",
         })
     }
@@ -47,12 +48,17 @@ impl LineError {
 
 /// Returns the events and the result. If the run wrote no result, it is derived from the events.
 pub(super) fn read(file: &Path) -> Result<(Vec<Event>, Document), Error> {
-    let lines = json_lines(file)?;
+    let bytes = input::read_bytes(file, Limit::RECORDING).map_err(|error| {
+        let message = format!("cannot read {}", file.display());
+        Error::new(ExitCode::Usage, message).because(error)
+    })?;
+    let lines = json_lines(file, &bytes)?;
     let mut events = Vec::new();
     let mut derived = UpgradeResult::new(ExitCode::Ok);
     let mut result = None;
     for (number, line) in &lines {
-        match parse(&migrated(line, &lines)).map_err(|error| error.at(file, *number))? {
+        let line = value(line).and_then(|line| parse(&migrated(&line, &lines)));
+        match line.map_err(|error| error.at(file, *number))? {
             Line::Header => {}
             Line::Event(event) => {
                 // A resumed run appends to the same file.
@@ -77,31 +83,36 @@ pub(super) fn read(file: &Path) -> Result<(Vec<Event>, Document), Error> {
 }
 
 /// Returns each non-blank line with its number.
-fn json_lines(file: &Path) -> Result<Vec<(usize, Value)>, Error> {
-    let bytes = fs::read(file).map_err(|error| {
-        let message = format!("cannot read {}", file.display());
-        Error::new(ExitCode::Usage, message).because(error)
-    })?;
-    let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes);
+fn json_lines<'b>(file: &Path, bytes: &'b [u8]) -> Result<Vec<(usize, &'b [u8])>, Error> {
     let lines = (1..).zip(bytes.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii));
     let mut lines = lines.filter(|(_, line)| !line.is_empty()).peekable();
     let mut values = Vec::new();
     while let Some((number, line)) = lines.next() {
         let is_last = lines.peek().is_none() && !values.is_empty();
         match serde_json::from_slice(line) {
-            Ok(value) => values.push((number, value)),
+            Ok(IgnoredAny) => values.push((number, line)),
             // A crash can leave the last line incomplete.
             Err(error) if is_last && (error.is_eof() || !bytes.ends_with(b"\n")) => {}
-            Err(error) => {
-                let cause = format!("invalid JSON at column {}", error.column());
-                return Err(LineError::Invalid(cause).at(file, number));
-            }
+            Err(error) => return Err(invalid_json(&error).at(file, number)),
         }
     }
     if values.is_empty() {
         return Err(LineError::Invalid("the file is empty".to_owned()).at(file, 1));
     }
     Ok(values)
+}
+
+/// Parsed JSON takes many times the memory of its text, so only one line is parsed at a time.
+fn value(line: &[u8]) -> Result<Value, LineError> {
+    let limit = Limit::RECORDING_LINE;
+    if line.len() > limit.bytes() {
+        return Err(LineError::Invalid(limit.exceeded().to_string()));
+    }
+    serde_json::from_slice(line).map_err(|error| invalid_json(&error))
+}
+
+fn invalid_json(error: &serde_json::Error) -> LineError {
+    LineError::Invalid(format!("invalid JSON at column {}", error.column()))
 }
 
 fn parse(line: &Value) -> Result<Line, LineError> {
@@ -132,7 +143,7 @@ fn check_format(found: &Value, known: &'static str) -> Result<(), LineError> {
 }
 
 /// Adds the values that release 001a41e did not write.
-fn migrated(line: &Value, recording: &[(usize, Value)]) -> Value {
+fn migrated(line: &Value, recording: &[(usize, &[u8])]) -> Value {
     let (event, result) = (&line["event"], &line["result"]);
     let mut migrated = line.clone();
     let mut add = |pointer: &str, field: &str, value: Value| {
@@ -178,8 +189,9 @@ fn start_time(run: &Value) -> Option<Value> {
 }
 
 /// The size of a pool. The plan of a resumed run can omit pods, so other events count too.
-fn replicas(pool: &Value, recording: &[(usize, Value)]) -> u64 {
-    let sizes = recording.iter().flat_map(|(_, line)| {
+fn replicas(pool: &Value, recording: &[(usize, &[u8])]) -> u64 {
+    let lines = recording.iter().filter_map(|(_, line)| value(line).ok());
+    let sizes = lines.map(|line| {
         let event = &line["event"];
         let steps = event["plan"]["steps"].as_array().into_iter().flatten();
         let planned = steps.filter(|step| step["pool"] == *pool).count() as u64;
@@ -188,7 +200,7 @@ fn replicas(pool: &Value, recording: &[(usize, Value)]) -> u64 {
             &event["standing"]["voters"],
         ];
         let voters = voters.into_iter().filter(|_| pool == "voters");
-        voters.filter_map(Value::as_u64).chain([planned])
+        voters.filter_map(Value::as_u64).fold(planned, u64::max)
     });
     sizes.max().unwrap_or_default()
 }

@@ -20,17 +20,17 @@ pub fn is_reference(text: &str) -> bool {
         Some((name, tag)) if !tag.contains('/') => (name, Some(tag)),
         _ => (named, None),
     };
-    let tag_fits = tag.is_none_or(|tag| tag.len() <= 128 && is_word(tag, "_.-"));
+    let tag_fits = tag
+        .is_none_or(|tag| tag.len() <= 128 && is_word(tag, "_.-") && !tag.starts_with(['.', '-']));
     let (host, path) = match name.split_once('/') {
         Some((host, path)) if host.contains(['.', ':']) || host == "localhost" => {
             (Some(host), path)
         }
         _ => (None, name),
     };
-    let host_fits = host.is_none_or(|host| is_word(host, ".-:[]"));
-    let path_fits = path
-        .split('/')
-        .all(|part| is_word(part, "._-") && !part.bytes().any(|byte| byte.is_ascii_uppercase()));
+    let host_fits =
+        host.is_none_or(|host| is_word(host, ".-:[]") && !host.starts_with(['.', '-', ':']));
+    let path_fits = path.split('/').all(is_path_component);
     digest_fits && tag_fits && host_fits && path_fits
 }
 
@@ -48,6 +48,13 @@ pub fn repository(reference: &str) -> &str {
     let named = reference.split('@').next().unwrap_or(reference);
     let tag = tag(reference).map_or(0, |tag| tag.len() + 1);
     &named[..named.len() - tag]
+}
+
+/// Lowercase letters and digits, with separators only between them.
+fn is_path_component(part: &str) -> bool {
+    is_word(part, "._-")
+        && part.trim_matches(['.', '_', '-']) == part
+        && !part.bytes().any(|byte| byte.is_ascii_uppercase())
 }
 
 /// Letters, digits and these; not empty.
@@ -102,6 +109,11 @@ mod tests {
             "bao@sha256:abc",
             "bao:2.7.2 ",
             "bao:$(tag)",
+            "--yes",
+            "-r.io/bao",
+            "../bao",
+            "r.io/bao-",
+            "bao:-1",
         ] {
             assert!(!is_reference(wrong), "{wrong}");
         }

@@ -1,11 +1,11 @@
 //! Text of a cluster's, made fit for people to read.
 
 /// Whether a character could do more on a terminal than be seen: control
-/// characters, and those that hide text or turn its direction.
+/// characters, those that hide text or turn its direction, and those that XML forbids.
 #[must_use]
 pub fn is_hostile(c: char) -> bool {
     c.is_control()
-        || matches!(c, '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}')
+        || matches!(c, '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}' | '\u{fffe}' | '\u{ffff}')
 }
 
 /// The text with every hostile character replaced, and at most so many

@@ -23,7 +23,9 @@ pub fn text(cases: &[Case]) -> io::Result<String> {
     }
     let mut report = Report::new("baoctl");
     report.add_test_suites(suites);
-    report.to_string().map_err(io::Error::other)
+    let xml = report.to_string().map_err(io::Error::other)?;
+    // XML forbids these two characters, and quick-junit removes only control characters.
+    Ok(xml.replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}"))
 }
 
 fn test_case(case: &Case) -> TestCase {

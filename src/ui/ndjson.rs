@@ -4,7 +4,10 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 
-use crate::event::{Event, SCHEMA};
+use crate::{
+    event::{Event, SCHEMA},
+    model::ci_commands::escape_json,
+};
 
 use super::{Renderer, document::Document};
 
@@ -62,9 +65,9 @@ impl<W: Write> Ndjson<W> {
 
     /// One write a line, so that a reader never sees half of one.
     fn line(&mut self, value: &impl Serialize) -> io::Result<()> {
-        let mut line = serde_json::to_vec(value)?;
-        line.push(b'\n');
-        self.out.write_all(&line)?;
+        let mut line = serde_json::to_string(value)?;
+        line.push('\n');
+        self.out.write_all(escape_json(&line).as_bytes())?;
         self.out.flush()
     }
 }

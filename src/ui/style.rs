@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use textwrap::{Options, WordSeparator, WordSplitter, core::display_width};
 
-use crate::model::finding::Verdict;
+use crate::model::{ci_commands::escape_text, finding::Verdict};
 
 use super::columns::Columns;
 
@@ -146,21 +146,21 @@ pub const fn tone(verdict: Verdict) -> Tone {
     }
 }
 
-/// The text on one line and without control characters: what comes from a
-/// cluster may have been written to deceive whoever reads it.
+/// The text on one line and without control characters or CI logging commands: what comes
+/// from a cluster may have been written to deceive whoever reads it.
 #[must_use]
 pub fn printable(text: &str) -> Cow<'_, str> {
     let hostile =
         |c: char| c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
     if !text.contains(hostile) {
-        return Cow::Borrowed(text);
+        return escape_text(text);
     }
     let spaced: String = text
         .chars()
         .map(|c| if c.is_whitespace() { ' ' } else { c })
         .filter(|c| !hostile(*c))
         .collect();
-    Cow::Owned(spaced)
+    Cow::Owned(escape_text(&spaced).into_owned())
 }
 
 #[cfg(test)]
@@ -200,6 +200,22 @@ mod tests {
         );
         let endless = Look::default().line("  ", Tone::Normal, &"word ".repeat(90));
         assert_eq!(endless.lines().count(), 1);
+    }
+
+    #[test]
+    fn wrapping_does_not_expose_a_ci_command() {
+        let look = Look {
+            columns: Columns::Exactly(30),
+            ..Look::default()
+        };
+        assert_eq!(
+            look.line(
+                "  ",
+                Tone::Normal,
+                "log: #\u{1}#[error]0123456789 ::error::x"
+            ),
+            "  log: ## [error]0123456789\n  \\::error::x"
+        );
     }
 
     #[test]

@@ -17,12 +17,13 @@ const ARROWS: &[(&str, Option<&[&str]>)] = &[
     ("decide", Some(&["model"])),
     ("event", Some(&["model"])),
     ("ports", Some(&["model"])),
-    ("k8s", Some(&["ports", "model"])),
-    ("bao", Some(&["ports", "model"])),
+    ("k8s", Some(&["ports", "input", "model"])),
+    ("bao", Some(&["ports", "input", "model"])),
     ("sim", Some(&["k8s", "bao", "ports", "model"])),
     ("cli", Some(&["model"])),
     ("model", Some(&[])),
-    ("logging", Some(&[])),
+    ("logging", Some(&["model"])),
+    ("input", Some(&[])),
 ];
 
 /// Where a crate, or a source of time, may be named.

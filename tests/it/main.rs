@@ -13,6 +13,7 @@ mod bao_token; // logins, renewals, and tokens that never show
 mod bao_wire; // each request to OpenBao, to the letter
 mod bao_world; // what the wire tests stand on
 mod chart; // clusters of the plain Helm chart, which have no resource
+mod ci_logs; // text from a cluster cannot control a CI system or break a report
 mod circles; // no files of a room that lead back to themselves
 mod cli; // the binary as it is typed
 mod compatibility; // released interfaces and stored data still work
@@ -30,6 +31,7 @@ mod golden; // texts that are kept as they were read
 mod green; // the recorded green from the recorded blue
 mod halts; // all that a person reads when a run halts
 mod hangup; // a closed terminal, and one that a run is to outlive
+mod input_files; // encodings and size limits of the files that users provide
 mod kube_wire; // each request to Kubernetes, to the letter
 mod layering; // the import arrows
 mod live; // the view of a run on a terminal

@@ -1,15 +1,13 @@
 //! The scenario file.
 
-use std::{
-    fs::{self, File},
-    io::{self, Read as _},
-    path::Path,
+use std::{fs, io, path::Path};
+
+use crate::{
+    error::Error,
+    input::{self, Limit},
+    model::exit_code::ExitCode,
+    sim::scenario::Scenario,
 };
-
-use crate::{error::Error, model::exit_code::ExitCode, sim::scenario::Scenario};
-
-/// Far more than any scenario: the largest that chance draws has 4 KiB.
-const MOST: u64 = 1 << 20;
 
 /// Reads it.
 pub(super) fn read(file: &Path) -> Result<Scenario, Error> {
@@ -36,12 +34,7 @@ fn text(file: &Path) -> io::Result<String> {
             "it is not a regular file; save the scenario to a file and pass its path",
         ));
     }
-    let mut text = String::new();
-    let read = File::open(file)?.take(MOST + 1).read_to_string(&mut text)?;
-    if u64::try_from(read).is_ok_and(|read| read > MOST) {
-        return Err(io::Error::other("it is larger than 1 MiB"));
-    }
-    Ok(text)
+    input::read_text(file, Limit::SCENARIO)
 }
 
 #[cfg(test)]
@@ -52,7 +45,7 @@ mod tests {
     fn a_file_of_a_mebibyte_is_read_and_a_larger_one_is_not() {
         let file = std::env::temp_dir().join(format!("baoctl-large-{}.yaml", std::process::id()));
         let scenario = "name: x\nto: 2.7.2\n";
-        let most = usize::try_from(MOST).expect("a size") - scenario.len();
+        let most = Limit::SCENARIO.bytes() - scenario.len();
         fs::write(&file, format!("{scenario}{}", "\n".repeat(most))).expect("written");
         assert!(read(&file).is_ok());
         fs::write(&file, format!("{scenario}{}", "\n".repeat(most + 1))).expect("written");

@@ -2,7 +2,7 @@
 
 mod archive;
 
-use std::{fs, io, path::PathBuf};
+use std::{io, path::PathBuf};
 
 use serde_json::json;
 
@@ -24,6 +24,7 @@ use crate::{
     },
     decide::run_choice::{Beginning, Goal, RunChoice, choose},
     error::Error,
+    input::{self, Limit},
     k8s::Collection,
     model::{
         cluster::Cluster,
@@ -230,7 +231,7 @@ fn last_recording(cluster: &Cluster) -> Result<String, &'static str> {
     }
     let files = recording::folder().and_then(|folder| recording::kept(&folder).ok());
     let files = files.into_iter().flatten().rev();
-    let mut texts = files.filter_map(|file| fs::read(file).ok());
+    let mut texts = files.filter_map(|file| input::read_bytes(&file, Limit::RECORDING).ok());
     let found = texts.find_map(|bytes| {
         let text = String::from_utf8_lossy(&bytes).into_owned();
         marks.iter().any(|mark| text.contains(mark)).then_some(text)

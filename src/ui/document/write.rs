@@ -2,7 +2,10 @@
 
 use std::io::{self, Write};
 
-use crate::model::json_template::JsonTemplate;
+use crate::model::{
+    ci_commands::{escape_json, escape_text},
+    json_template::JsonTemplate,
+};
 
 use super::Document;
 
@@ -11,9 +14,9 @@ use super::Document;
 /// # Errors
 /// When the output cannot be written to.
 pub fn json(out: &mut dyn Write, document: &Document) -> io::Result<()> {
-    let mut text = serde_json::to_vec_pretty(document)?;
-    text.push(b'\n');
-    out.write_all(&text)
+    let mut text = serde_json::to_string_pretty(document)?;
+    text.push('\n');
+    out.write_all(escape_json(&text).as_bytes())
 }
 
 /// One YAML document.
@@ -22,7 +25,7 @@ pub fn json(out: &mut dyn Write, document: &Document) -> io::Result<()> {
 /// When the output cannot be written to.
 pub fn yaml(out: &mut dyn Write, document: &Document) -> io::Result<()> {
     let text = serde_yaml::to_string(document).map_err(io::Error::other)?;
-    out.write_all(text.trim_end().as_bytes())?;
+    out.write_all(escape_text(text.trim_end()).as_bytes())?;
     out.write_all(b"\n")
 }
 
@@ -32,7 +35,7 @@ pub fn yaml(out: &mut dyn Write, document: &Document) -> io::Result<()> {
 /// When the output cannot be written to.
 pub fn filled(out: &mut dyn Write, template: &JsonTemplate, document: &Document) -> io::Result<()> {
     let text = template.fill(&serde_json::to_value(document)?);
-    out.write_all(text.as_bytes())?;
+    out.write_all(escape_text(&text).as_bytes())?;
     if text.is_empty() || text.ends_with('\n') {
         return Ok(());
     }
