@@ -5,7 +5,7 @@ import json
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from fixture import bare_step_down_gap, build, names
+from fixture import bare_step_down_gap, build
 from fixture.shape import IMAGES
 from stack import helm
 from stack.errors import NotAvailable
@@ -179,7 +179,7 @@ def _describe(ctx, cluster):
     """What the cluster looked like when the scenario failed, into its folder."""
     for plural in ("openbaoclusters", "statefulsets", "pods", "jobs", "events", "leases"):
         where = (f"/apis/coordination.k8s.io/v1/namespaces/{cluster.namespace}/leases"
-                 if plural == "leases" else names.path(plural, cluster.namespace))
+                 if plural == "leases" else cluster.shape.path(plural))
         with contextlib.suppress(Exception):
             found = cluster.api.get(where)
             (ctx.workdir / f"{plural}.json").write_text(json.dumps(found, indent=1))

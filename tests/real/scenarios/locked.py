@@ -48,7 +48,7 @@ def marks(cluster):
     """Objects that carry an annotation of the lock's or of baoctl's; one line each."""
     found = []
     for plural in _EVERYTHING:
-        for item in cluster.api.get(names.path(plural, cluster.namespace))["items"]:
+        for item in cluster.api.get(cluster.shape.path(plural))["items"]:
             left = [key for key in item["metadata"].get("annotations", {}) if key.startswith(_MARKS)]
             found += [f"{plural}/{item['metadata']['name']}: {left}"] * bool(left)
     return found

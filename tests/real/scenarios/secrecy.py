@@ -3,8 +3,6 @@
 import json
 import re
 
-from fixture import names
-
 # What no list of known secrets can hold: tokens that baoctl itself obtained.
 _SHAPES = (re.compile(r"\b(?:hv)?s\.[A-Za-z0-9]{24,}\b"),
            re.compile(r"\beyJ[A-Za-z0-9_-]{16,}\.eyJ[A-Za-z0-9_-]{16,}"),
@@ -39,7 +37,7 @@ def _texts(ctx, cluster):
         if path.suffix in (".stdout", ".stderr", ".arguments"):
             yield path.name, path.read_text(errors="replace")
     for plural in _PLURALS:
-        listed = cluster.api.get(names.path(plural, cluster.namespace)) or {}
+        listed = cluster.api.get(cluster.shape.path(plural)) or {}
         for item in listed.get("items", ()):
             yield f"{plural}/{item['metadata']['name']}", json.dumps(item)
     leases = f"/apis/coordination.k8s.io/v1/namespaces/{cluster.namespace}/leases"
