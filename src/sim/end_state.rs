@@ -28,7 +28,7 @@ impl World {
             let key = Key::new(kind, &self.namespace, name);
             self.kubernetes.object(&key).cloned().unwrap_or_default()
         };
-        let cluster = of(Kind::OpenBaoCluster, &self.cluster);
+        let cluster = self.resource().cloned().unwrap_or_default();
         let sets = self.sets.iter().map(|name| {
             let set = of(Kind::StatefulSet, name);
             let kept = json!({

@@ -23,7 +23,7 @@ pub(super) fn tag(image: &str) -> String {
 /// What the oracle looks at all the time.
 pub(super) struct Keys {
     /// The resource.
-    resource: Key,
+    pub(super) resource: Key,
     /// The voters' StatefulSet.
     set: Key,
     /// baoctl's lease.
@@ -34,9 +34,10 @@ pub(super) struct Keys {
 
 impl Keys {
     /// Those of this cluster.
-    pub(super) fn of(namespace: &str, cluster: &str, set: &str) -> Self {
+    pub(super) fn of(resource: &Key, set: &str) -> Self {
+        let (namespace, cluster) = (&resource.namespace, &resource.name);
         Self {
-            resource: Key::new(Kind::OpenBaoCluster, namespace, cluster),
+            resource: resource.clone(),
             set: Key::new(Kind::StatefulSet, namespace, set),
             lease: Key::new(Kind::Lease, namespace, &format!("baoctl-{cluster}")),
             service: Key::new(Kind::Service, namespace, &format!("{cluster}-public")),

@@ -24,6 +24,7 @@ mod gateway;
 mod ground_truth;
 mod hook_owed;
 pub mod injected_faults;
+pub mod installation;
 pub mod kubernetes;
 mod link;
 mod look;

@@ -8,6 +8,7 @@ use super::{
     duration_text,
     expectation::Expectation,
     fault::Fault,
+    installation::{ImageVerification, Migration},
     kubernetes::{Lock, Pins},
     scenario_error::{self, ScenarioError},
     strategy::{Gate, Strategy},
@@ -104,6 +105,15 @@ pub struct Shape {
     pub dead_voters: Vec<String>,
     /// How the in-cluster operator is.
     pub operator: OperatorState,
+    /// Both API groups are served, and the migration between them is at this stage.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub migration: Option<Migration>,
+    /// `spec.imageVerification` is enabled.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub image_verification: Option<ImageVerification>,
+    /// `spec.probes.startup.failureThreshold`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub startup_failure_threshold: Option<u32>,
     /// Grace period of the pods, in seconds; without it what their makers give them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub grace_period: Option<u32>,
@@ -180,7 +190,7 @@ pub enum OperatorState {
     #[default]
     #[serde(rename = "before0.4", alias = "january")]
     Before0_4,
-    /// It runs, in a release since 0.4.
+    /// It runs, in a release from 0.4 and before 0.6.
     #[serde(rename = "since0.4", alias = "today")]
     Since0_4,
     /// It is gone.
@@ -188,6 +198,12 @@ pub enum OperatorState {
     /// It runs, in a release before 0.4, and its rolling upgrade to the
     /// scenario's version is stuck at the last pod, which leads.
     Stuck,
+    /// It runs, in release 0.6.3.
+    #[serde(rename = "0.6")]
+    V0_6,
+    /// It runs, in release 0.7.
+    #[serde(rename = "0.7")]
+    V0_7,
 }
 
 impl Default for Shape {
@@ -204,6 +220,9 @@ impl Default for Shape {
             read_replicas: 0,
             dead_voters: Vec::new(),
             operator: OperatorState::default(),
+            migration: None,
+            image_verification: None,
+            startup_failure_threshold: None,
             grace_period: None,
             min_ready_seconds: 0,
             retention: ClaimRetention::default(),

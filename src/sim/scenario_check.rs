@@ -3,6 +3,8 @@
 use super::{
     fault::Fault,
     fault_target::FaultTarget,
+    installation::Migration,
+    kubernetes::Lock,
     scenario::{OperatorState, Planned, Scenario, Shape},
     scenario_error::ScenarioError,
 };
@@ -74,6 +76,7 @@ impl Scenario {
                 format!("{} exceeds the maximum of 5", cluster.read_replicas),
             );
         }
+        check_installation(cluster)?;
         if self.restart {
             self.check_restart()?;
         }
@@ -201,6 +204,47 @@ impl Scenario {
         }
         Ok(())
     }
+}
+
+/// Rejects settings that the operator's generation does not have.
+fn check_installation(cluster: &Shape) -> Result<(), ScenarioError> {
+    let is_recent = matches!(cluster.operator, OperatorState::V0_6 | OperatorState::V0_7);
+    for (field, is_set) in [
+        ("cluster.lock", cluster.lock == Lock::Since0_6),
+        ("cluster.migration", cluster.migration.is_some()),
+        (
+            "cluster.imageVerification",
+            cluster.image_verification.is_some(),
+        ),
+        (
+            "cluster.startupFailureThreshold",
+            cluster.startup_failure_threshold.is_some(),
+        ),
+    ] {
+        if is_set && !is_recent {
+            return wrong(
+                field,
+                "this setting requires operator 0.6 or 0.7".to_owned(),
+            );
+        }
+    }
+    if is_recent && !matches!(cluster.lock, Lock::Off | Lock::Since0_6) {
+        return wrong(
+            "cluster.lock",
+            "operators 0.6 and 0.7 have the lock since0.6".to_owned(),
+        );
+    }
+    let has_moved = matches!(
+        cluster.migration,
+        Some(Migration::InProgress | Migration::Committed)
+    );
+    if has_moved && cluster.operator != OperatorState::V0_7 {
+        return wrong(
+            "cluster.migration",
+            "this stage requires operator 0.7".to_owned(),
+        );
+    }
+    Ok(())
 }
 
 /// What no cluster under this strategy has been seen with.

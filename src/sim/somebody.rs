@@ -20,11 +20,12 @@ impl World {
     }
 
     fn edit_as(&mut self, manager: &str, kind: Kind, change: Value) {
-        let name = match kind {
-            Kind::StatefulSet => self.first_set(),
-            _ => &self.cluster,
+        let key = match kind {
+            Kind::StatefulSet => Key::new(kind, &self.namespace, self.first_set()),
+            // The object that owns the workload, in whichever API group.
+            Kind::OpenBaoCluster => self.keys.resource.clone(),
+            _ => Key::new(kind, &self.namespace, &self.cluster),
         };
-        let key = Key::new(kind, &self.namespace, name);
         let now = self.now();
         self.kubernetes.edit(&key, change, manager, now);
     }

@@ -158,7 +158,7 @@ impl World {
     pub fn new(parts: Parts) -> Self {
         let (cluster, namespace) = parts.cluster;
         Self {
-            keys: Keys::of(&namespace, &cluster, parts.sets.first().unwrap_or(&cluster)),
+            keys: Keys::of(parts.operator.key(), parts.sets.first().unwrap_or(&cluster)),
             sets: parts.sets,
             cluster,
             namespace,

@@ -4,10 +4,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{
-    caller::{Caller, OPERATOR},
+    Kubernetes,
+    caller::{Asked, Caller, OPERATOR},
     kind::Kind,
     object::annotation,
     status_body::Refusal,
+    write::Terms,
 };
 
 /// Which lock is installed.
@@ -24,10 +26,14 @@ pub enum Lock {
     /// `maintenance`.
     #[serde(rename = "since0.4", alias = "today")]
     Since0_4,
+    /// That of operators from 0.6, which also reserves the annotation `openbao.org/owner-uid`.
+    #[serde(rename = "since0.6")]
+    Since0_6,
 }
 
 const MANAGED: &str = "Direct modification of OpenBao-managed resources is prohibited; modify the \
                        parent OpenBaoCluster/OpenBaoTenant instead.";
+const RESERVED: &str = "Only the operator can set, change or remove openbao.org/owner-uid.";
 const FROZEN: &str = "OpenBao controller cannot modify StatefulSet volumes";
 
 /// A write on a main resource, before it is stored.
@@ -38,6 +44,42 @@ pub(super) struct Attempt<'a> {
     pub(super) new: Option<&'a Value>,
 }
 
+impl Kubernetes {
+    /// Refuses a write that an admission policy denies, also in a dry run.
+    pub(super) fn review(
+        &mut self,
+        attempt: &Attempt<'_>,
+        terms: &Terms<'_>,
+    ) -> Result<(), Refusal> {
+        if terms.skips_admission {
+            return Ok(());
+        }
+        if !self.lock.is_off() {
+            let metadata = &attempt.old.or(attempt.new).unwrap_or(&Value::Null)["metadata"];
+            let asked = Asked {
+                group: self.generation.group(),
+                resource: "openbaoclusters",
+                verb: "maintenance",
+                namespace: metadata["namespace"].as_str().unwrap_or_default(),
+                name: metadata["labels"]["openbao.org/cluster"]
+                    .as_str()
+                    .unwrap_or_default(),
+            };
+            let may_maintain = self.may_maintain(terms.caller, asked);
+            self.lock.check(attempt, terms.caller, may_maintain)?;
+        }
+        self.validate(attempt, terms.caller)
+    }
+}
+
+impl Attempt<'_> {
+    /// Whether it adds, changes or removes the record of the object's owner.
+    fn changes_owner_uid(&self) -> bool {
+        let [old, new] = [self.old, self.new].map(|it| annotation(it?, "openbao.org/owner-uid"));
+        self.new.is_some() && old != new
+    }
+}
+
 impl Lock {
     /// Whether none is installed.
     #[must_use]
@@ -46,7 +88,12 @@ impl Lock {
     }
 
     /// Refuses what the lock denies.
-    pub(super) fn check(self, attempt: &Attempt<'_>, caller: &Caller) -> Result<(), Refusal> {
+    fn check(
+        self,
+        attempt: &Attempt<'_>,
+        caller: &Caller,
+        may_maintain: bool,
+    ) -> Result<(), Refusal> {
         let covered = matches!(
             attempt.kind,
             Kind::Secret
@@ -56,7 +103,7 @@ impl Lock {
                 | Kind::StatefulSet
                 | Kind::Job
                 | Kind::EndpointSlice
-        ) || (self == Self::Since0_4
+        ) || (self != Self::Before0_4
             && matches!(
                 attempt.kind,
                 Kind::PodDisruptionBudget | Kind::ServiceAccount | Kind::PersistentVolumeClaim
@@ -75,6 +122,13 @@ impl Lock {
             }
             return Ok(());
         }
+        let is_kubernetes = caller
+            .user
+            .starts_with("system:serviceaccount:kube-system:");
+        // This applies to unmanaged objects too, and maintenance is no exception.
+        if self == Self::Since0_6 && !is_kubernetes && attempt.changes_owner_uid() {
+            return denied("lock-managed-resource-mutations", RESERVED);
+        }
         let either = |test: &dyn Fn(&Value) -> bool| {
             attempt.old.is_some_and(test) || attempt.new.is_some_and(test)
         };
@@ -84,13 +138,8 @@ impl Lock {
         let annotated =
             |object: &Value| annotation(object, "openbao.org/maintenance") == Some("true");
         let authority = caller.groups.iter().any(|group| group == "system:masters")
-            || (self == Self::Since0_4 && caller.maintenance);
-        if !either(&managed)
-            || caller
-                .user
-                .starts_with("system:serviceaccount:kube-system:")
-            || (either(&annotated) && authority)
-        {
+            || (self != Self::Before0_4 && may_maintain);
+        if !either(&managed) || is_kubernetes || (either(&annotated) && authority) {
             return Ok(());
         }
         denied("lock-managed-resource-mutations", MANAGED)

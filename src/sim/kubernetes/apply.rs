@@ -16,13 +16,12 @@ pub(super) fn apply_to(
     old: &Object,
     config: &Value,
     writer: &Writer,
+    shape: Shape,
 ) -> Result<(), Refusal> {
     if has_null(config) {
         let text = "an applied configuration must not hold nulls";
         return Err(Refusal::new(422, text));
     }
-    let builtin = !writer.api_version.starts_with("openbao.org/");
-    let shape = Shape { builtin };
     let owners = &old.owners().owners;
     merge(new, config, "", shape);
     let mut gone = owners.applied_by(writer);

@@ -83,8 +83,8 @@ pub(super) struct Asked<'a> {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Rights {
     denied: BTreeSet<(String, String, String)>,
-    /// Who has this Role and nothing else.
-    bound: Option<(String, Role)>,
+    /// The user who has only these: at most one Role and one ClusterRole.
+    bound: Option<(String, Vec<Role>)>,
     /// What they have asked for, and whether the Role grants it.
     pub(super) asked_for: BTreeMap<String, bool>,
 }
@@ -103,16 +103,20 @@ impl Rights {
         self.denied.remove(&entry);
     }
 
-    /// From now on a user has a Role and nothing else.
+    /// Limits a user to a role, which replaces an earlier one of the same scope.
     pub(super) fn bind(&mut self, user: &str, role: Role) {
-        self.bound = Some((user.to_owned(), role));
+        let earlier = self.bound.take().filter(|(bound, _)| bound == user);
+        let mut roles = earlier.map(|(_, roles)| roles).unwrap_or_default();
+        roles.retain(|other| other.namespace.is_some() != role.namespace.is_some());
+        roles.push(role);
+        self.bound = Some((user.to_owned(), roles));
         self.asked_for.clear();
     }
 
     /// Whether a request may go on; what is asked by a Role is kept.
     pub(super) fn permits(&mut self, caller: &Caller, asked: Asked<'_>) -> bool {
         let granted = self.grants(caller, asked);
-        if self.bound_to(caller).is_some() {
+        if self.is_bound(caller) {
             let right = format!("{} {}", asked.verb, asked.resource);
             *self.asked_for.entry(right).or_insert(true) &= granted;
         }
@@ -128,17 +132,23 @@ impl Rights {
             namespace,
             name,
         } = asked;
-        let granted = self.bound_to(caller).is_none_or(|role| {
-            let mut rules = role.rules.iter();
-            role.namespace.as_deref() == Some(namespace)
-                && rules.any(|rule| rule.allows(group, resource, verb, name))
+        let granted = self.bound_to(caller).is_none_or(|roles| {
+            roles
+                .iter()
+                .filter(|role| role.namespace.as_deref().is_none_or(|it| it == namespace))
+                .flat_map(|role| &role.rules)
+                .any(|rule| rule.allows(group, resource, verb, name))
         });
         granted && self.allows(caller, verb, resource)
     }
 
-    fn bound_to(&self, caller: &Caller) -> Option<&Role> {
-        let (user, role) = self.bound.as_ref()?;
-        (*user == caller.user).then_some(role)
+    pub(super) fn is_bound(&self, caller: &Caller) -> bool {
+        self.bound_to(caller).is_some()
+    }
+
+    fn bound_to(&self, caller: &Caller) -> Option<&[Role]> {
+        let (user, roles) = self.bound.as_ref()?;
+        (*user == caller.user).then_some(roles)
     }
 
     pub(super) fn allows(&self, caller: &Caller, verb: &str, resource: &str) -> bool {

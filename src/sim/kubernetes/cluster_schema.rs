@@ -3,27 +3,27 @@
 
 use serde_json::{Map, Value, json};
 
-use super::kind::Kind;
-use super::status_body::Refusal;
-
-/// Which CustomResourceDefinition is served.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum Generation {
-    /// That of operators before 0.4.
-    #[default]
-    Before0_4,
-    /// That of later ones.
-    Since0_4,
-}
+use super::{Kubernetes, generation::Generation, kind::Kind, status_body::Refusal};
 
 const ERRORS: [&str; 3] = ["lastErrorReason", "lastErrorMessage", "lastErrorAt"];
+
+impl Kubernetes {
+    /// Drops the fields of an OpenBaoCluster that the schema of its API group lacks.
+    pub(super) fn prune(&self, kind: Kind, object: &mut Value) {
+        if kind.is_cluster()
+            && let Some(generation) = self.defined_by(kind)
+        {
+            generation.prune(object);
+        }
+    }
+}
 
 impl Generation {
     /// Fields this schema does not have, by their parent's pointer.
     fn unknown(self) -> &'static [(&'static str, &'static [&'static str])] {
         match self {
             Self::Before0_4 => &[
-                ("/status/upgrade", &["failure"]),
+                ("/status/upgrade", &["failure", "executionID"]),
                 (
                     "/status",
                     &[
@@ -34,15 +34,23 @@ impl Generation {
                         "readReplicas",
                     ],
                 ),
-                ("/spec", &["readReplicas"]),
+                ("/spec", &["readReplicas", "probes"]),
                 ("/spec/upgrade", &["executorImage", "requests"]),
             ],
-            Self::Since0_4 => &[("/spec/upgrade", &["executorImage"])],
+            Self::Since0_4 => &[
+                ("/status/upgrade", &["executionID"]),
+                ("/spec", &["probes"]),
+                ("/spec/upgrade", &["executorImage"]),
+            ],
+            Self::V0_6 | Self::V0_7 => &[
+                ("/status/upgrade", &ERRORS),
+                ("/spec/upgrade", &["executorImage"]),
+            ],
         }
     }
 
     /// Drops silently what the schema does not know.
-    pub(super) fn prune(self, object: &mut Value) {
+    fn prune(self, object: &mut Value) {
         for (parent, fields) in self.unknown() {
             if let Some(Value::Object(map)) = object.pointer_mut(parent) {
                 for field in *fields {
@@ -62,11 +70,10 @@ impl Generation {
     }
 
     /// Refuses what the schema does.
-    pub(super) fn check(object: &Value) -> Result<(), Refusal> {
+    pub(super) fn check(kind: Kind, object: &Value) -> Result<(), Refusal> {
         let name = object["metadata"]["name"].as_str().unwrap_or_default();
-        let invalid = |field: &str, problem: &str| {
-            Err(Refusal::invalid(Kind::OpenBaoCluster, name, field, problem))
-        };
+        let invalid =
+            |field: &str, problem: &str| Err(Refusal::invalid(kind, name, field, problem));
         let spec = &object["spec"];
         if spec["version"].as_str().is_none_or(str::is_empty) {
             return invalid("spec.version", "Required value");
@@ -133,11 +140,17 @@ impl Generation {
             upgrade.insert(field.to_owned(), text());
         }
         upgrade.insert("currentPartition".to_owned(), json!({ "type": "integer" }));
-        for field in ERRORS {
-            upgrade.insert(field.to_owned(), text());
+        let profile = self.profile();
+        let texts: &[&str] = if profile.schema_0_6 {
+            &["executionID"]
+        } else {
+            &ERRORS
+        };
+        for field in texts {
+            upgrade.insert((*field).to_owned(), text());
         }
         let mut status = json!({ "phase": text(), "currentVersion": text() });
-        if self == Self::Since0_4 {
+        if profile.since_0_4 {
             upgrade.insert("failure".to_owned(), json!({ "type": "object" }));
             status["observedGeneration"] = json!({ "type": "integer" });
             status["acceptedUpgradeStrategy"] = text();
@@ -145,13 +158,13 @@ impl Generation {
         }
         status["upgrade"] = json!({ "type": "object", "properties": upgrade });
         let upgrade = json!({ "image": text(), "strategy": text() });
-        json!({ "type": "object", "properties": {
-            "spec": { "type": "object", "properties": {
-                "version": text(), "image": text(),
-                "upgrade": { "type": "object", "properties": upgrade },
-            } },
-            "status": { "type": "object", "properties": status },
-        } })
+        let object = |properties: Value| json!({ "type": "object", "properties": properties });
+        let mut spec = json!({ "version": text(), "image": text(), "upgrade": object(upgrade) });
+        if profile.schema_0_6 {
+            let startup = object(json!({ "failureThreshold": { "type": "integer" } }));
+            spec["probes"] = object(json!({ "startup": startup }));
+        }
+        object(json!({ "spec": object(spec), "status": object(status) }))
     }
 
     /// The CustomResourceDefinition.
@@ -159,9 +172,9 @@ impl Generation {
         json!({
             "apiVersion": "apiextensions.k8s.io/v1",
             "kind": "CustomResourceDefinition",
-            "metadata": { "name": "openbaoclusters.openbao.org" },
+            "metadata": { "name": self.profile().cluster.resource() },
             "spec": {
-                "group": "openbao.org",
+                "group": self.group(),
                 "scope": "Namespaced",
                 "names": {
                     "kind": "OpenBaoCluster", "listKind": "OpenBaoClusterList",
@@ -181,10 +194,12 @@ impl Generation {
     pub(super) fn document(self) -> Value {
         let mut schema = self.schema();
         schema["x-kubernetes-group-version-kind"] =
-            json!([{ "group": "openbao.org", "kind": "OpenBaoCluster", "version": "v1alpha1" }]);
+            json!([{ "group": self.group(), "kind": "OpenBaoCluster", "version": "v1alpha1" }]);
+        let reversed: Vec<&str> = self.group().rsplit('.').collect();
+        let name = format!("{}.v1alpha1.OpenBaoCluster", reversed.join("."));
         json!({
             "openapi": "3.0.0",
-            "components": { "schemas": { "org.openbao.v1alpha1.OpenBaoCluster": schema } },
+            "components": { "schemas": { name: schema } },
         })
     }
 }

@@ -59,7 +59,7 @@ pub(super) fn check(kind: Kind, old: Option<&Value>, new: &Value) -> Result<(), 
     let name = new["metadata"]["name"].as_str().unwrap_or_default();
     let invalid = |field: &str, problem: &str| Err(Refusal::invalid(kind, name, field, problem));
     match kind {
-        Kind::OpenBaoCluster => super::cluster_schema::Generation::check(new),
+        _ if kind.is_cluster() => super::Generation::check(kind, new),
         Kind::Lease => match new["spec"]["leaseDurationSeconds"].as_i64() {
             Some(seconds) if seconds < 1 => invalid(
                 "spec.leaseDurationSeconds",

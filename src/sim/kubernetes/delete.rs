@@ -35,7 +35,7 @@ impl Kubernetes {
             old: Some(&old.value),
             new: None,
         };
-        self.lock.check(&attempt, terms.caller)?;
+        self.review(&attempt, terms)?;
         if terms.dry_run {
             return Ok(gone(key, &old));
         }

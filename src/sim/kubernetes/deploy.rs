@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{
-    Generation, Kubernetes, defaults,
+    Kubernetes, defaults,
     fields::{Difference, Fields},
     kind::Kind,
     object::{Key, meta},
@@ -25,7 +25,7 @@ impl Kubernetes {
     /// along stay. Of an unknown kind nothing is stored.
     pub fn insert(&mut self, mut object: Value, manager: &str, now: SimTime) {
         self.now = self.now.max(now);
-        let Some(kind) = object["kind"].as_str().and_then(Kind::named) else {
+        let Some(kind) = Kind::of(&object) else {
             return;
         };
         let namespace = if kind.namespaced() {
@@ -48,7 +48,7 @@ impl Kubernetes {
         let mut owners = Owners::default();
         let mut writer = Writer {
             manager: manager.to_owned(),
-            apply: kind != Kind::OpenBaoCluster,
+            apply: !kind.is_cluster(),
             sub: String::new(),
             api_version: kind.api_version(),
         };
@@ -63,7 +63,7 @@ impl Kubernetes {
         let changed = Difference::between(&json!({}), &main, shape(kind));
         owners.updated(&writer, &changed, self.now);
         for Plane { manager, fields } in
-            status_field_owners::all(self.generation == Generation::Since0_4)
+            status_field_owners::all(self.generation.profile().since_0_4)
         {
             let mut plane = status.clone().unwrap_or_else(|| json!({}));
             if let Some(map) = plane.as_object_mut() {

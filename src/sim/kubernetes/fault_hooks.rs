@@ -32,7 +32,7 @@ impl Kubernetes {
         self.rights.deny(user, verb, resource);
     }
 
-    /// Gives a user a Role, and nothing else.
+    /// Limits a user to a Role. A user can have one Role and one ClusterRole.
     pub fn bind_role(&mut self, user: &str, role: Role) {
         self.rights.bind(user, role);
     }
@@ -68,11 +68,9 @@ impl Kubernetes {
             manager: manager.to_owned(),
             sub: if only_status { "status" } else { "" }.to_owned(),
             dry_run: false,
+            skips_admission: true,
         };
-        let lock = std::mem::take(&mut self.lock);
-        let done = self.change(key, Change::Merge(patch), &terms).is_ok();
-        self.lock = lock;
-        done
+        self.change(key, Change::Merge(patch), &terms).is_ok()
     }
 
     /// Deletes a pod by hand, past admission; with its grace, or at once.

@@ -63,7 +63,11 @@ impl Fixture {
     /// The resource.
     #[must_use]
     pub fn cluster(&self) -> Key {
-        Key::new(Kind::OpenBaoCluster, &self.namespace, &self.name)
+        Key::new(
+            self.generation.profile().cluster,
+            &self.namespace,
+            &self.name,
+        )
     }
 
     /// Puts the cluster there, at rest.
@@ -102,7 +106,7 @@ impl Fixture {
         json!({
             "name": name, "namespace": self.namespace, "labels": self.labels(),
             "ownerReferences": [{
-                "apiVersion": "openbao.org/v1alpha1", "kind": "OpenBaoCluster",
+                "apiVersion": self.cluster().kind.api_version(), "kind": "OpenBaoCluster",
                 "name": self.name, "uid": uid, "controller": true, "blockOwnerDeletion": true,
             }],
         })
@@ -158,12 +162,12 @@ impl Fixture {
             "readyReplicas": replicas, "conditions": conditions,
             "initialized": true, "selfInitialized": true, "workload": {}, "adminOps": {},
         });
-        if self.generation == Generation::Since0_4 {
+        if self.generation.profile().since_0_4 {
             status["observedGeneration"] = json!(1);
             status["acceptedUpgradeStrategy"] = json!("RollingUpdate");
         }
         json!({
-            "apiVersion": "openbao.org/v1alpha1", "kind": "OpenBaoCluster",
+            "apiVersion": self.cluster().kind.api_version(), "kind": "OpenBaoCluster",
             "metadata": {
                 "name": self.name, "namespace": self.namespace,
                 "finalizers": ["openbao.org/openbaocluster-finalizer"],

@@ -26,9 +26,18 @@ impl Pins {
         };
         let containers = object.pointer_mut(containers).and_then(Value::as_array_mut);
         for container in containers.into_iter().flatten() {
-            if let Some(image) = container["image"].as_str().filter(|it| !it.contains('@')) {
-                container["image"] = json!(format!("{image}@sha256:{}", digest(image)));
+            if let Some(image) = container["image"].as_str() {
+                container["image"] = json!(pinned(image));
             }
         }
+    }
+}
+
+/// An image with its digest.
+pub(crate) fn pinned(image: &str) -> String {
+    if image.contains('@') {
+        image.to_owned()
+    } else {
+        format!("{image}@sha256:{}", digest(image))
     }
 }

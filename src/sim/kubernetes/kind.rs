@@ -47,6 +47,10 @@ pub enum Kind {
     LimitRange,
     /// EndpointSlice.
     EndpointSlice,
+    /// OpenBaoCluster in the API group `kubebao.org`.
+    KubebaoCluster,
+    /// OpenBaoRestore in the API group `kubebao.org`.
+    KubebaoRestore,
 }
 
 /// What is fixed about a kind.
@@ -78,6 +82,7 @@ const fn facts(
 }
 
 const BAO: &str = "openbao.org";
+const KUBEBAO: &str = "kubebao.org";
 const EXTENSIONS: &str = "apiextensions.k8s.io";
 const ADMISSION: &str = "admissionregistration.k8s.io";
 const DEFINITIONS: &str = "customresourcedefinitions";
@@ -85,7 +90,7 @@ const POLICIES: &str = "validatingadmissionpolicies";
 
 /// In the order of the enumeration.
 #[rustfmt::skip]
-static FACTS: [Facts; 22] = [
+static FACTS: [Facts; 24] = [
     facts(Kind::OpenBaoCluster, "OpenBaoCluster", BAO, "v1alpha1", "openbaoclusters", true),
     facts(Kind::OpenBaoRestore, "OpenBaoRestore", BAO, "v1alpha1", "openbaorestores", true),
     facts(Kind::StatefulSet, "StatefulSet", "apps", "v1", "statefulsets", true),
@@ -108,6 +113,8 @@ static FACTS: [Facts; 22] = [
     facts(Kind::ResourceQuota, "ResourceQuota", "", "v1", "resourcequotas", true),
     facts(Kind::LimitRange, "LimitRange", "", "v1", "limitranges", true),
     facts(Kind::EndpointSlice, "EndpointSlice", "discovery.k8s.io", "v1", "endpointslices", true),
+    facts(Kind::KubebaoCluster, "OpenBaoCluster", KUBEBAO, "v1alpha1", "openbaoclusters", true),
+    facts(Kind::KubebaoRestore, "OpenBaoRestore", KUBEBAO, "v1alpha1", "openbaorestores", true),
 ];
 
 impl Kind {
@@ -133,8 +140,16 @@ impl Kind {
         self.facts().plural
     }
 
+    pub(super) fn version(self) -> &'static str {
+        self.facts().version
+    }
+
+    pub(super) fn all() -> impl Iterator<Item = Self> {
+        FACTS.iter().map(|facts| facts.kind)
+    }
+
     /// `apps/v1`, `v1`.
-    pub(super) fn api_version(self) -> String {
+    pub(in crate::sim) fn api_version(self) -> String {
         let facts = self.facts();
         if facts.group.is_empty() {
             facts.version.to_owned()
@@ -149,22 +164,34 @@ impl Kind {
 
     /// Whether a status is written only through its subresource.
     pub(super) fn has_status(self) -> bool {
-        matches!(
-            self,
-            Self::OpenBaoCluster
-                | Self::OpenBaoRestore
-                | Self::StatefulSet
-                | Self::Deployment
-                | Self::Pod
-                | Self::PersistentVolumeClaim
-                | Self::PodDisruptionBudget
-                | Self::Job
-        )
+        self.custom()
+            || matches!(
+                self,
+                Self::StatefulSet
+                    | Self::Deployment
+                    | Self::Pod
+                    | Self::PersistentVolumeClaim
+                    | Self::PodDisruptionBudget
+                    | Self::Job
+            )
     }
 
     /// Whether it is defined by a CustomResourceDefinition.
     pub(super) fn custom(self) -> bool {
-        matches!(self, Self::OpenBaoCluster | Self::OpenBaoRestore)
+        self.is_cluster() || matches!(self, Self::OpenBaoRestore | Self::KubebaoRestore)
+    }
+
+    /// Whether it is an OpenBaoCluster of either API group.
+    pub(super) const fn is_cluster(self) -> bool {
+        matches!(self, Self::OpenBaoCluster | Self::KubebaoCluster)
+    }
+
+    /// The kind of an object. Its `apiVersion` selects among kinds with the same name.
+    pub(super) fn of(object: &serde_json::Value) -> Option<Self> {
+        let name = object["kind"].as_str()?;
+        Self::all()
+            .find(|kind| kind.name() == name && object["apiVersion"] == kind.api_version())
+            .or_else(|| Self::named(name))
     }
 
     /// `statefulsets.apps`, `pods`: as in messages.
@@ -201,7 +228,7 @@ mod tests {
     #[test]
     fn the_table_is_in_the_order_of_the_enumeration() {
         for facts in &FACTS {
-            assert_eq!(facts.kind.name(), facts.name);
+            assert_eq!(facts.kind.facts().kind, facts.kind);
         }
         assert_eq!(Kind::Pod.api_version(), "v1");
         assert_eq!(Kind::StatefulSet.resource(), "statefulsets.apps");

@@ -11,14 +11,17 @@ mod caller;
 mod claims;
 mod cluster_schema;
 mod defaults;
+mod delegations;
 mod delete;
 mod deploy;
+mod discovery;
 mod events;
 mod eviction;
 mod fault_hooks;
 mod faults;
 mod fields;
 mod fixture;
+mod generation;
 mod history;
 mod hook;
 mod image_pinning;
@@ -52,6 +55,7 @@ mod termination;
 mod timers;
 mod truth;
 mod unwritten_fields;
+mod validation;
 mod volume_wait;
 mod write;
 
@@ -68,9 +72,9 @@ pub use self::{
     answer::Handled,
     audit::Audit,
     caller::{Caller, OPERATOR},
-    cluster_schema::Generation,
     faults::{Faults, Injected, WriteFault},
     fixture::Fixture,
+    generation::Generation,
     history::Watching,
     image_pinning::Pins,
     job::FinishedJob,
@@ -92,6 +96,7 @@ use self::{
     store::Store,
     timers::{Task, Timers},
 };
+pub(crate) use self::{generation::Profile, image_pinning::pinned};
 use super::{processes::Processes, rng::SimRng, sim_time::SimTime};
 
 /// An API server with its controllers, scheduler and kubelet.
@@ -121,6 +126,8 @@ pub struct Kubernetes {
     lock: Lock,
     pins: Option<Pins>,
     generation: Generation,
+    /// A second generation whose CustomResourceDefinition is installed.
+    other_generation: Option<Generation>,
     audit: Vec<Audit>,
     tokens: u64,
     addresses: u32,
@@ -151,6 +158,7 @@ impl Kubernetes {
             lock: Lock::default(),
             pins: None,
             generation: Generation::default(),
+            other_generation: None,
             audit: Vec::new(),
             tokens: 0,
             addresses: 0,
@@ -164,6 +172,11 @@ impl Kubernetes {
     /// Serves the schema of another generation of the operator.
     pub fn serve_generation(&mut self, generation: Generation) {
         self.generation = generation;
+    }
+
+    /// Also serves the API group of a generation whose operator is not installed.
+    pub(crate) const fn also_serve(&mut self, generation: Option<Generation>) {
+        self.other_generation = generation;
     }
 
     /// Installs an admission lock, or none.

@@ -16,8 +16,10 @@ use super::{
 impl Kubernetes {
     pub(super) fn get(&self, route: &Route, name: &str) -> Result<Answer, Refusal> {
         let key = Key::new(route.kind, &route.namespace, name);
-        if key.kind == Kind::CustomResourceDefinition && name == "openbaoclusters.openbao.org" {
-            return Ok(Answer::json(200, &self.generation.definition()));
+        if key.kind == Kind::CustomResourceDefinition
+            && let Some(definition) = self.definition(name)
+        {
+            return Ok(Answer::json(200, &definition));
         }
         let object = self
             .store

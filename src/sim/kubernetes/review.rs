@@ -45,18 +45,16 @@ impl Kubernetes {
         if !text("subresource").is_empty() {
             resource = format!("{resource}/{}", text("subresource"));
         }
-        let allowed = match text("verb") {
-            "maintenance" => caller.maintenance,
-            verb => {
-                let asked = Asked {
-                    group: text("group"),
-                    resource: &resource,
-                    verb,
-                    namespace: text("namespace"),
-                    name: text("name"),
-                };
-                self.rights.grants(caller, asked)
-            }
+        let asked = Asked {
+            group: text("group"),
+            resource: &resource,
+            verb: text("verb"),
+            namespace: text("namespace"),
+            name: text("name"),
+        };
+        let allowed = match asked.verb {
+            "maintenance" => self.may_maintain(caller, asked),
+            _ => self.rights.grants(caller, asked),
         };
         Answer::json(
             201,
@@ -65,6 +63,14 @@ impl Kubernetes {
                 "metadata": {}, "spec": body["spec"], "status": { "allowed": allowed },
             }),
         )
+    }
+
+    /// Whether a caller has the verb `maintenance`, which an unrestricted user lacks by default.
+    pub(super) fn may_maintain(&self, caller: &Caller, asked: Asked<'_>) -> bool {
+        if self.rights.is_bound(caller) && !caller.maintenance {
+            return self.rights.grants(caller, asked);
+        }
+        caller.maintenance && asked.group == self.generation.group()
     }
 
     /// TokenRequest.

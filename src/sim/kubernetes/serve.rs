@@ -5,7 +5,7 @@ use hyper::body::Bytes;
 use serde_json::{Value, json};
 
 use super::{
-    Kubernetes, Lock,
+    Kubernetes,
     answer::{Answer, Handled},
     audit::Audit,
     caller::{Asked, Caller},
@@ -56,12 +56,12 @@ impl Kubernetes {
             "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews" if post => {
                 return whole(self.may(&body(request)?, caller));
             }
-            "/openapi/v3/apis/openbao.org/v1alpha1" => {
-                return whole(Answer::json(200, &self.generation.document()));
-            }
             _ => {}
         }
-        let route = Route::of(path).ok_or_else(Refusal::not_served)?;
+        let Some(route) = Route::of(path) else {
+            let document = self.discover(path).ok_or_else(Refusal::not_served)?;
+            return whole(Answer::json(200, &document));
+        };
         let verb = verb(request.method(), &route, &query)
             .ok_or_else(|| Refusal::new(405, "the server does not allow this method"))?;
         let reads = matches!(verb, "get" | "list" | "watch");
@@ -70,6 +70,8 @@ impl Kubernetes {
         let outcome = self
             .permit(&route, verb, caller)
             .and_then(|()| match (verb, &route.name) {
+                // The API server authorizes a request before it looks for a handler.
+                _ if !self.serves(route.kind) => Err(Refusal::not_served()),
                 ("get", Some(name)) if route.sub.as_deref() == Some("log") => {
                     self.log(&route, name, &query).and_then(whole)
                 }
@@ -160,6 +162,7 @@ impl Kubernetes {
             manager: manager(request, query),
             sub: String::new(),
             dry_run: query.dry_run(),
+            skips_admission: false,
         };
         let key = route
             .name
@@ -199,13 +202,8 @@ impl Kubernetes {
                 let change = change(request, verb, query)?;
                 // Subresources are open to whoever has the right
                 // (`docs/facts/operator.md` P13).
-                let lock = self.lock;
-                if scales {
-                    self.lock = Lock::Off;
-                }
-                let changed = self.change(&key, change, &terms);
-                self.lock = lock;
-                let object = changed?;
+                terms.skips_admission = scales;
+                let object = self.change(&key, change, &terms)?;
                 Ok(Answer::bytes(200, object.bytes().clone()))
             }
             _ => Err(Refusal::not_served()),

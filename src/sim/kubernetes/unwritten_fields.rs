@@ -4,7 +4,6 @@ use serde_json::Value;
 
 use super::{
     Kubernetes,
-    kind::Kind,
     object::{Key, Object},
 };
 
@@ -46,9 +45,7 @@ impl Kubernetes {
             drop_empty(&mut new["metadata"], "annotations");
             drop_empty(&mut new["metadata"], "labels");
         }
-        if key.kind == Kind::OpenBaoCluster {
-            self.generation.prune(new);
-        }
+        self.prune(key.kind, new);
     }
 }
 

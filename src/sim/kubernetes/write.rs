@@ -35,6 +35,8 @@ pub(super) struct Terms<'a> {
     pub(super) manager: String,
     pub(super) sub: String,
     pub(super) dry_run: bool,
+    /// No admission policy applies.
+    pub(super) skips_admission: bool,
 }
 
 impl Kubernetes {
@@ -80,14 +82,14 @@ impl Kubernetes {
         self.admit(kind, &mut object);
         defaults::fill(kind, &mut object);
         defaults::check(kind, None, &object)?;
-        self.lock.check(
+        self.review(
             &Attempt {
                 kind,
                 name: &name,
                 old: None,
                 new: Some(&object),
             },
-            terms.caller,
+            terms,
         )?;
         let writer = writer(kind, terms, false);
         let mut owners = Owners::default();
@@ -117,9 +119,7 @@ impl Kubernetes {
         if counts_generations(key.kind) && meta_absent(metadata, "generation") {
             metadata["generation"] = json!(1);
         }
-        if key.kind == Kind::OpenBaoCluster {
-            self.generation.prune(object);
-        }
+        self.prune(key.kind, object);
     }
 
     /// Changes an object; the stored one when nothing came of it.
@@ -159,7 +159,7 @@ impl Kubernetes {
             })?,
             Change::Apply(config, forced) => {
                 let writer = writer(kind, terms, true);
-                apply::apply_to(&mut new, &old, &config, &writer)?;
+                apply::apply_to(&mut new, &old, &config, &writer, shape)?;
                 force = forced;
                 claims = Some(Fields::applied(&config, shape));
             }
@@ -176,7 +176,7 @@ impl Kubernetes {
                 old: Some(&old.value),
                 new: Some(&new),
             };
-            self.lock.check(&attempt, terms.caller)?;
+            self.review(&attempt, terms)?;
         }
         let changed = Difference::between(&old.value, &new, shape);
         let writer = writer(kind, terms, claims.is_some());

@@ -68,7 +68,7 @@ impl Client<'_> {
         };
         let path = self.resource_path("/status");
         let body = json!({
-            "apiVersion": "openbao.org/v1alpha1",
+            "apiVersion": self.key.kind.api_version(),
             "kind": "OpenBaoCluster",
             "metadata": { "name": self.key.name, "namespace": self.key.namespace },
             "status": status,
@@ -124,7 +124,8 @@ impl Client<'_> {
 
     fn resource_path(&self, sub: &str) -> String {
         let (namespace, name) = (&self.key.namespace, &self.key.name);
-        format!("/apis/openbao.org/v1alpha1/namespaces/{namespace}/openbaoclusters/{name}{sub}")
+        let api = self.key.kind.api_version();
+        format!("/apis/{api}/namespaces/{namespace}/openbaoclusters/{name}{sub}")
     }
 
     fn send(

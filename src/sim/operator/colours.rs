@@ -11,7 +11,10 @@ use crate::sim::{
     scenario::Shape,
 };
 
-use super::client::{Client, Refused};
+use super::{
+    client::{Client, Refused},
+    rendering,
+};
 
 /// The phases in which clients are led to green, and no StatefulSet is
 /// rendered.
@@ -33,12 +36,14 @@ pub(super) fn render(
     }
     for mut object in rendered_colour(shape, &blue) {
         if object["kind"] == "ConfigMap" {
+            rendering::complete(shape, resource, &mut object);
             apply(client, "/api/v1", "configmaps", &object)?;
         } else if !green_serves {
             // Before the first upgrade the status names no image, so blue's template gets the
             // new one as soon as it is declared. Its pods stay as they are.
             let image = says("blueImage").or(resource["spec"]["image"].as_str());
             object["spec"]["template"]["spec"]["containers"][0]["image"] = json!(image);
+            rendering::complete(shape, resource, &mut object);
             apply(client, "/apis/apps/v1", "statefulsets", &object)?;
         }
     }

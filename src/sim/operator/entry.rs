@@ -7,11 +7,7 @@ use serde_json::{Map, json};
 
 use crate::{
     model::version::Version,
-    sim::{
-        scenario::{OperatorState, Shape},
-        servers::Servers,
-        sim_time::SimTime,
-    },
+    sim::{fixture::CLUSTER_UID, scenario::Shape, servers::Servers, sim_time::SimTime},
 };
 
 use super::{
@@ -117,7 +113,7 @@ pub(super) fn take_lock(
         "acquiredAt": since,
         "renewedAt": now,
     });
-    let done = if shape.operator == OperatorState::Since0_4 {
+    let done = if shape.profile().since_0_4 {
         let plane = Map::from_iter([("operationLock".to_owned(), lock.clone())]);
         client.apply_status(status_field_owners::LOCK.manager, &plane, Manner::Forcing)
     } else {
@@ -135,7 +131,7 @@ fn account(client: &mut Client<'_>, shape: &Shape) -> Result<(), String> {
         "/api/v1/namespaces/{}/serviceaccounts/{name}",
         shape.namespace
     );
-    let object = json!({
+    let mut object = json!({
         "apiVersion": "v1",
         "kind": "ServiceAccount",
         "metadata": {
@@ -144,6 +140,9 @@ fn account(client: &mut Client<'_>, shape: &Shape) -> Result<(), String> {
             "labels": { "openbao.org/cluster": shape.name },
         },
     });
+    if shape.profile().marks_owner {
+        object["metadata"]["annotations"] = json!({ "openbao.org/owner-uid": CLUSTER_UID });
+    }
     client
         .apply(&path, &object)
         .map_err(|refused| refused.message)

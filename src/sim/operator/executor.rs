@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use crate::sim::kubernetes::{Key, Kind};
+use crate::sim::kubernetes::{Key, Kind, Profile};
 
 /// Its action.
 pub(super) const STEP_DOWN: &str = "rolling-stepdown-leader";
@@ -52,7 +52,7 @@ impl Executor<'_> {
     }
 
     /// The object, as far as anybody looks at it.
-    pub(super) fn job(&self, cluster_uid: &str) -> Value {
+    pub(super) fn job(&self, cluster_uid: &str, profile: &Profile) -> Value {
         let cluster = self.cluster;
         let labels = json!({
             "app.kubernetes.io/instance": cluster,
@@ -61,7 +61,7 @@ impl Executor<'_> {
             "openbao.org/cluster": cluster,
             "openbao.org/component": "upgrade",
         });
-        json!({
+        let mut job = json!({
             "apiVersion": "batch/v1",
             "kind": "Job",
             "metadata": {
@@ -73,7 +73,7 @@ impl Executor<'_> {
                     "openbao.org/upgrade-run-id": self.pod,
                 },
                 "ownerReferences": [{
-                    "apiVersion": "openbao.org/v1alpha1",
+                    "apiVersion": profile.cluster.api_version(),
                     "kind": "OpenBaoCluster",
                     "name": cluster,
                     "uid": cluster_uid,
@@ -92,12 +92,16 @@ impl Executor<'_> {
                         "automountServiceAccountToken": false,
                         "containers": [{
                             "name": "upgrade-executor",
-                            "image": "ghcr.io/dc-tec/openbao-upgrade:0.0.0",
+                            "image": profile.upgrade_image,
                         }],
                     },
                 },
             },
-        })
+        });
+        if profile.marks_owner {
+            job["metadata"]["annotations"]["openbao.org/owner-uid"] = json!(cluster_uid);
+        }
+        job
     }
 }
 

@@ -12,6 +12,7 @@ mod pass;
 mod phases;
 mod queue;
 mod refusal;
+pub(in crate::sim) mod rendering;
 mod rolling;
 mod status;
 pub(in crate::sim) mod status_field_owners;
@@ -25,9 +26,9 @@ mod tests;
 use serde_json::Value;
 
 use super::{
-    kubernetes::{Key, Kind, Kubernetes},
+    kubernetes::{Key, Kubernetes},
     rng::SimRng,
-    scenario::{OperatorState, Shape},
+    scenario::Shape,
     servers::Servers,
     sim_time::SimTime,
 };
@@ -92,9 +93,9 @@ impl Operator {
     pub fn new(shape: &Shape, rng: SimRng) -> Self {
         Self {
             shape: shape.clone(),
-            key: Key::new(Kind::OpenBaoCluster, &shape.namespace, &shape.name),
+            key: Key::new(shape.cluster_kind(), &shape.namespace, &shape.name),
             rng,
-            runs: shape.operator != OperatorState::Absent && !shape.is_chart(),
+            runs: shape.is_reconciled(),
             looked: (0, String::new()),
             seen: Seen::default(),
             status: Status::default(),
@@ -102,6 +103,11 @@ impl Operator {
             rolling: Rolling::default(),
             told: Told::default(),
         }
+    }
+
+    /// The OpenBaoCluster that owns the workload.
+    pub(super) const fn key(&self) -> &Key {
+        &self.key
     }
 
     /// It is taken away, or put back.

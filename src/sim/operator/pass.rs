@@ -5,10 +5,7 @@ use std::time::Duration;
 
 use serde_json::{Map, Value, json};
 
-use crate::sim::{
-    scenario::{OperatorState, Shape},
-    sim_time::SimTime,
-};
+use crate::sim::{scenario::Shape, sim_time::SimTime};
 
 /// One pass.
 #[derive(Debug)]
@@ -61,7 +58,7 @@ impl Pass {
     /// (`docs/facts/operator.md` P27).
     pub(super) fn failed(&mut self, shape: &Shape, message: &str, now: SimTime) {
         let at = json!(now.wall().strftime("%Y-%m-%dT%H:%M:%SZ").to_string());
-        if shape.operator == OperatorState::Since0_4 {
+        if shape.profile().since_0_4 {
             let failure = json!({ "reason": "UpgradeFailed", "message": message, "at": at });
             self.note("failure", failure);
         } else {

@@ -16,6 +16,7 @@ use super::{
     client::{Client, Refused},
     entry::SOON,
     pass::Pass,
+    rendering,
 };
 
 /// The annotation by which a user asks the operator to roll back.
@@ -132,7 +133,7 @@ impl Step<'_, '_> {
                 self.client.set_path(&name)
             } else if object_name.ends_with(green) {
                 let text = object["data"]["config.hcl"].as_str().unwrap_or_default();
-                object["data"]["config.hcl"] = json!(joining(text, &self.shape.name, blue));
+                object["data"]["config.hcl"] = json!(joining(text, self.shape, blue));
                 format!(
                     "/api/v1/namespaces/{}/configmaps/{object_name}",
                     self.shape.namespace
@@ -140,6 +141,7 @@ impl Step<'_, '_> {
             } else {
                 continue;
             };
+            rendering::complete(self.shape, &self.resource, &mut object);
             self.client.apply(&path, &object)?;
         }
         self.did(format!("created {name}"));
@@ -254,9 +256,12 @@ impl Step<'_, '_> {
 }
 
 /// The configuration with which green joins blue as non-voters (P34).
-fn joining(text: &str, cluster: &str, blue: &str) -> String {
-    let selector = format!("openbao.org/cluster={cluster}");
-    let settings = "  retry_join_as_non_voter = true\n  election_timeout        = \"30s\"\n";
+fn joining(text: &str, shape: &Shape, blue: &str) -> String {
+    let selector = format!("openbao.org/cluster={}", shape.name);
+    let mut settings = "  retry_join_as_non_voter = true\n".to_owned();
+    if !shape.profile().renders_0_6 {
+        settings.push_str("  election_timeout        = \"30s\"\n");
+    }
     text.replace(
         &selector,
         &format!("{selector},openbao.org/revision={blue}"),

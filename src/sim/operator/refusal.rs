@@ -3,7 +3,7 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::sim::{kubernetes::Kubernetes, scenario::OperatorState, sim_time::SimTime};
+use crate::sim::{kubernetes::Kubernetes, sim_time::SimTime};
 
 use super::{
     Operator,
@@ -27,7 +27,7 @@ impl Operator {
             now,
             told: &mut told,
         };
-        status_field_owners::all(self.shape.operator == OperatorState::Since0_4)
+        status_field_owners::all(self.shape.profile().since_0_4)
             .iter()
             .filter_map(|plane| {
                 let wanted = changed(plane, &status);

@@ -6,10 +6,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::sim::{
-    rng::SimRng,
-    scenario::{OperatorState, Shape},
-    servers::Servers,
-    sim_time::SimTime,
+    installation::Migration, rng::SimRng, scenario::Shape, servers::Servers, sim_time::SimTime,
 };
 
 use super::{
@@ -89,7 +86,7 @@ impl Rolling {
 
     /// Writes what came of a pass, and plans the next.
     fn end(&mut self, client: &mut Client<'_>, shape: &Shape, mut pass: Pass) {
-        let since_0_4 = shape.operator == OperatorState::Since0_4;
+        let since_0_4 = shape.profile().since_0_4;
         if pass.progress {
             let manner = if since_0_4 {
                 Manner::Forcing
@@ -131,7 +128,8 @@ impl Rolling {
 fn begin(client: &mut Client<'_>, shape: &Shape, servers: &mut Servers) -> Option<Pass> {
     let object = client.resource()?;
     let spec = object.get("spec")?.clone();
-    if spec["paused"] == true {
+    // The migration starts the new operator with upgrades on hold.
+    if spec["paused"] == true || shape.migration == Some(Migration::InProgress) {
         return None;
     }
     let generation = object["metadata"]["generation"].as_i64().unwrap_or(0);

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::sim::{
     fixture::CLUSTER_UID,
     kubernetes::{Key, Kind, PodTruth},
-    scenario::{OperatorState, Shape},
+    scenario::Shape,
     servers::Servers,
 };
 
@@ -31,7 +31,7 @@ pub(super) fn step(
     pass: &mut Pass,
     generation: i64,
 ) {
-    let since_0_4 = shape.operator == OperatorState::Since0_4;
+    let since_0_4 = shape.profile().since_0_4;
     if since_0_4 && !is_rendered(client, shape, generation) {
         pass.again = Some(SOON);
         return;
@@ -82,7 +82,7 @@ fn step_down(client: &mut Client<'_>, shape: &Shape, pass: &mut Pass, pod: &str)
         .text("upgrade/startedAt")
         .and_then(|since| since.parse::<Timestamp>().ok())
         .map(|since| now.wall().as_second() - since.as_second());
-    if shape.operator != OperatorState::Since0_4 && age.is_some_and(|age| age > BUDGET_S) {
+    if !shape.profile().since_0_4 && age.is_some_and(|age| age > BUDGET_S) {
         pass.failed(shape, "step-down timeout: exceeded 1m0s", now);
         return false;
     }
@@ -96,7 +96,10 @@ fn step_down(client: &mut Client<'_>, shape: &Shape, pass: &mut Pass, pod: &str)
         Some(Outcome::Failed) => pass.failed(shape, "step-down Job failed", now),
         // Whether it ran for this leadership or an earlier one, nobody asks.
         Some(Outcome::Succeeded | Outcome::Running) => pass.again = Some(SOON),
-        None => match client.create(&executor.path(), &executor.job(CLUSTER_UID)) {
+        None => match client.create(
+            &executor.path(),
+            &executor.job(CLUSTER_UID, shape.profile()),
+        ) {
             Ok(()) => {
                 let effect = format!("operator: step-down Job for {pod}");
                 client.told.effects.push(effect);
@@ -142,7 +145,7 @@ pub(super) fn retry(client: &mut Client<'_>, shape: &Shape, pass: &mut Pass, ask
 }
 
 fn finalise(client: &Client<'_>, shape: &Shape, pass: &mut Pass) {
-    if shape.operator == OperatorState::Since0_4 && !is_converged(client, shape, &shape.name) {
+    if shape.profile().since_0_4 && !is_converged(client, shape, &shape.name) {
         pass.again = Some(SOON);
         return;
     }

@@ -58,7 +58,7 @@ impl Operator {
             pod: &last,
         };
         let uid = crate::sim::fixture::CLUSTER_UID;
-        let mut job = executor.job(uid);
+        let mut job = executor.job(uid, self.shape.profile());
         job["status"] = json!({
             "succeeded": 1,
             "ready": 0,

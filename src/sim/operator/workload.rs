@@ -9,7 +9,7 @@ use crate::sim::{
     fixture::rendered,
     kubernetes::{Key, Kind},
     rng::SimRng,
-    scenario::{OperatorState, Shape},
+    scenario::Shape,
     sim_time::SimTime,
 };
 
@@ -17,7 +17,7 @@ use super::{
     client::{Client, Manner, Refused},
     colours,
     queue::Queue,
-    status_field_owners,
+    rendering, status_field_owners,
 };
 
 /// Until its rendering has arrived: 0.40 s and 0.49 s were seen, and a third
@@ -65,16 +65,9 @@ pub(super) fn pass(client: &mut Client<'_>, shape: &Shape) -> Result<(), Refused
     }
     let status = status_field_owners::status(object);
     let generation = object["metadata"]["generation"].as_i64().unwrap_or(0);
-    let spec = &object["spec"];
-    let image = match spec["image"].as_str() {
-        Some(image) => image.to_owned(),
-        None => format!(
-            "{}:{}",
-            shape.repository,
-            spec["version"].as_str().unwrap_or_default()
-        ),
-    };
-    let since_0_4 = shape.operator == OperatorState::Since0_4;
+    let image = rendering::requested_image(shape, &object["spec"]);
+    let resource = object.clone();
+    let since_0_4 = shape.profile().since_0_4;
     for read in [true, false] {
         if read && shape.read_replicas == 0 {
             continue;
@@ -85,6 +78,7 @@ pub(super) fn pass(client: &mut Client<'_>, shape: &Shape) -> Result<(), Refused
             set["metadata"]["annotations"]["openbao.org/cluster-generation"] =
                 json!(generation.to_string());
         }
+        rendering::complete(shape, &resource, &mut set);
         let name = set["metadata"]["name"].as_str().unwrap_or_default();
         let key = Key::new(Kind::StatefulSet, &shape.namespace, name);
         let path = client.set_path(name);

@@ -1,0 +1,106 @@
+//! What operators from 0.6 derive from the OpenBaoCluster when they render a workload.
+
+use serde_json::{Value, json};
+
+use crate::{
+    model::version::Version,
+    sim::{
+        fixture::{STORAGE_CLASS, base_config},
+        kubernetes::pinned,
+        scenario::Shape,
+        strategy::sha256,
+    },
+};
+
+pub(super) const CLUSTER_GENERATION: &str = "openbao.org/cluster-generation";
+pub(super) const CONFIG_HASH: &str = "openbao.org/config-hash";
+
+/// The default of `spec.probes.startup.failureThreshold`.
+pub(super) const STARTUP_FAILURES: u64 = 60;
+
+/// The period of the startup probe, in seconds.
+pub(super) const STARTUP_PERIOD: u64 = 5;
+
+const LISTENER: &str = "listener \"tcp\" {\n";
+const AUTO_RELOAD: &str =
+    "  tls_auto_reload          = true\n  tls_auto_reload_interval = \"10s\"\n";
+
+/// Completes a ConfigMap or a StatefulSet of the fixture, whose image is already set.
+pub(in crate::sim) fn complete(shape: &Shape, resource: &Value, object: &mut Value) {
+    if !shape.profile().renders_0_6 {
+        return;
+    }
+    if object["kind"] == "StatefulSet" {
+        stateful_set(shape, resource, object);
+    } else if let Some(text) = object["data"]["config.hcl"].as_str() {
+        object["data"]["config.hcl"] = json!(config(&resource["spec"], text));
+    }
+}
+
+/// The image that the spec asks for.
+pub(super) fn requested_image(shape: &Shape, spec: &Value) -> String {
+    let version = spec["version"].as_str().unwrap_or_default();
+    let image = spec["image"].as_str();
+    image.map_or_else(|| format!("{}:{version}", shape.repository), str::to_owned)
+}
+
+pub(super) fn startup_failures(spec: &Value) -> u64 {
+    let threshold = spec["probes"]["startup"]["failureThreshold"].as_u64();
+    threshold.filter(|it| *it > 0).unwrap_or(STARTUP_FAILURES)
+}
+
+/// From 2.7, OpenBao reloads mounted certificates itself, which changes the configuration.
+fn config(spec: &Value, text: &str) -> String {
+    let version = spec["version"].as_str().unwrap_or_default();
+    let version = version.parse::<Version>();
+    let reloads = version.is_ok_and(|version| version >= Version::new(2, 7, 0))
+        && spec["tls"]["enabled"] == true
+        && spec["tls"]["mode"] != "ACME"
+        && spec["configuration"]["listener"]["tlsDisable"] != true;
+    if reloads {
+        text.replace(LISTENER, &format!("{LISTENER}{AUTO_RELOAD}"))
+    } else {
+        text.to_owned()
+    }
+}
+
+fn stateful_set(shape: &Shape, resource: &Value, set: &mut Value) {
+    let spec = &resource["spec"];
+    let template = &mut set["spec"]["template"];
+    let hash = sha256(&config(spec, &base_config(shape)));
+    template["metadata"]["annotations"][CONFIG_HASH] = json!(hash);
+    if spec["imageVerification"]["enabled"] == true {
+        pin_images(&mut template["spec"]);
+    }
+    let server = &mut template["spec"]["containers"][0];
+    server["startupProbe"] = json!({
+        "tcpSocket": { "port": 8200 },
+        "initialDelaySeconds": 10,
+        "periodSeconds": STARTUP_PERIOD,
+        "failureThreshold": startup_failures(spec),
+    });
+    let image = server["image"].clone();
+    let metadata = &mut set["metadata"];
+    let generation = resource["metadata"]["generation"].as_i64().unwrap_or(0);
+    metadata["annotations"][CLUSTER_GENERATION] = json!(generation.to_string());
+    metadata["annotations"]["openbao.org/resolved-main-image"] = image;
+    if spec["profile"] == "Hardened" {
+        metadata["labels"]["openbao.org/digest-enforcement"] = json!("required");
+    }
+    set["spec"]["volumeClaimTemplates"][0]["spec"]["storageClassName"] = json!(STORAGE_CLASS);
+    // A scenario can override the policy.
+    if shape.retention.retains() {
+        set["spec"]["persistentVolumeClaimRetentionPolicy"] =
+            json!({ "whenScaled": "Delete", "whenDeleted": "Retain" });
+    }
+}
+
+/// The tag stays beside the digest, because a simulated server reads its version from it.
+fn pin_images(pod: &mut Value) {
+    for list in ["containers", "initContainers"] {
+        let containers = pod.get_mut(list).and_then(Value::as_array_mut);
+        for container in containers.into_iter().flatten() {
+            container["image"] = json!(pinned(container["image"].as_str().unwrap_or_default()));
+        }
+    }
+}
