@@ -1,7 +1,7 @@
 # Upgrades the cluster `prod` in the namespace `vault` from inside Kubernetes. Use this
 # if the cluster is unreachable from outside, or if you cannot stay connected. Create
 # the permissions, then the Job:
-#   baoctl rbac prod -n vault | kubectl apply -f -
+#   baoctl rbac prod -n vault --as-operator --subject serviceaccount:baoctl | kubectl apply -f -
 #   kubectl apply -f examples/job.yaml
 #   kubectl logs -n vault -f job/baoctl
 #
@@ -14,22 +14,6 @@ metadata:
   namespace: vault
 # Only the Job's own pod gets a token.
 automountServiceAccountToken: false
----
-# This is the Role that `baoctl rbac` prints. With `--for bluegreen`, its name is
-# baoctl-prod-bluegreen.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: baoctl-job
-  namespace: vault
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: baoctl-prod-rolling
-subjects:
-  - kind: ServiceAccount
-    name: baoctl
-    namespace: vault
 ---
 apiVersion: batch/v1
 kind: Job
@@ -102,6 +86,9 @@ spec:
             - --to=2.6.2
             - --yes
             - --timeout=2h
+            # The operator's admission policies let only its ServiceAccount change the
+            # StatefulSet. If yours has another name, also pass that to `baoctl rbac`.
+            - --as-operator=openbao-operator-system/openbao-operator-controller
             # The operator's NetworkPolicy blocks direct connections from other pods.
             - --connect=port-forward
           resources:

@@ -9,8 +9,8 @@
 #     baoctl rbac prod -n vault --kind statefulset --subject serviceaccount:baoctl | kubectl apply -f -
 # - An OpenBao token with the policy from `baoctl rbac --openbao-policy`, under the key
 #   `token` in the Secret `baoctl-token`.
-# If the servers have no TLS (the chart's default), pass --allow-plain-http so that
-# baoctl sends the token. Otherwise, pass their CA with --ca-cert.
+# - The servers' CA certificate, under the key `ca.crt` in the same Secret. If the servers
+#   have no TLS (the chart's default), replace --ca-cert with --allow-plain-http.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -80,6 +80,7 @@ spec:
             - --yes
             - --timeout=2h
             - --token-file=/run/secrets/openbao/token
+            - --ca-cert=/run/secrets/openbao/ca.crt
           volumeMounts:
             - name: token
               mountPath: /run/secrets/openbao

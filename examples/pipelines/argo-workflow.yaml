@@ -10,11 +10,15 @@
 #
 # You need:
 # - Your own image with baoctl and a shell, preferably pinned by digest.
-# - The ServiceAccount and RoleBinding from examples/job.yaml. Set
+# - The ServiceAccount and its permissions, as described in examples/job.yaml. Set
 #   `automountServiceAccountToken: true` on the ServiceAccount, because Argo creates the
 #   pods and relies on that setting. Argo also requires permission to create and patch
 #   `workflowtaskresults`.
 # - An artifact repository.
+#
+# The operator's admission policies let only its ServiceAccount change the StatefulSet,
+# so the commands pass --as-operator. If that account has another name, change it below
+# and also pass it to `baoctl rbac`.
 apiVersion: argoproj.io/v1alpha1
 kind: WorkflowTemplate
 metadata:
@@ -54,7 +58,7 @@ spec:
         image: registry.example.com/baoctl:0.1.0
         command: [sh, -c]
         args:
-          - baoctl preflight prod -n vault $UPGRADE -o json > /out/preflight.json
+          - baoctl preflight prod -n vault $UPGRADE --as-operator=openbao-operator-system/openbao-operator-controller -o json > /out/preflight.json
         env:
           - name: UPGRADE
             value: "{{workflow.parameters.upgrade}}"
@@ -89,7 +93,7 @@ spec:
       container:
         <<: *container
         args:
-          - baoctl upgrade rolling prod -n vault $UPGRADE --yes --timeout 2h -o ndjson > /out/upgrade.ndjson
+          - baoctl upgrade rolling prod -n vault $UPGRADE --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h -o ndjson > /out/upgrade.ndjson
       volumes: *volumes
       outputs: &events
         artifacts:
@@ -101,6 +105,6 @@ spec:
       container:
         <<: *container
         args:
-          - baoctl resume prod -n vault --yes --timeout 2h -o ndjson > /out/upgrade.ndjson
+          - baoctl resume prod -n vault --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h -o ndjson > /out/upgrade.ndjson
       volumes: *volumes
       outputs: *events

@@ -3,8 +3,8 @@
 # template changes, before any pod is upgraded.
 #
 # `./openbao` contains the HelmRelease, and `./openbao-pods` contains the Job at the end
-# of this file. The Job needs an image, a ServiceAccount and a token, as described in
-# argo-cd-chart.yaml.
+# of this file. The Job needs an image, a ServiceAccount, a token and a CA certificate,
+# as described in argo-cd-chart.yaml.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata:
@@ -71,5 +71,7 @@ spec:
             - --yes
             - --timeout=2h
             - --token-file=/run/secrets/openbao/token
+            # If the servers have no TLS, pass --allow-plain-http instead.
+            - --ca-cert=/run/secrets/openbao/ca.crt
           volumeMounts: [{ name: token, mountPath: /run/secrets/openbao, readOnly: true }]
       volumes: [{ name: token, secret: { secretName: baoctl-token } }]

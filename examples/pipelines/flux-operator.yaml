@@ -127,7 +127,8 @@ spec:
             - --namespace=vault
             - --yes
             - --timeout=2h
-            - --as-operator
+            # The operator's ServiceAccount. If yours has another name, also pass that to `baoctl rbac`.
+            - --as-operator=openbao-operator-system/openbao-operator-controller
             # The operator's NetworkPolicy blocks direct connections from other pods.
             - --connect=port-forward
           securityContext:

@@ -4,19 +4,24 @@
 # request. The upgrade runs after the merge, when a reviewer approves it.
 #
 # Save this file as .github/workflows/openbao.yaml. You need:
-# - Your own image with baoctl and bash, preferably pinned by digest.
+# - Your own image with baoctl and a shell, preferably pinned by digest.
 # - A runner that can reach the API server.
 # - The environments `openbao-preflight` and `openbao`, each with required reviewers.
 #   Restrict `openbao` to the main branch. Preflight tests every write as a dry run, so
 #   its account can also upgrade: review a pull request before you let it run.
 # - The secret KUBECONFIG in both environments: a kubeconfig with the token of a
-#   ServiceAccount that has only the Role from examples/rbac.yaml. Use an expiring
-#   token:
+#   ServiceAccount that has only these permissions. Use an expiring token:
+#     kubectl create serviceaccount baoctl -n vault
+#     baoctl rbac prod -n vault --as-operator --subject serviceaccount:baoctl | kubectl apply -f -
 #     kubectl create token baoctl -n vault --duration 720h
 #
 # If the runner is lost, or after the exit codes 10, 124, 130 and 143, re-run the failed
 # job to finish the upgrade. Investigate any other exit code first (docs/runbook.md).
 # After you fix the cause, run this workflow manually to resume.
+#
+# The operator's admission policies let only its ServiceAccount change the StatefulSet,
+# so the commands pass --as-operator. If that account has another name, change it below
+# and also pass it to `baoctl rbac`.
 name: openbao
 
 on:
@@ -38,14 +43,17 @@ permissions: {}
 
 defaults:
   run:
-    # Uses pipefail, so that the step exits with baoctl's exit code.
-    shell: bash
+    # Alpine has no bash.
+    shell: sh
 
 jobs:
   preflight:
     if: github.event_name == 'pull_request'
     runs-on: ubuntu-24.04
-    container: registry.example.com/baoctl:0.1.0
+    container:
+      image: registry.example.com/baoctl:0.1.0
+      # The image's own user cannot write to the runner's directories.
+      options: --user 0
     environment: openbao-preflight
     timeout-minutes: 10
     steps:
@@ -56,7 +64,11 @@ jobs:
           umask 077
           export KUBECONFIG="$RUNNER_TEMP/kubeconfig"
           printenv KUBECONFIG_TEXT > "$KUBECONFIG"
-          baoctl preflight prod -n vault $UPGRADE -o json | tee preflight.json
+          # shellcheck disable=SC2086 # UPGRADE holds several flags.
+          baoctl preflight prod -n vault $UPGRADE --as-operator=openbao-operator-system/openbao-operator-controller -o json > preflight.json
+      - name: Show the report
+        if: always()
+        run: cat preflight.json
       - name: Keep the report
         if: always()
         uses: actions/upload-artifact@330a01c490aca151604b8cf639adc76d48f6c5d4 # v5.0.0
@@ -67,7 +79,10 @@ jobs:
   upgrade:
     if: github.event_name != 'pull_request'
     runs-on: ubuntu-24.04
-    container: registry.example.com/baoctl:0.1.0
+    container:
+      image: registry.example.com/baoctl:0.1.0
+      # The image's own user cannot write to the runner's directories.
+      options: --user 0
     environment: openbao
     # Longer than --timeout, so that baoctl stops at a safe point and is not killed.
     timeout-minutes: 150
@@ -80,9 +95,10 @@ jobs:
           export KUBECONFIG="$RUNNER_TEMP/kubeconfig"
           printenv KUBECONFIG_TEXT > "$KUBECONFIG"
           if [ "$GITHUB_EVENT_NAME" = workflow_dispatch ]; then
-            baoctl resume prod -n vault --yes --timeout 2h -o ndjson > upgrade.ndjson
+            baoctl resume prod -n vault --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h -o ndjson > upgrade.ndjson
           else
-            baoctl upgrade rolling prod -n vault $UPGRADE --yes --timeout 2h -o ndjson > upgrade.ndjson
+            # shellcheck disable=SC2086 # UPGRADE holds several flags.
+            baoctl upgrade rolling prod -n vault $UPGRADE --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h -o ndjson > upgrade.ndjson
           fi
       - name: Keep the events
         if: always()

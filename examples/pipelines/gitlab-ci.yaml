@@ -11,9 +11,14 @@
 #   upgrade to deploy to either. If your edition has no protected environments, restrict
 #   the project instead.
 # - The File variable KUBECONFIG for both environments: a kubeconfig with the token of a
-#   ServiceAccount that has only the Role from examples/rbac.yaml. Use an expiring
-#   token:
+#   ServiceAccount that has only these permissions. Use an expiring token:
+#     kubectl create serviceaccount baoctl -n vault
+#     baoctl rbac prod -n vault --as-operator --subject serviceaccount:baoctl | kubectl apply -f -
 #     kubectl create token baoctl -n vault --duration 720h
+#
+# The operator's admission policies let only its ServiceAccount change the StatefulSet,
+# so the commands pass --as-operator. If that account has another name, change it below
+# and also pass it to `baoctl rbac`.
 variables:
   # Preflight and upgrade take the same flags. An irreversible upgrade needs more:
   #   --to 2.7.2 --accept-one-way --snapshot /backup/prod.snap
@@ -22,7 +27,10 @@ variables:
   UPGRADE: --to 2.6.2
 
 default:
-  image: registry.example.com/baoctl:0.1.0
+  image:
+    name: registry.example.com/baoctl:0.1.0
+    # The image's entrypoint is baoctl, but the runner needs to start a shell.
+    entrypoint: [""]
 
 preflight:
   stage: test
@@ -31,7 +39,7 @@ preflight:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
       changes: [.gitlab-ci.yml]
   script:
-    - baoctl preflight prod -n vault $UPGRADE -o json > preflight.json
+    - baoctl preflight prod -n vault $UPGRADE --as-operator=openbao-operator-system/openbao-operator-controller -o json > preflight.json
   after_script:
     - cat preflight.json
   artifacts:
@@ -65,7 +73,7 @@ upgrade:
       when: manual
       allow_failure: false
   script:
-    - baoctl upgrade rolling prod -n vault $UPGRADE --yes --timeout 2h -o ndjson > upgrade.ndjson
+    - baoctl upgrade rolling prod -n vault $UPGRADE --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h -o ndjson > upgrade.ndjson
 
 # Run this job after you fix the cause of a halt.
 resume:
@@ -75,4 +83,4 @@ resume:
       when: manual
       allow_failure: true
   script:
-    - baoctl resume prod -n vault --yes --timeout 2h -o ndjson > upgrade.ndjson
+    - baoctl resume prod -n vault --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h -o ndjson > upgrade.ndjson

@@ -1,17 +1,26 @@
 # GitLab CI with the OpenBao Helm chart: `helm upgrade` changes the pod template, and
 # baoctl replaces the pods. The release and its StatefulSet are named `openbao`.
 #
-# In addition to the requirements in gitlab-ci.yaml, you need helm in the image, the
-# Role from `baoctl rbac openbao -n vault --kind statefulset`, permissions for Helm's
-# own writes, and the protected variable BAO_TOKEN with a token that has the policy from
-# `baoctl rbac --openbao-policy`.
-# If the servers have no TLS (the chart's default), pass --allow-plain-http so that
-# baoctl sends the token. Otherwise, pass their CA with --ca-cert.
+# Set up the runner, the environment `openbao` and KUBECONFIG as in gitlab-ci.yaml. You need:
+# - Your own image with baoctl, helm and a shell, preferably pinned by digest.
+# - The Role from `baoctl rbac openbao -n vault --kind statefulset` instead of the
+#   operator's, and permissions for Helm's own writes.
+# - The protected variable BAO_TOKEN, with a token that has the policy from
+#   `baoctl rbac --openbao-policy`.
+# - The File variable OPENBAO_CA, with the servers' CA certificate. If the servers have no
+#   TLS (the chart's default), replace --ca-cert with --allow-plain-http.
 #
 # Do not run baoctl as a chart hook or under `helm upgrade --rollback-on-failure`. If
 # the pods fail, Helm restores the old template while some pods are already upgraded.
 upgrade:
-  image: registry.example.com/baoctl-and-helm:0.1.0
+  image:
+    name: registry.example.com/baoctl-and-helm:0.1.0
+    # The image's entrypoint is baoctl, but the runner needs to start a shell.
+    entrypoint: [""]
+  variables:
+    # The image's user has no home directory.
+    HELM_CACHE_HOME: /tmp/helm/cache
+    HELM_CONFIG_HOME: /tmp/helm/config
   stage: deploy
   environment: openbao
   resource_group: openbao
@@ -25,11 +34,12 @@ upgrade:
     when: [runner_system_failure, stuck_or_timeout_failure]
     exit_codes: [10, 124, 137, 143]
   script:
+    - helm repo add openbao https://openbao.github.io/openbao-helm
     - helm upgrade openbao openbao/openbao -n vault --version 0.29.2 -f values.yaml
     # If every pod is up to date, this exits with code 0 immediately. An irreversible
     # upgrade also requires --accept-one-way, and --snapshot with a file that outlives
     # the runner.
-    - baoctl upgrade rolling openbao -n vault --yes --timeout 2h -o ndjson > upgrade.ndjson
+    - baoctl upgrade rolling openbao -n vault --ca-cert "$OPENBAO_CA" --yes --timeout 2h -o ndjson > upgrade.ndjson
   artifacts:
     when: always
     paths: [upgrade.ndjson]

@@ -168,3 +168,39 @@ fn the_image_runs_the_job_of_the_example() {
         assert!(image.lines().any(|known| known == line), "{line}");
     }
 }
+
+fn pipeline(name: &str) -> Value {
+    serde_yaml::from_str(&read(&format!("examples/pipelines/{name}.yaml"))).expect("YAML")
+}
+
+/// The image has baoctl as its entrypoint, an unprivileged user and no bash.
+#[test]
+fn the_pipelines_fit_the_image() {
+    for (name, job) in [("gitlab-ci", "default"), ("helm-gitlab-ci", "upgrade")] {
+        assert_eq!(pipeline(name)[job]["image"]["entrypoint"][0], "", "{name}");
+    }
+    let workflow = pipeline("github-actions");
+    assert_eq!(workflow["defaults"]["run"]["shell"], "sh");
+    for job in ["preflight", "upgrade"] {
+        assert_eq!(workflow["jobs"][job]["container"]["options"], "--user 0");
+    }
+}
+
+#[test]
+fn the_pipelines_pass_what_their_kind_of_cluster_requires() {
+    for (name, required) in [
+        ("argo-cd-chart", "--ca-cert"),
+        ("flux-chart", "--ca-cert"),
+        ("helm-gitlab-ci", "--ca-cert"),
+        ("helm-gitlab-ci", "helm repo add"),
+        ("argo-cd-operator", "--as-operator="),
+        ("argo-workflow", "--as-operator="),
+        ("flux-operator", "--as-operator="),
+        ("github-actions", "--as-operator="),
+        ("gitlab-ci", "--as-operator="),
+    ] {
+        let text = read(&format!("examples/pipelines/{name}.yaml"));
+        let mut lines = text.lines().filter(|line| !line.trim().starts_with('#'));
+        assert!(lines.any(|line| line.contains(required)), "{name}");
+    }
+}
