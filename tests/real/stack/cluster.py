@@ -95,7 +95,8 @@ class Stack(Access):
         """Put an image on the node, unless that was done before (1 to 2 s for a server).
 
         Knows `docker.io/openbao/openbao:<version>` for every pinned version, the same with the tag
-        `crash`, `localhost/executor:1`, and the images of --operator. Raises `StackError` for any other reference.
+        `crash`, `localhost/executor:1`, baoctl's own image and the images of --operator.
+        Raises `StackError` for any other reference.
         """
         if reference not in self._imported:
             with tempfile.TemporaryDirectory(dir=self._state) as scratch:

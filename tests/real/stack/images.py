@@ -1,9 +1,11 @@
 """The container images of the stack: what is in each."""
 
+import shutil
+import tarfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from . import cache, oci, operator, wheels
+from . import baoctl_image, cache, oci, operator, wheels
 from .errors import StackError
 
 PAUSE = "localhost/pause:1"
@@ -33,7 +35,7 @@ def prepare():
 def known():
     """Every reference that `write` can make."""
     servers = [_OPENBAO + version + suffix for suffix in ("", VENDOR_SUFFIX) for version in wheels.pins()]
-    return [PAUSE, EXECUTOR, CRASHING, *servers, *operator.IMAGES]
+    return [PAUSE, EXECUTOR, CRASHING, baoctl_image.REFERENCE, *servers, *operator.IMAGES]
 
 
 def write(stream, reference, scratch, pause_program):
@@ -43,6 +45,8 @@ def write(stream, reference, scratch, pause_program):
     if reference == PAUSE:
         layers = [oci.write_layer(scratch / "pause.tar", [{"name": "pause", "file": pause_program}])]
         return oci.write_archive(stream, reference, layers, ["/pause"], "65535:65535")
+    if reference == baoctl_image.REFERENCE:
+        return baoctl_image.write(stream, scratch)
     base = oci.write_layer(scratch / "base.tar", _base())
     if image := operator.IMAGES.get(reference):
         binaries = [{"name": name, "file": operator.directory() / name} for name in image.binaries]
@@ -60,6 +64,13 @@ def write(stream, reference, scratch, pause_program):
         # Without its own layer, the kubelet could report this tag for pods that use the official image.
         layers.append(oci.write_layer(scratch / "vendor.tar", [{"name": "etc/vendor", "data": b"acme\n"}]))
     return oci.write_archive(stream, reference, layers, ["/bin/bao"], "100:1000")
+
+
+def extract_bao(version, destination):
+    """Write the `bao` binary of a pinned version to a file, for use as a client."""
+    with tarfile.open(_server(version).path) as layer, open(destination, "wb") as file:
+        shutil.copyfileobj(layer.extractfile("bin/bao"), file)
+    Path(destination).chmod(0o755)
 
 
 def _server(version):

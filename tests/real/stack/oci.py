@@ -8,6 +8,7 @@ import tarfile
 
 # One fixed moment, so that the same content gives the same digest.
 _MOMENT = "2026-01-01T00:00:00Z"
+_PATH = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
 class Layer:
@@ -53,7 +54,7 @@ def write_layer(path, entries):
     return Layer(path)
 
 
-def write_archive(stream, reference, layers, entrypoint, user):
+def write_archive(stream, reference, layers, entrypoint, user, environment=(_PATH,)):
     """Write to a stream the archive that `ctr images import` takes, with one image, `reference`."""
     configuration = json.dumps(
         {
@@ -63,7 +64,7 @@ def write_archive(stream, reference, layers, entrypoint, user):
             "config": {
                 "User": user,
                 "Entrypoint": entrypoint,
-                "Env": ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"],
+                "Env": list(environment),
                 "WorkingDir": "/",
             },
             "rootfs": {"type": "layers", "diff_ids": [layer.digest for layer in layers]},

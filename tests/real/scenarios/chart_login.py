@@ -1,0 +1,67 @@
+"""A user who is logged in with kubectl and bao upgrades a chart cluster with one command."""
+
+from __future__ import annotations
+
+import subprocess
+import tempfile
+from pathlib import Path
+
+from fixture.chart import ChartCluster
+from stack import images
+from stack.scenarios_run import Context
+
+from .base import NAMESPACE, Baoctl, Scenario, check, entry
+from .chart import served
+from .chart_case import FROM, GROUP, TO, Entry, check_secret, pending
+from .rest import pod_uids
+from .restarted import renewed
+from .terminal import Terminal, shell
+
+
+def logged_in(ctx: Context) -> Entry:
+    """With TLS and auto-unseal, baoctl finds the cluster, the target, the CA and the token without flags."""
+    cluster = pending(ctx, tls=True)
+    folder, environment = shell(ctx)
+    token = _log_in(ctx, cluster, environment["HOME"])
+    pods = pod_uids(cluster)
+    with served(ctx, cluster, TO) as beside:
+        terminal = Terminal(f"baoctl upgrade rolling -n {NAMESPACE}", folder, environment)
+        if terminal.until("[y/N]"):
+            terminal.press("y\n")
+        code = terminal.ended()
+        (ctx.workdir / "terminal.stdout").write_text(terminal.seen)
+        check(token not in terminal.seen, "baoctl printed the token")
+        check(code == 0, f"exit code {code}: {terminal.seen[-2000:]}")
+    renewed(pods, cluster)
+    check_secret(cluster)
+    return entry(FROM, TO, [], beside, exit_code=code)
+
+
+def _log_in(ctx: Context, cluster: ChartCluster, home: str) -> str:
+    """Run `bao login` with a token that has only baoctl's policy, and return that token.
+
+    The BAO_* variables are set for this command only, so baoctl has to find the CA in the cluster.
+    """
+    policy = Baoctl(ctx, "rbac", "--openbao-policy", output="human").finish().stdout
+    cluster.admin("PUT", "sys/policies/acl/baoctl", {"policy": policy})
+    token = cluster.admin("POST", "auth/token/create", {"policies": ["baoctl"], "ttl": "8h"}).body["auth"][
+        "client_token"
+    ]
+    leader = cluster.node(cluster.leader_ordinal())
+    with tempfile.TemporaryDirectory() as scratch:
+        bao, ca = Path(scratch, "bao"), Path(scratch, "ca.pem")
+        images.extract_bao(FROM, bao)
+        ca.write_text(cluster.ca)
+        environment = {
+            "HOME": home,
+            "BAO_ADDR": f"https://{leader.address}:{leader.port}",
+            "BAO_CACERT": str(ca),
+            "BAO_TLS_SERVER_NAME": leader.host,
+        }
+        command = [str(bao), "login", "-no-print", "-"]
+        done = subprocess.run(command, input=token, env=environment, capture_output=True, text=True, timeout=60)
+    check(done.returncode == 0, f"bao login failed: {done.stderr}")
+    return token
+
+
+SCENARIOS = [Scenario("chart-login", GROUP, "after `bao login` and `helm upgrade`, only -n is needed", logged_in)]
