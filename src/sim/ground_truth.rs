@@ -121,7 +121,11 @@ impl World {
         for claim in self.kubernetes.take_collected_claims() {
             self.oracle.claim_collected(&claim, self.now);
         }
-        for (pod, uid) in self.kubernetes.take_unheld() {
+        let released = self.operator.take_released();
+        for (pod, _) in &released {
+            self.oracle.operator_released(pod);
+        }
+        for (pod, uid) in self.kubernetes.take_unheld().into_iter().chain(released) {
             if self.recorded().is_some() {
                 let (view, now) = (self.view(), self.now());
                 self.oracle.taken(&pod, &uid, &view, now);
@@ -164,6 +168,8 @@ impl World {
     pub fn settle(&mut self, aftermath: Duration, finished: bool) -> Verdict {
         // What strikes after the last word is nobody's to answer for.
         self.schedule = Schedule::default();
+        let outdated = self.operator.outdated_pods(&self.kubernetes);
+        self.oracle.exited_with_outdated(outdated);
         let until = self.now() + aftermath;
         self.go_on_alone(until);
         let view = self.view();

@@ -193,7 +193,7 @@ impl World {
             };
         }
         if path.contains("/statefulsets/") && name == self.first_set() {
-            return set_effects(&view.set, &self.set_seen(), view);
+            return set_effects(&view.set, &self.set_seen(), view, &self.outdated_voters());
         }
         let current = self.current_version();
         if current != before.current {
@@ -211,6 +211,23 @@ impl World {
         vec![WriteEffect::Other {
             what: format!("{method} {path}"),
         }]
+    }
+
+    /// The UIDs of the voters on an old revision, if the operator can change the template
+    /// without changing the version.
+    fn outdated_voters(&self) -> Vec<String> {
+        let key = Key::new(Kind::StatefulSet, &self.namespace, self.first_set());
+        let Some(set) = self
+            .kubernetes
+            .set(&key)
+            .filter(|_| self.operator.guards_voters())
+        else {
+            return Vec::new();
+        };
+        let pods = self.kubernetes.pods().into_iter();
+        pods.filter(|pod| pod.set == key && pod.revision != set.update_revision)
+            .map(|pod| pod.uid)
+            .collect()
     }
 
     /// What only blue/green does.
@@ -284,7 +301,12 @@ fn released(pod: &str, view: &View) -> Vec<WriteEffect> {
         .collect()
 }
 
-fn set_effects(before: &SetSeen, after: &SetSeen, view: &View) -> Vec<WriteEffect> {
+fn set_effects(
+    before: &SetSeen,
+    after: &SetSeen,
+    view: &View,
+    outdated: &[String],
+) -> Vec<WriteEffect> {
     let mut effects = Vec::new();
     if before.version != after.version {
         effects.push(WriteEffect::Template {
@@ -306,7 +328,8 @@ fn set_effects(before: &SetSeen, after: &SetSeen, view: &View) -> Vec<WriteEffec
         let let_go = view
             .pods
             .iter()
-            .filter(|pod| (to..from).contains(&pod.ordinal) && pod.version != after.version);
+            .filter(|pod| (to..from).contains(&pod.ordinal))
+            .filter(|pod| pod.version != after.version || outdated.contains(&pod.uid));
         effects.extend(let_go.map(|pod| WriteEffect::Release {
             pod: pod.name.clone(),
             uid: pod.uid.clone(),

@@ -35,6 +35,11 @@ pub(crate) struct Profile {
     /// It renders its workloads as 0.6 does, including a configuration that depends on the
     /// version.
     pub(crate) renders_0_6: bool,
+    /// It holds the voters before it changes their template, waits for Raft before each
+    /// replacement, and limits the duration of an upgrade.
+    pub(crate) guards_voters: bool,
+    /// It refuses an upgrade from a version before 2.6 to 2.6 or later.
+    pub(crate) refuses_crossing_2_6: bool,
 }
 
 const BEFORE_0_4: Profile = Profile {
@@ -45,6 +50,8 @@ const BEFORE_0_4: Profile = Profile {
     validates: false,
     marks_owner: false,
     renders_0_6: false,
+    guards_voters: false,
+    refuses_crossing_2_6: false,
 };
 
 const SINCE_0_4: Profile = Profile {
@@ -58,12 +65,14 @@ const V0_6: Profile = Profile {
     validates: true,
     marks_owner: true,
     renders_0_6: true,
+    guards_voters: true,
     ..SINCE_0_4
 };
 
 const V0_7: Profile = Profile {
     cluster: Kind::KubebaoCluster,
     upgrade_image: "ghcr.io/kubebao/openbao-upgrade:0.7.0",
+    refuses_crossing_2_6: true,
     ..V0_6
 };
 

@@ -17,6 +17,8 @@ pub(super) struct Told {
     pub(super) conflicts: u64,
     /// What it did to servers and pods since the last look.
     pub(super) effects: Vec<String>,
+    /// The names and UIDs of the pods that its template rollout released.
+    pub(super) released: Vec<(String, String)>,
 }
 
 /// Its client.
@@ -44,6 +46,9 @@ pub(super) enum Manner {
     /// It only asks whether it could.
     Trying,
 }
+
+/// The field manager of writes that do not name one.
+pub(super) const PLAIN: &str = "manager";
 
 const APPLY: &str = "application/apply-patch+yaml";
 const MERGE: &str = "application/merge-patch+json";
@@ -99,7 +104,17 @@ impl Client<'_> {
 
     /// Merges into an object.
     pub(super) fn merge(&mut self, path: &str, body: &Value) -> Result<(), Refused> {
-        let path = format!("{path}?fieldManager=manager");
+        self.merge_as(PLAIN, path, body)
+    }
+
+    /// Merges into an object under a field manager.
+    pub(super) fn merge_as(
+        &mut self,
+        manager: &str,
+        path: &str,
+        body: &Value,
+    ) -> Result<(), Refused> {
+        let path = format!("{path}?fieldManager={manager}");
         self.send(Method::PATCH, &path, MERGE, body)
     }
 
@@ -112,6 +127,13 @@ impl Client<'_> {
     /// Deletes an object.
     pub(super) fn delete(&mut self, path: &str) -> Result<(), Refused> {
         self.send(Method::DELETE, path, "application/json", &json!({}))
+    }
+
+    pub(super) fn delete_pod(&mut self, name: &str) -> Result<(), Refused> {
+        self.delete(&format!(
+            "/api/v1/namespaces/{}/pods/{name}",
+            self.key.namespace
+        ))
     }
 
     /// The path of a StatefulSet.

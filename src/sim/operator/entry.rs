@@ -12,6 +12,7 @@ use crate::{
 
 use super::{
     client::{Client, Manner},
+    limits,
     pass::Pass,
     status_field_owners,
 };
@@ -73,7 +74,15 @@ pub(super) fn enter(
             return Err("downgrades are not supported".to_owned());
         }
     }
-    healthy(client, shape, servers)
+    // From 0.6, the pod that is being replaced does not have to be Ready.
+    let partition = pass
+        .upgrade()
+        .and_then(|it| it["currentPartition"].as_u64());
+    let replaced = partition.and_then(|partition| partition.checked_sub(1));
+    let replaced = replaced.filter(|_| shape.profile().guards_voters);
+    healthy(client, shape, servers, replaced).inspect_err(|_| {
+        limits::fail_if_overdue(client, shape, pass);
+    })
 }
 
 fn lock(
@@ -148,8 +157,13 @@ fn account(client: &mut Client<'_>, shape: &Shape) -> Result<(), String> {
         .map_err(|refused| refused.message)
 }
 
-/// All are Ready, a quorum answers, one leads.
-fn healthy(client: &Client<'_>, shape: &Shape, servers: &mut Servers) -> Result<(), String> {
+/// All pods except the one being replaced are Ready, a quorum responds, and there is a leader.
+fn healthy(
+    client: &Client<'_>,
+    shape: &Shape,
+    servers: &mut Servers,
+    replaced: Option<u64>,
+) -> Result<(), String> {
     let wanted = shape.replicas as usize;
     let ready = client
         .kubernetes
@@ -158,8 +172,9 @@ fn healthy(client: &Client<'_>, shape: &Shape, servers: &mut Servers) -> Result<
         // One that is going counts until its server has gone: so the walk runs
         // on (P28).
         .filter(|pod| pod.set.name == shape.name && pod.ready)
+        .filter(|pod| replaced != Some(pod.ordinal.into()))
         .count();
-    if ready != wanted {
+    if ready + usize::from(replaced.is_some()) != wanted {
         return Err(format!("not all replicas are ready ({ready}/{wanted})"));
     }
     let truth = servers.truth();
@@ -189,12 +204,18 @@ fn healthy(client: &Client<'_>, shape: &Shape, servers: &mut Servers) -> Result<
 /// Begins an upgrade: the partition goes up before the status says so.
 pub(super) fn start(shape: &Shape, pass: &mut Pass, version: &str, now: SimTime) {
     let from = pass.text("currentVersion").unwrap_or_default().to_owned();
-    let upgrade = json!({
+    let mut upgrade = json!({
         "fromVersion": from,
         "targetVersion": version,
         "startedAt": now.wall().strftime("%Y-%m-%dT%H:%M:%SZ").to_string(),
         "currentPartition": shape.replicas,
     });
+    if shape.profile().schema_0_6 {
+        upgrade["executionID"] = json!(format!(
+            "00000000-0000-4000-8000-{:012x}",
+            now.unix_second()
+        ));
+    }
     pass.status.insert("upgrade".to_owned(), upgrade);
     pass.partition = Some(shape.replicas);
     pass.progress = true;

@@ -2,22 +2,29 @@
 //! (`docs/facts/operator.md` P23).
 
 mod blue_green;
+mod catch_up;
 mod client;
 mod colours;
 mod conditions;
 mod entry;
 mod executor;
 mod jobs;
+mod limits;
 mod pass;
+mod pending;
 mod phases;
 mod queue;
 mod refusal;
 pub(in crate::sim) mod rendering;
+mod retry_reset;
 mod rolling;
 mod status;
 pub(in crate::sim) mod status_field_owners;
 mod step;
 mod stuck;
+mod template_guard;
+mod voter_rollout;
+pub(in crate::sim) mod voters;
 mod workload;
 
 #[cfg(test)]
@@ -154,7 +161,7 @@ impl Operator {
             };
             let (shape, rng) = (&self.shape, &mut self.rng);
             self.status.advance(&mut client, servers.active_pod(), rng);
-            self.workload.advance(&mut client, shape);
+            self.workload.advance(&mut client, shape, servers);
             self.rolling.advance(&mut client, shape, servers, rng);
         }
         self.notice(now, kubernetes);

@@ -12,6 +12,8 @@ use crate::{
     },
 };
 
+use super::voters::TEMPLATE;
+
 pub(super) const CLUSTER_GENERATION: &str = "openbao.org/cluster-generation";
 pub(super) const CONFIG_HASH: &str = "openbao.org/config-hash";
 
@@ -80,7 +82,12 @@ fn stateful_set(shape: &Shape, resource: &Value, set: &mut Value) {
         "failureThreshold": startup_failures(spec),
     });
     let image = server["image"].clone();
+    let hash = sha256(&template.to_string());
     let metadata = &mut set["metadata"];
+    // The template guard covers only the voters of a rolling cluster with more than one.
+    if shape.profile().guards_voters && metadata["name"] == *shape.name && shape.replicas > 1 {
+        metadata["annotations"][TEMPLATE] = json!(hash);
+    }
     let generation = resource["metadata"]["generation"].as_i64().unwrap_or(0);
     metadata["annotations"][CLUSTER_GENERATION] = json!(generation.to_string());
     metadata["annotations"]["openbao.org/resolved-main-image"] = image;

@@ -12,10 +12,11 @@ use crate::sim::{
 use super::{
     blue_green,
     client::{Client, Manner, Refused},
-    entry,
+    entry::{self, SOON},
+    limits,
     pass::Pass,
     queue::Queue,
-    status_field_owners, step,
+    retry_reset, status_field_owners, step,
 };
 
 /// Until a change begins a pass: it held the lock after 0.02 s
@@ -71,7 +72,7 @@ impl Rolling {
         {
             match stage {
                 Stage::Acts => {
-                    act(client, &mut pass);
+                    act(client, shape, &mut pass);
                     let at = now + rng.between(WRITES.0, WRITES.1);
                     self.pass = Some((at, Stage::Writes, pass));
                 }
@@ -135,6 +136,10 @@ fn begin(client: &mut Client<'_>, shape: &Shape, servers: &mut Servers) -> Optio
     let generation = object["metadata"]["generation"].as_i64().unwrap_or(0);
     let mut pass = Pass::of(status_field_owners::status(object));
     let version = spec["version"].as_str().unwrap_or_default();
+    if let Some(message) = limits::incompatibility(shape, object) {
+        pass.error = Some(message);
+        return Some(pass);
+    }
     if shape.is_blue_green() {
         return Some(blue_green::begin(client, shape, servers, pass, version));
     }
@@ -162,10 +167,22 @@ fn begin(client: &mut Client<'_>, shape: &Shape, servers: &mut Servers) -> Optio
         // Later generations do nothing after a failure until somebody asks (P27).
         let asked =
             asked.filter(|asked| pass.text("upgradeRequests/lastHandledRetry") != Some(*asked))?;
+        if shape.profile().guards_voters {
+            let reset = retry_reset::advance(client, servers, asked, generation);
+            if reset != Ok(true) {
+                pass.error = reset.err().map(|refused| refused.message);
+                pass.again = Some(SOON);
+                return Some(pass);
+            }
+        }
         step::retry(client, shape, &mut pass, asked);
     }
     let entered = entry::enter(client, shape, servers, &mut pass, version);
     let decided = entered.map(|()| match pass.upgrade() {
+        // From 0.6.3, an upgrade is not recorded until its template has been applied.
+        None if shape.profile().guards_voters && !step::is_rendered(client, shape, generation) => {
+            pass.again = Some(SOON);
+        }
         None if pass.again.is_none() => entry::start(shape, &mut pass, version, client.now),
         None => {}
         Some(_) => step::step(client, shape, servers, &mut pass, generation),
@@ -177,15 +194,18 @@ fn begin(client: &mut Client<'_>, shape: &Shape, servers: &mut Servers) -> Optio
 }
 
 /// Acts on the StatefulSet.
-fn act(client: &mut Client<'_>, pass: &mut Pass) {
+fn act(client: &mut Client<'_>, shape: &Shape, pass: &mut Pass) {
     let Some(partition) = pass.partition else {
         return;
     };
     let name = client.key.name.clone();
     let path = client.set_path(&name);
-    let body = json!({ "spec": { "updateStrategy": {
+    let mut body = json!({ "spec": { "updateStrategy": {
         "rollingUpdate": { "partition": partition, "maxUnavailable": null },
     } } });
+    if shape.profile().guards_voters {
+        body["spec"]["updateStrategy"]["type"] = json!("RollingUpdate");
+    }
     match client.merge(&path, &body) {
         Ok(()) => {
             let effect = format!("operator: partition of {name} = {partition}");

@@ -14,10 +14,13 @@ use crate::sim::{
 };
 
 use super::{
+    catch_up::{self, Subject},
     client::Client,
     entry::SOON,
     executor::{Executor, Outcome, outcome},
+    limits,
     pass::Pass,
+    voters::Voters,
 };
 
 /// The whole upgrade's budget for step-downs, in seconds from its start (P26).
@@ -27,12 +30,12 @@ const BUDGET_S: i64 = 60;
 pub(super) fn step(
     client: &mut Client<'_>,
     shape: &Shape,
-    servers: &Servers,
+    servers: &mut Servers,
     pass: &mut Pass,
     generation: i64,
 ) {
     let since_0_4 = shape.profile().since_0_4;
-    if since_0_4 && !is_rendered(client, shape, generation) {
+    if since_0_4 && !can_continue(client, shape, pass, generation) {
         pass.again = Some(SOON);
         return;
     }
@@ -48,7 +51,19 @@ pub(super) fn step(
     let pod = format!("{}-{target}", shape.name);
     let done = since_0_4 && is_on_target(client, shape, &pod);
     let leader = servers.active_pod();
-    if !done && leader.is_none_or(|leader| leader == pod) && !step_down(client, shape, pass, &pod) {
+    let is_guarded = shape.profile().guards_voters;
+    let has_no_successor = is_guarded && shape.replicas == 1;
+    let must_step_down = !done && !has_no_successor && leader.is_none_or(|leader| leader == pod);
+    if must_step_down && !step_down(client, shape, pass, &pod) {
+        return;
+    }
+    let subject = if done {
+        Subject::After(target)
+    } else {
+        Subject::Before(target)
+    };
+    if is_guarded && catch_up::check(client, servers, subject) != Ok(true) {
+        pass.again = Some(SOON);
         return;
     }
     pass.partition = Some(target);
@@ -118,6 +133,11 @@ fn step_down(client: &mut Client<'_>, shape: &Shape, pass: &mut Pass, pod: &str)
 pub(super) fn retry(client: &mut Client<'_>, shape: &Shape, pass: &mut Pass, asked: &str) {
     if let Some(Value::Object(upgrade)) = pass.status.get_mut("upgrade") {
         upgrade.remove("failure");
+        if shape.profile().guards_voters {
+            // The time limit starts again.
+            let now = client.now.wall().strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
+            upgrade.insert("startedAt".to_owned(), json!(now));
+        }
     }
     let handled = pass.status.entry("upgradeRequests");
     handled.or_insert_with(|| json!({}))["lastHandledRetry"] = json!(asked);
@@ -134,12 +154,9 @@ pub(super) fn retry(client: &mut Client<'_>, shape: &Shape, pass: &mut Pass, ask
             // One that is gone already is as good.
             let _ = client.delete(&format!("{}/{}", executor.path(), job.name));
         }
-        if !is_on_target(client, shape, &pod) {
-            let path = format!("/api/v1/namespaces/{}/pods/{pod}", shape.namespace);
-            if client.delete(&path).is_ok() {
-                let effect = format!("operator: deleted {pod} for a retry");
-                client.told.effects.push(effect);
-            }
+        if !is_on_target(client, shape, &pod) && client.delete_pod(&pod).is_ok() {
+            let effect = format!("operator: deleted {pod} for a retry");
+            client.told.effects.push(effect);
         }
     }
 }
@@ -164,18 +181,23 @@ fn pods<'a>(client: &Client<'_>, shape: &'a Shape) -> impl Iterator<Item = PodTr
     pods.filter(|pod| pod.set.name == shape.name)
 }
 
-/// Later generations: the templates are of this generation of the resource, and
-/// the read replicas have them (P30).
-fn is_rendered(client: &Client<'_>, shape: &Shape, generation: i64) -> bool {
-    let key = Key::new(Kind::StatefulSet, &shape.namespace, &shape.name);
-    let rendered = client
-        .kubernetes
-        .object(&key)
-        .and_then(|set| set["metadata"]["annotations"]["openbao.org/cluster-generation"].as_str())
-        .is_some_and(|stamped| stamped == generation.to_string());
-    rendered
-        && (shape.read_replicas == 0
-            || is_converged(client, shape, &format!("{}-read", shape.name)))
+/// Whether the voters' template is from this generation of the resource (P30).
+pub(super) fn is_rendered(client: &Client<'_>, shape: &Shape, generation: i64) -> bool {
+    Voters::read(client).is_some_and(|voters| {
+        voters.is_rendered_from(generation)
+            && (voters.is_observed() || !shape.profile().guards_voters)
+    })
+}
+
+/// Whether the upgrade can continue with the voters. The read replicas come first (P30), and the
+/// time limit does not apply while they do.
+fn can_continue(client: &Client<'_>, shape: &Shape, pass: &mut Pass, generation: i64) -> bool {
+    if shape.read_replicas > 0 && !is_converged(client, shape, &format!("{}-read", shape.name)) {
+        return false;
+    }
+    let has_pods_left = pass.upgrade().is_some_and(|it| it["currentPartition"] != 0);
+    let is_overdue = has_pods_left && limits::fail_if_overdue(client, shape, pass);
+    !is_overdue && is_rendered(client, shape, generation)
 }
 
 /// All pods of a set are on its template's revision and Ready.

@@ -1,7 +1,13 @@
 //! The operator alone with a cluster, without baoctl.
 
+mod admission;
+mod api_groups;
+mod bench;
 mod blue_green;
 mod receipts;
+mod rendering;
+mod template_guard;
+mod upgrade_0_6;
 
 use std::time::Duration;
 

@@ -1,23 +1,27 @@
-//! The workload controller: it applies its rendering of the StatefulSets,
+//! The workload controller: it applies its rendering of the StatefulSets. Before 0.6, it does so
 //! whatever the partition (`docs/facts/operator.md` P25).
 
 use std::time::Duration;
 
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use crate::sim::{
-    fixture::rendered,
+    fixture::{rendered, rendered_config},
     kubernetes::{Key, Kind},
     rng::SimRng,
     scenario::Shape,
+    servers::Servers,
     sim_time::SimTime,
 };
 
 use super::{
     client::{Client, Manner, Refused},
     colours,
+    entry::SOON,
+    limits,
     queue::Queue,
-    rendering, status_field_owners,
+    rendering::{self, CLUSTER_GENERATION},
+    status_field_owners, template_guard, voter_rollout,
 };
 
 /// Until its rendering has arrived: 0.40 s and 0.49 s were seen, and a third
@@ -40,56 +44,113 @@ impl Workload {
         self.queue.wake(now + rng.between(NOTICE.0, NOTICE.1));
     }
 
-    pub(super) fn advance(&mut self, client: &mut Client<'_>, shape: &Shape) {
+    pub(super) fn advance(
+        &mut self,
+        client: &mut Client<'_>,
+        shape: &Shape,
+        servers: &mut Servers,
+    ) {
         if !self.queue.take(client.now) {
             return;
         }
-        match pass(client, shape) {
-            Ok(()) => self.queue.done(),
+        let outcome = pass(client, shape).and_then(|is_postponed| {
+            let is_rolling_out =
+                shape.profile().guards_voters && voter_rollout::advance(client, servers)?;
+            Ok(is_postponed || is_rolling_out)
+        });
+        match outcome {
+            Ok(again) => {
+                self.queue.done();
+                if again {
+                    self.queue.wake(client.now + SOON);
+                }
+            }
             Err(_) => self.queue.failed(client.now),
         }
     }
 }
 
-/// One pass. Nothing while paused.
-pub(super) fn pass(client: &mut Client<'_>, shape: &Shape) -> Result<(), Refused> {
-    let Some(object) = client.resource() else {
-        return Ok(());
+/// One pass, which does nothing while paused. Returns whether it postponed a template.
+pub(super) fn pass(client: &mut Client<'_>, shape: &Shape) -> Result<bool, Refused> {
+    let Some(resource) = client.resource().filter(|it| it["spec"]["paused"] != true) else {
+        return Ok(false);
     };
-    if object.pointer("/spec/paused") == Some(&Value::Bool(true)) {
-        return Ok(());
+    let resource = resource.clone();
+    if let Some(message) = limits::incompatibility(shape, &resource) {
+        let at = client.now.wall().strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
+        let error = json!({ "reason": "UpgradeVersionIncompatible", "message": message, "at": at });
+        return report(client, &resource, json!({ "lastError": error })).map(|()| true);
     }
     if shape.is_blue_green() {
-        let object = object.clone();
-        return colours::render(client, shape, &object);
+        return colours::render(client, shape, &resource).map(|()| false);
     }
-    let status = status_field_owners::status(object);
-    let generation = object["metadata"]["generation"].as_i64().unwrap_or(0);
-    let image = rendering::requested_image(shape, &object["spec"]);
-    let resource = object.clone();
-    let since_0_4 = shape.profile().since_0_4;
-    for read in [true, false] {
-        if read && shape.read_replicas == 0 {
-            continue;
-        }
-        let mut set = rendered(shape, read);
-        set["spec"]["template"]["spec"]["containers"][0]["image"] = json!(image);
-        if since_0_4 {
-            set["metadata"]["annotations"]["openbao.org/cluster-generation"] =
-                json!(generation.to_string());
-        }
-        rendering::complete(shape, &resource, &mut set);
-        let name = set["metadata"]["name"].as_str().unwrap_or_default();
-        let key = Key::new(Kind::StatefulSet, &shape.namespace, name);
-        let path = client.set_path(name);
-        let before = client.kubernetes.set(&key).map(|set| set.generation);
-        client.apply(&path, &set)?;
-        if client.kubernetes.set(&key).map(|set| set.generation) != before {
-            let effect = format!("operator: applied {name} with {image}");
-            client.told.effects.push(effect);
-        }
+    if shape.read_replicas > 0 {
+        apply(
+            client,
+            shape,
+            &resource,
+            &stateful_set(shape, &resource, true),
+        )?;
     }
-    let mut mine = status_field_owners::WORKLOAD.of(&status);
-    mine.insert("workload".to_owned(), Value::Object(Map::new()));
-    client.apply_status(status_field_owners::WORKLOAD.manager, &mine, Manner::Asking)
+    let mut voters = stateful_set(shape, &resource, false);
+    let is_admitted =
+        !shape.profile().guards_voters || template_guard::admits(client, &resource, &mut voters)?;
+    if is_admitted {
+        apply(client, shape, &resource, &voters)?;
+    }
+    report(client, &resource, json!({}))?;
+    Ok(!is_admitted)
+}
+
+/// The StatefulSet of the voters or of the read replicas, as rendered from the spec.
+pub(super) fn stateful_set(shape: &Shape, resource: &Value, read: bool) -> Value {
+    let mut set = rendered(shape, read);
+    let image = rendering::requested_image(shape, &resource["spec"]);
+    set["spec"]["template"]["spec"]["containers"][0]["image"] = json!(image);
+    if shape.profile().since_0_4 {
+        let generation = resource["metadata"]["generation"].as_i64().unwrap_or(0);
+        set["metadata"]["annotations"][CLUSTER_GENERATION] = json!(generation.to_string());
+    }
+    rendering::complete(shape, resource, &mut set);
+    // The apply leaves the strategy alone, so that it keeps a partition or a hold.
+    if shape.profile().guards_voters
+        && let Some(spec) = set["spec"].as_object_mut()
+    {
+        spec.remove("updateStrategy");
+    }
+    set
+}
+
+/// Applies a StatefulSet. Its configuration changes with it, never ahead of it.
+fn apply(
+    client: &mut Client<'_>,
+    shape: &Shape,
+    resource: &Value,
+    set: &Value,
+) -> Result<(), Refused> {
+    let name = set["metadata"]["name"].as_str().unwrap_or_default();
+    if shape.profile().renders_0_6 {
+        let name = format!("{name}-config");
+        let mut config = rendered_config(shape, &name);
+        rendering::complete(shape, resource, &mut config);
+        let path = format!("/api/v1/namespaces/{}/configmaps/{name}", shape.namespace);
+        client.apply(&path, &config)?;
+    }
+    let key = Key::new(Kind::StatefulSet, &shape.namespace, name);
+    let before = client.kubernetes.set(&key).map(|set| set.generation);
+    client.apply(&client.set_path(name), set)?;
+    if client.kubernetes.set(&key).map(|set| set.generation) != before {
+        let image = rendering::requested_image(shape, &resource["spec"]);
+        let effect = format!("operator: applied {name} with {image}");
+        client.told.effects.push(effect);
+    }
+    Ok(())
+}
+
+/// Applies its part of the status.
+fn report(client: &mut Client<'_>, resource: &Value, workload: Value) -> Result<(), Refused> {
+    let plane = status_field_owners::WORKLOAD;
+    let mut mine = plane.of(&status_field_owners::status(resource));
+    mine.insert("workload".to_owned(), workload);
+    client.apply_status(plane.manager, &mine, Manner::Asking)
 }

@@ -11,6 +11,7 @@ mod colours;
 mod release;
 mod repetition;
 mod reported;
+mod rollout;
 mod rules;
 mod safeguard;
 mod success;
@@ -161,6 +162,10 @@ pub struct Oracle {
     /// Members whose votes baoctl had taken, and did not give back.
     taken: BTreeSet<String>,
     claims: claims::Claims,
+    /// The run may replace every pod a second time, for the operator's template.
+    has_second_rollout: bool,
+    /// Once the last process has exited: the pods that it left for the operator to replace.
+    left_to_operator: Option<BTreeSet<String>>,
     /// Pods there have been.
     pods: BTreeSet<String>,
     /// The last thing that went wrong by itself.

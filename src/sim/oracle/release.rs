@@ -120,7 +120,7 @@ impl Oracle {
         self.released.insert(pod.to_owned(), uid.to_owned());
         let times = self.times_released.entry(pod.to_owned()).or_default();
         *times += 1;
-        if *times > MOST_RELEASES {
+        if *times > MOST_RELEASES + u32::from(self.has_second_rollout) {
             let text = format!("{pod} was released {times} times");
             self.violated("L1", now, text);
         }

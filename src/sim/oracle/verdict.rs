@@ -96,6 +96,7 @@ impl Oracle {
         // Nor does an operator that is paused finish what it was given.
         let waits = self.handed_over && self.asked_to_pause;
         if view.declared == self.target && !waits {
+            wrong.extend(self.pending_rollout());
             wrong.extend(self.unfinished(view, left));
         }
         for id in ["S8", "L7"] {

@@ -1,0 +1,130 @@
+//! The voters' StatefulSet as operator 0.6.3 reads and patches it.
+
+use serde_json::{Value, json};
+
+use crate::sim::kubernetes::{Key, Kind, PodTruth};
+
+use super::{
+    client::{Client, Refused},
+    rendering::CLUSTER_GENERATION,
+};
+
+/// The field manager of the holds and of the partition in a template rollout.
+pub(in crate::sim) const MANAGER: &str = "openbao-voter-rollout";
+
+/// The hash of the template that the operator last rendered.
+pub(super) const TEMPLATE: &str = "openbao.org/voter-rollout-template";
+pub(super) const OBSERVATION: &str = "openbao.org/voter-rollout-observation";
+pub(super) const REPAIR: &str = "openbao.org/voter-template-repair";
+pub(super) const RETRY_HOLD: &str = "openbao.org/voter-retry-hold";
+pub(super) const RETRY_RESET: &str = "openbao.org/voter-retry-reset";
+
+/// The prefix of a template hash whose rollout waits for the next template change.
+pub(super) const DEFERRED: &str = "deferred:";
+
+/// A snapshot of the StatefulSet and its pods.
+pub(super) struct Voters {
+    pub(super) set: Value,
+    /// Sorted by ordinal.
+    pub(super) pods: Vec<PodTruth>,
+}
+
+impl Voters {
+    pub(super) fn read(client: &Client<'_>) -> Option<Self> {
+        let key = Key::new(Kind::StatefulSet, &client.key.namespace, &client.key.name);
+        let set = client.kubernetes.object(&key)?.clone();
+        let mut pods = client.kubernetes.pods();
+        pods.retain(|pod| pod.set == key);
+        pods.sort_by_key(|pod| pod.ordinal);
+        Some(Self { set, pods })
+    }
+
+    pub(super) fn annotation(&self, key: &str) -> Option<&str> {
+        let value = self.set["metadata"]["annotations"][key].as_str();
+        value.filter(|value| !value.is_empty())
+    }
+
+    pub(super) fn replicas(&self) -> u32 {
+        number(&self.set["spec"]["replicas"])
+    }
+
+    pub(super) fn partition(&self) -> u32 {
+        number(&self.set["spec"]["updateStrategy"]["rollingUpdate"]["partition"])
+    }
+
+    pub(super) fn is_on_delete(&self) -> bool {
+        self.set["spec"]["updateStrategy"]["type"] == "OnDelete"
+    }
+
+    /// Whether the StatefulSet controller has seen the latest spec.
+    pub(super) fn is_observed(&self) -> bool {
+        let observed = self.set["status"]["observedGeneration"].as_i64();
+        observed >= self.set["metadata"]["generation"].as_i64()
+    }
+
+    /// Whether the template was rendered from this generation of the OpenBaoCluster.
+    pub(super) fn is_rendered_from(&self, generation: i64) -> bool {
+        self.annotation(CLUSTER_GENERATION) == Some(&generation.to_string())
+    }
+
+    /// Whether the StatefulSet's status reports an unfinished rollout.
+    pub(super) fn has_mixed_revisions(&self) -> bool {
+        self.set["status"]["currentRevision"] != self.set["status"]["updateRevision"]
+    }
+
+    pub(super) fn is_updated(&self, pod: &PodTruth) -> bool {
+        self.set["status"]["updateRevision"] == *pod.revision
+    }
+
+    pub(super) fn has_all_pods(&self) -> bool {
+        (0..self.replicas()).all(|ordinal| self.pods.iter().any(|pod| pod.ordinal == ordinal))
+    }
+
+    /// Patches the StatefulSet, on the condition that it has not changed since the snapshot.
+    pub(super) fn patch(
+        &self,
+        client: &mut Client<'_>,
+        manager: &str,
+        strategy: Option<Value>,
+        annotations: Value,
+    ) -> Result<(), Refused> {
+        let version = &self.set["metadata"]["resourceVersion"];
+        let mut patch = json!({ "metadata": { "resourceVersion": version } });
+        patch["metadata"]["annotations"] = annotations;
+        if let Some(strategy) = strategy {
+            patch["spec"]["updateStrategy"] = strategy;
+        }
+        client.merge_as(manager, &client.set_path(&client.key.name), &patch)
+    }
+
+    /// Switches to `OnDelete`, and records the reason in an annotation.
+    pub(super) fn hold(
+        &self,
+        client: &mut Client<'_>,
+        reason: &str,
+        value: &str,
+    ) -> Result<(), Refused> {
+        let mut annotations = json!({ reason: value, OBSERVATION: null });
+        if reason == REPAIR && self.annotation(TEMPLATE) == Some(&format!("{DEFERRED}{value}")) {
+            annotations[TEMPLATE] = json!(value);
+        }
+        let strategy = json!({ "type": "OnDelete", "rollingUpdate": null });
+        self.patch(client, MANAGER, Some(strategy), annotations)
+    }
+}
+
+/// The update strategy with this partition.
+pub(super) fn partitioned(partition: u32) -> Value {
+    json!({ "type": "RollingUpdate", "rollingUpdate": { "partition": partition } })
+}
+
+pub(super) const fn is_available(pod: &PodTruth) -> bool {
+    pod.ready && !pod.terminating
+}
+
+fn number(value: &Value) -> u32 {
+    value
+        .as_u64()
+        .and_then(|it| u32::try_from(it).ok())
+        .unwrap_or(0)
+}
