@@ -176,13 +176,15 @@ def watched(ctx, cluster, to, operator=True, image=None, secrets=(), rests=True,
 
 
 def _describe(ctx, cluster):
-    """What the cluster looked like when the scenario failed, into its folder."""
+    """What the cluster looked like when the scenario failed, into a folder for its namespace."""
+    folder = ctx.workdir / cluster.namespace
+    folder.mkdir(exist_ok=True)
     for plural in ("openbaoclusters", "statefulsets", "pods", "jobs", "events", "leases"):
         where = (f"/apis/coordination.k8s.io/v1/namespaces/{cluster.namespace}/leases"
                  if plural == "leases" else cluster.shape.path(plural))
         with contextlib.suppress(Exception):
             found = cluster.api.get(where)
-            (ctx.workdir / f"{plural}.json").write_text(json.dumps(found, indent=1))
+            (folder / f"{plural}.json").write_text(json.dumps(found, indent=1))
     with contextlib.suppress(Exception):
         seen = {"leader": cluster.leader(), "versions": cluster.versions()}
-        (ctx.workdir / "servers.json").write_text(json.dumps(seen, indent=1))
+        (folder / "servers.json").write_text(json.dumps(seen, indent=1))
