@@ -88,6 +88,11 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [get, create, update]
+  # to detect a migration between API groups
+  - apiGroups: [kubebao.org]
+    resources: [openbaoclusters]
+    resourceNames: [prod]
+    verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -198,6 +203,11 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [get, create, update]
+  # to detect a migration between API groups
+  - apiGroups: [kubebao.org]
+    resources: [openbaoclusters]
+    resourceNames: [prod]
+    verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

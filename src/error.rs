@@ -63,6 +63,12 @@ impl Error {
         self
     }
 
+    #[must_use]
+    pub(crate) const fn with_exit_code(mut self, code: ExitCode) -> Self {
+        self.code = code;
+        self
+    }
+
     /// What the process exits with.
     #[must_use]
     pub const fn exit_code(&self) -> ExitCode {

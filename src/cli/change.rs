@@ -58,6 +58,8 @@ pub struct RunArgs {
     pub timeout: Option<Duration>,
     /// Maximum time for a new pod to become Ready, respond and catch up. Replaying a database of
     /// several gigabytes can take 20 minutes
+    ///
+    /// If the pods' startup probe allows a longer start, the default is that time plus 2 minutes.
     #[arg(long, value_name = "DURATION", value_parser = duration::parse, default_value = "12m")]
     pub start_timeout: Duration,
     /// Save a verified Raft snapshot to this file before upgrading

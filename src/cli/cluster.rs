@@ -27,6 +27,17 @@ impl Cli {
                 ));
             }
             self.target.kind = kind;
+            if let Some(group) = KindArg::written_group(&first)
+                && self
+                    .target
+                    .api_group
+                    .replace(group)
+                    .is_some_and(|other| other != group)
+            {
+                return Err(format!(
+                    "conflicting API groups: {written} does not match --api-group"
+                ));
+            }
         } else {
             let namespace = first;
             let other = self.target.namespace.as_ref().filter(|_| typed);
@@ -98,6 +109,7 @@ mod tests {
                 ("vault/prod", Some("vault")),
                 ("openbaocluster/prod", None),
                 ("openbaocluster.openbao.org/prod", None),
+                ("openbaocluster.kubebao.org/prod", None),
                 ("openbaoclusters/prod -n vault", Some("vault")),
                 ("statefulset.apps/prod", None),
                 ("sts/prod -n vault --kind statefulset", Some("vault")),
@@ -118,6 +130,10 @@ mod tests {
             ("baoctl status vault/", "NAMESPACE/NAME"),
             ("baoctl status /prod", "NAMESPACE/NAME"),
             ("baoctl status a/b/c", "NAMESPACE/NAME"),
+            (
+                "baoctl status openbaocluster.kubebao.org/prod --api-group openbao.org",
+                "conflicting API groups",
+            ),
             (
                 "baoctl status sts/prod --kind openbaocluster",
                 "conflicting kinds",

@@ -2,7 +2,7 @@
 
 use clap::ValueEnum;
 
-use crate::model::rights::ClusterKind;
+use crate::model::{platform::ApiGroup, rights::ClusterKind};
 
 /// `--kind`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -21,12 +21,17 @@ impl KindArg {
     #[must_use]
     pub fn written(kind: &str) -> Option<Self> {
         match kind {
-            "openbaocluster" | "openbaoclusters" | "openbaocluster.openbao.org" => {
-                Some(Self::OpenBaoCluster)
-            }
+            "openbaocluster" | "openbaoclusters" => Some(Self::OpenBaoCluster),
             "statefulset" | "statefulsets" | "statefulset.apps" | "sts" => Some(Self::StatefulSet),
-            _ => None,
+            _ => Self::written_group(kind).map(|_| Self::OpenBaoCluster),
         }
+    }
+
+    /// The API group in a qualified kind, such as `openbaocluster.kubebao.org`.
+    pub(super) fn written_group(kind: &str) -> Option<ApiGroup> {
+        let (kind, group) = kind.split_once('.')?;
+        let is_cluster = matches!(kind, "openbaocluster" | "openbaoclusters");
+        group.parse().ok().filter(|_| is_cluster)
     }
 }
 

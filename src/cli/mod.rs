@@ -151,8 +151,8 @@ pub enum Command {
     SupportBundle(Box<SupportBundleArgs>),
     /// Print a least-privilege Kubernetes Role or OpenBao policy
     ///
-    /// The Role uses the operator's naming scheme, so the cluster does not need to exist yet. If
-    /// you pass CLUSTER and --namespace, baoctl does not contact Kubernetes.
+    /// baoctl reads the cluster to find its API group and what its spec refers to. If you pass
+    /// CLUSTER and --namespace, the cluster does not need to exist yet.
     #[command(after_help = help::RBAC_EXAMPLES)]
     Rbac(RbacArgs),
     /// Print a shell completion script

@@ -36,6 +36,9 @@ pub struct RbacArgs {
         conflicts_with = "openbao_policy"
     )]
     pub as_operator: Option<OperatorAccount>,
+    /// Grant the permissions for upgrading with --maintenance-override
+    #[arg(long, conflicts_with_all = ["openbao_policy", "as_operator", "set_image"])]
+    pub maintenance_override: bool,
     /// Allow writing the Helm chart's StatefulSet, for --set-image
     #[arg(long, conflicts_with_all = ["openbao_policy", "as_operator"])]
     pub set_image: bool,

@@ -5,6 +5,7 @@ use std::{path::PathBuf, time::Duration};
 use clap::Args;
 
 use super::{duration, kind::KindArg};
+use crate::model::platform::ApiGroup;
 
 /// Flags every command takes.
 #[derive(Debug, Clone, Args)]
@@ -25,6 +26,16 @@ pub struct TargetArgs {
     /// for a Helm chart StatefulSet of that name
     #[arg(long, global = true, value_enum, value_name = "KIND")]
     pub kind: Option<KindArg>,
+    /// API group of the OpenBaoCluster: openbao.org, or kubebao.org from operator 0.7. By default,
+    /// baoctl uses the group that owns the cluster's StatefulSet
+    #[arg(
+        long,
+        global = true,
+        value_name = "GROUP",
+        env = "BAOCTL_API_GROUP",
+        hide_env_values = true
+    )]
+    pub api_group: Option<ApiGroup>,
     /// Kubeconfig context to use
     #[arg(long, global = true, env = "BAOCTL_CONTEXT", hide_env_values = true)]
     pub context: Option<String>,

@@ -24,6 +24,7 @@ use crate::{
         finding::Finding,
         halt::Halt,
         next_step::{self, NextStep},
+        platform::Platform,
     },
     ui::document::{Document, ErrorBody},
 };
@@ -47,7 +48,7 @@ pub(super) type Flag = Vec<String>;
 pub(super) struct CarriedFlags {
     /// Which Kubernetes cluster, and as which user. kubectl takes these too.
     target: Vec<Flag>,
-    /// Which kind of object the cluster's name refers to.
+    /// Which kind of object, in which API group, the cluster's name refers to.
     kind: Vec<Flag>,
     /// Which identity locked writes use.
     lock: Vec<Flag>,
@@ -59,6 +60,8 @@ pub(super) struct CarriedFlags {
     operator: Option<String>,
     /// The namespace of the run's cluster.
     namespace: Option<String>,
+    /// What manages the cluster, once that is known.
+    platform: Option<Platform>,
     /// The words that start baoctl as a kubectl plugin.
     plugin: Option<String>,
 }
@@ -134,7 +137,10 @@ impl CarriedFlags {
             (target.kind == Some(KindArg::StatefulSet)).then(|| flag("--kind", "statefulset"));
         Self {
             target: flags.collect(),
-            kind: kind.into_iter().collect(),
+            kind: kind
+                .into_iter()
+                .chain(target.api_group.map(|it| flag("--api-group", it)))
+                .collect(),
             lock: lock.into_iter().map(|flag| vec![flag]).collect(),
             access: access.map(of_access).unwrap_or_default(),
             plugin: target.plugin.clone(),
@@ -149,8 +155,21 @@ impl CarriedFlags {
         self
     }
 
+    /// The same for a cluster on this platform.
+    pub(super) const fn on(mut self, platform: Platform) -> Self {
+        self.platform = Some(platform);
+        self
+    }
+
     /// The command with the flags that its program takes.
     pub(super) fn command(&self, mut command: Command) -> Command {
+        // The bare kind is ambiguous if both API groups are served.
+        if let (Command::KUBECTL, Some(Platform::Operator(profile))) =
+            (command.program.as_str(), self.platform)
+            && let Some(kind) = command.args.iter_mut().find(|it| *it == "openbaocluster")
+        {
+            *kind = profile.group.resource();
+        }
         let args = &command.args;
         let after_namespace = args
             .iter()
@@ -226,6 +245,9 @@ impl CarriedFlags {
 
     /// A document whose commands carry the flags.
     pub(super) fn document(&self, mut document: Document) -> Document {
+        if let Some(platform) = self.platform {
+            document.set_resource(platform.resource());
+        }
         match &mut document {
             Document::PreflightReport(report) => {
                 self.findings(&mut report.findings);

@@ -25,7 +25,7 @@ pub(super) async fn run(target: &TargetArgs, screen: Screen) -> Result<ExitCode,
     let clock = SystemClock::start();
     let first_reads = FirstReads::once(target.request_timeout);
     let found = first_reads
-        .read(&clock, || k8s::all_clusters(&client))
+        .read(&clock, || k8s::all_clusters_in(&client, target.api_group))
         .await
         .map_err(|error| {
             ApiServer::of(&connection).unread(error).run(

@@ -71,7 +71,13 @@ impl Side<SystemClock> {
             name.to_owned()
         } else {
             let reads = (clock, first_reads);
-            only_cluster(&client, (&namespace, kind), reads, &server).await?
+            only_cluster(
+                &client,
+                (&namespace, kind, target.api_group),
+                reads,
+                &server,
+            )
+            .await?
         };
         let operator = match lock.and_then(|lock| lock.as_operator.as_ref()) {
             None => None,
@@ -113,6 +119,7 @@ impl Side<SystemClock> {
         Ok(Self {
             kube: Rc::new(kube),
             kind,
+            api_group: target.api_group,
             server,
             clock,
             counts: connection.counts().clone(),

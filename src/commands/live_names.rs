@@ -24,7 +24,9 @@ pub(super) fn clusters() -> Vec<String> {
             return Ok(here);
         }
         let all = k8s::all_clusters(&client).await?;
-        Ok(all.into_iter().map(|(one, _)| one.to_string()).collect())
+        let mut names: Vec<String> = all.into_iter().map(|(one, _)| one.to_string()).collect();
+        names.dedup();
+        Ok(names)
     })
 }
 

@@ -3,7 +3,7 @@
 use crate::{
     error::Error,
     k8s,
-    model::{command::Command, exit_code::ExitCode, rights::ClusterKind},
+    model::{command::Command, exit_code::ExitCode, platform::ApiGroup, rights::ClusterKind},
     ports::PortError,
 };
 
@@ -15,7 +15,7 @@ use super::{
 /// none, of a StatefulSet of the plain Helm chart.
 pub(super) async fn only_cluster(
     client: &k8s::Client,
-    (namespace, kind): (&str, Option<ClusterKind>),
+    (namespace, kind, group): (&str, Option<ClusterKind>, Option<ApiGroup>),
     (clock, first_reads): (SystemClock, FirstReads),
     server: &ApiServer,
 ) -> Result<String, Error> {
@@ -23,7 +23,7 @@ pub(super) async fn only_cluster(
     let found = if kind == Some(ClusterKind::StatefulSet) {
         Ok(Vec::new())
     } else {
-        let found = first_reads.read(&clock, || k8s::clusters(client, namespace));
+        let found = first_reads.read(&clock, || k8s::clusters_in(client, namespace, group));
         found.await
     };
     if let Ok(found) = &found
@@ -31,11 +31,19 @@ pub(super) async fn only_cluster(
     {
         return one_of(found, namespace, "OpenBaoCluster");
     }
-    if kind != Some(ClusterKind::OpenBaoCluster) {
-        let charts = first_reads.read(&clock, || k8s::chart_clusters(client, namespace));
-        let charts = charts.await.unwrap_or_default();
-        if !charts.is_empty() {
-            return one_of(&charts, namespace, CHART);
+    let is_unanswered = !matches!(
+        found,
+        Ok(_) | Err(PortError::NotFound(_) | PortError::Forbidden(_))
+    );
+    if !is_unanswered && group.is_none() {
+        let sets = first_reads.read(&clock, || k8s::by_statefulset(client, namespace));
+        let sets = sets.await.unwrap_or_default();
+        // An operator's cluster that could not be listed still owns its StatefulSet.
+        if kind != Some(ClusterKind::StatefulSet) && !sets.operator.is_empty() {
+            return one_of(&Vec::from_iter(sets.operator), namespace, "OpenBaoCluster");
+        }
+        if kind != Some(ClusterKind::OpenBaoCluster) && !sets.chart.is_empty() {
+            return one_of(&sets.chart, namespace, CHART);
         }
     }
     let missing = match kind {

@@ -54,7 +54,7 @@ pub(super) async fn run(
     let mut asked = None;
     let mut is_own_pause = true;
     let cluster = loop {
-        let cluster = side.cluster().await?;
+        let cluster = side.cluster_to_change().await?;
         if asked.is_some() && cluster.pause_requested == asked {
             // Only the answer was lost.
             result.message = Some(paused(&cluster).to_owned());
@@ -127,7 +127,9 @@ pub(super) async fn run(
     }
     result.ended(code);
     let document = Document::UpgradeResult(Box::new(result));
-    let document = CarriedFlags::of(target, None, None).document(document);
+    let document = CarriedFlags::of(target, None, None)
+        .on(side.kube.platform())
+        .document(document);
     shown(screen.present(&document), code)
 }
 
@@ -170,7 +172,7 @@ pub(super) async fn end_lone_pause(
     else {
         return Ok(None);
     };
-    let cluster = side.cluster().await?;
+    let cluster = side.cluster_to_change().await?;
     if !matches!(cluster.run, Fact::Known(None)) || cluster.status.upgrade.is_some() {
         return Ok(None);
     }
@@ -195,7 +197,7 @@ pub(super) async fn end_pause<C: Clock + Clone + 'static>(
     let mut tries = 0;
     loop {
         tries += 1;
-        let cluster = side.cluster().await?;
+        let cluster = side.cluster_to_change().await?;
         if !matches!(&cluster.run, Fact::Known(None)) {
             return Err(Error::new(
                 ExitCode::Locked,

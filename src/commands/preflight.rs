@@ -82,7 +82,7 @@ async fn judged<T: Transport, C: Clock + Clone + 'static>(
 ) -> Result<ExitCode, Error> {
     let report = report(reach, arguments, |it| goal(arguments, it.cluster)).await?;
     let flags = CarriedFlags::of(target, Some(&arguments.lock), Some(&arguments.access));
-    let document = flags.document(report);
+    let document = flags.on(reach.cluster.platform()).document(report);
     let mut shows = reports::beside(screen.quiet(), &arguments.reports);
     shown(shows.close(&document), document.exit_code())
 }

@@ -13,8 +13,16 @@ use crate::{
     error::Error,
     event::EventKind,
     model::{
-        cluster::Cluster, exit_code::ExitCode, fact::Fact, finding::Finding, intent::Intent,
-        next_step::NextStep, pause::PauseRequest, plan::Plan, record::RunRecord, survey::Survey,
+        cluster::Cluster,
+        exit_code::ExitCode,
+        fact::Fact,
+        finding::Finding,
+        intent::{DriverChange, Intent},
+        next_step::NextStep,
+        pause::PauseRequest,
+        plan::Plan,
+        record::RunRecord,
+        survey::Survey,
     },
     ports::Clock,
     ui::{
@@ -30,7 +38,7 @@ use super::{
     flags::with_flags,
     outdated_config::OutdatedConfig,
     preflight_evaluation::{caught_up, evaluated},
-    reach::Reach,
+    reach::{Reach, refuse_migration},
     refusal::refusal,
     request::Request,
     run_id::run_id,
@@ -71,6 +79,7 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
     show: &mut Show,
     nonce: &str,
 ) -> Result<Prepared, Error> {
+    refuse_migration(&reach.cluster)?;
     if !request.dry_run {
         reach.side.kube.start_watches();
     }
@@ -133,6 +142,9 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
     let (mut survey, findings) = Box::pin(evaluation).await;
     let plan = outline(&record, &survey, &order_reason);
     let mut plan = hand_over::plan(plan, request.driver_change);
+    if request.driver_change == DriverChange::ToOperator {
+        hand_over::add_rendering(&mut plan, &record, &survey.observed);
+    }
     if request.change.verify.verify.is_some() {
         verification::add_to_plan(&mut plan, &record);
     }

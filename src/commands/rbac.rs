@@ -6,16 +6,18 @@ use crate::{
     cli::{change::OperatorAccount, rbac::RbacArgs, target::TargetArgs},
     error::Error,
     model::{
+        cluster::Cluster,
         exit_code::ExitCode,
         names::{ClusterRef, is_name},
-        rights::{ClusterKind, Grants, Purpose},
+        platform::{ApiGroup, Platform},
+        rights::{ClusterKind, Grants, Purpose, ReferenceKind},
     },
     ui::{Format, Screen, manifests, policy},
 };
 
 use super::{first_reads::FirstReads, reach::Side, shown};
 
-/// Runs it. Kubernetes is asked only for a name that was not given.
+/// Runs it.
 pub(super) async fn run(
     target: &TargetArgs,
     screen: Screen,
@@ -47,17 +49,50 @@ pub(super) async fn run(
             Some(OperatorAccount::Named { namespace, name }) => Some((&**namespace, &**name)),
             Some(OperatorAccount::Find) | None => None,
         };
-        let kind = if arguments.set_image {
-            ClusterKind::WrittenStatefulSet
-        } else {
-            target.kind.map(Into::into).unwrap_or_default()
-        };
-        if kind != ClusterKind::OpenBaoCluster && purpose == Purpose::BlueGreen {
+        let typed = target.kind.map(ClusterKind::from);
+        let typed = arguments
+            .set_image
+            .then_some(ClusterKind::WrittenStatefulSet)
+            .or(typed);
+        let is_typed_chart = typed.is_some_and(|it| it != ClusterKind::OpenBaoCluster);
+        if is_typed_chart && purpose == Purpose::BlueGreen {
             return Err(usage("a blue/green upgrade requires an OpenBaoCluster")
                 .hint("Omit --kind and --set-image"));
         }
-        let cluster = cluster(target, arguments).await?;
-        let grants = Grants::least(purpose, (kind, &cluster), operator, &arguments.subject);
+        let (reference, live) = cluster(target, screen, arguments, is_typed_chart).await?;
+        let platform = live.as_ref().map(Cluster::platform);
+        let (kind, groups) = match platform {
+            Some(Platform::Chart) if purpose == Purpose::BlueGreen => {
+                let message = format!(
+                    "a blue/green upgrade requires an OpenBaoCluster, but {reference} uses the Helm chart"
+                );
+                return Err(usage(&message));
+            }
+            Some(Platform::Chart) => (ClusterKind::StatefulSet, ApiGroup::ALL.to_vec()),
+            Some(Platform::Operator(profile)) => (ClusterKind::OpenBaoCluster, vec![profile.group]),
+            None => (
+                typed.unwrap_or_default(),
+                target
+                    .api_group
+                    .map_or(ApiGroup::ALL.to_vec(), |it| vec![it]),
+            ),
+        };
+        let subjects = &arguments.subject;
+        let mut grants = Grants::least_in(&groups, purpose, (kind, &reference), operator, subjects);
+        if arguments.maintenance_override {
+            if kind != ClusterKind::OpenBaoCluster {
+                return Err(usage(
+                    "--maintenance-override applies only to an OpenBaoCluster",
+                ));
+            }
+            grants.allow_maintenance(&reference, &groups);
+        }
+        if let Some(live) =
+            live.filter(|it| it.operator.authorizes_references() && purpose != Purpose::Status)
+        {
+            grants.allow_references(&reference, live.operator.group, &live.spec.references);
+            announce_secrets(screen, &live);
+        }
         match screen.format {
             Format::Json => manifests::json(&mut text, &grants)?,
             _ => manifests::yaml(&mut text, &grants)?,
@@ -74,20 +109,57 @@ pub(super) async fn run(
     shown(written, ExitCode::Ok)
 }
 
-/// The cluster meant.
-async fn cluster(target: &TargetArgs, arguments: &RbacArgs) -> Result<ClusterRef, Error> {
-    if let (Some(namespace), Some(name)) = (&target.namespace, &arguments.cluster) {
-        if let Some(wrong) = [namespace, name].into_iter().find(|name| !is_name(name)) {
+/// The cluster meant, and its live state if the Role depends on it and it can be read. A Role
+/// can be printed without a connection if the name and the namespace are given.
+async fn cluster(
+    target: &TargetArgs,
+    screen: Screen,
+    arguments: &RbacArgs,
+    is_chart: bool,
+) -> Result<(ClusterRef, Option<Cluster>), Error> {
+    let typed = target.namespace.clone().zip(arguments.cluster.clone());
+    let typed = typed.map(|(namespace, name)| ClusterRef { namespace, name });
+    if let Some(typed) = &typed {
+        if let Some(wrong) = [&typed.namespace, &typed.name]
+            .into_iter()
+            .find(|it| !is_name(it))
+        {
             return Err(usage(&format!("{wrong:?} is not a valid name")));
         }
-        return Ok(ClusterRef {
-            namespace: namespace.clone(),
-            name: name.clone(),
-        });
+        if is_chart {
+            return Ok((typed.clone(), None));
+        }
     }
     let first_reads = FirstReads::once(target.request_timeout);
-    let side = Side::open(target, arguments.cluster.as_deref(), None, first_reads).await?;
-    Ok(side.kube.reference().clone())
+    let side = Side::open(target, arguments.cluster.as_deref(), None, first_reads).await;
+    let (reference, live) = match (side, typed) {
+        (Ok(side), _) if is_chart => return Ok((side.kube.reference().clone(), None)),
+        (Ok(side), _) => (side.kube.reference().clone(), side.cluster().await),
+        (Err(error), Some(typed)) => (typed, Err(error)),
+        (Err(error), None) => return Err(error),
+    };
+    if let Err(error) = &live {
+        let _ = screen.announce(&format!(
+            "{reference} could not be read ({}). Operator 0.6 and later also require permissions \
+             on what its spec names, which this Role lacks",
+            error.body().message
+        ));
+    }
+    Ok((reference, live.ok()))
+}
+
+/// Reading these Secrets is far more than an upgrade needs, so it must not go unnoticed.
+fn announce_secrets(screen: Screen, cluster: &Cluster) {
+    let references = cluster.spec.references.iter();
+    let secrets = references.filter(|it| it.kind == ReferenceKind::ReadSecret);
+    let secrets: Vec<&str> = secrets.map(|it| it.name.as_str()).collect();
+    if !secrets.is_empty() {
+        let _ = screen.announce(&format!(
+            "this Role can read the Secrets {}. baoctl does not read them, but the operator's \
+             admission policy requires it for any update of the OpenBaoCluster",
+            secrets.join(", ")
+        ));
+    }
 }
 
 fn usage(message: &str) -> Error {

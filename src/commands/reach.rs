@@ -7,13 +7,13 @@ use secrecy::SecretString;
 
 use crate::{
     bao::{BaoClient, Jwt, TokenSource, Transport},
-    decide::permissions::Access,
+    decide::{migration, permissions::Access},
     engine::{self, WithDeadlines},
     error::Error,
     k8s::{self, Kube, OperatorAccount, RequestCounts},
     model::{
         cluster::Cluster, command::Command, exit_code::ExitCode, intent::StepDownVia, names::Pool,
-        rights::ClusterKind,
+        platform::ApiGroup, rights::ClusterKind,
     },
     ports::{
         BaoNodes as _, Checkpoints, Clock, Freshness, PortError, Workloads as _, of_requests,
@@ -47,6 +47,8 @@ pub(super) struct Side<C> {
     pub(super) kube: Rc<Kube<C>>,
     /// What goes by the cluster's name, where that was said.
     pub(super) kind: Option<ClusterKind>,
+    /// `--api-group`.
+    pub(super) api_group: Option<ApiGroup>,
     pub(super) server: ApiServer,
     pub(super) clock: C,
     pub(super) counts: RequestCounts,
@@ -94,24 +96,33 @@ impl<C: Clock + Clone + 'static> Side<C> {
             return self.statefulset().await;
         }
         let kube = &self.kube;
-        let read = self
-            .first_reads
-            .read(&self.clock, || kube.cluster(Freshness::Fresh));
-        let error = match read.await {
+        let read = self.first_reads.read(&self.clock, || async {
+            kube.discover_operator(self.api_group).await?;
+            kube.cluster(Freshness::Fresh).await
+        });
+        let error = match Box::pin(read).await {
             Ok(cluster) => return Ok(cluster),
             Err(error) => error,
         };
-        if !matches!(error, PortError::NotFound(_)) {
-            return Err(self.server.unread(error));
+        // A user of the Helm chart needs no permission on OpenBaoClusters.
+        let may_be_chart = matches!(error, PortError::NotFound(_) | PortError::Forbidden(_));
+        if may_be_chart
+            && (self.kind, self.api_group) == (None, None)
+            && let Some(cluster) = self.by_chart().await
+        {
+            return Ok(cluster);
         }
-        let chart = match self.kind {
-            Some(_) => None,
-            None => self.by_chart().await,
-        };
-        match chart {
-            Some(cluster) => Ok(cluster),
-            None => Err(self.unread(error).await),
-        }
+        Err(match error {
+            PortError::NotFound(_) => self.unread(error).await,
+            _ => self.server.unread(error),
+        })
+    }
+
+    /// The same for a command that changes the cluster.
+    pub(super) async fn cluster_to_change(&self) -> Result<Cluster, Error> {
+        let cluster = self.cluster().await?;
+        refuse_migration(&cluster)?;
+        Ok(cluster)
     }
 
     /// The cluster by its StatefulSet alone.
@@ -170,10 +181,13 @@ impl<C: Clock + Clone + 'static> Side<C> {
             return error;
         }
         Error::from(error)
-            .hint("Check the cluster name and the namespace (-n NAMESPACE)")
+            .hint(match self.api_group {
+                Some(_) => "Check the cluster name, the namespace (-n NAMESPACE) and --api-group",
+                None => "Check the cluster name and the namespace (-n NAMESPACE)",
+            })
             .run(
                 "To list all OpenBaoClusters",
-                Command::new(Command::KUBECTL, "get openbaoclusters --all-namespaces"),
+                Command::new(Command::BAOCTL, "status -A"),
             )
     }
 
@@ -272,6 +286,13 @@ impl<T, C> Reach<T, C> {
     pub(super) const fn maintenance(&self) -> bool {
         self.side.maintenance
     }
+}
+
+pub(super) fn refuse_migration(cluster: &Cluster) -> Result<(), Error> {
+    migration::obstacle(cluster).map_or(Ok(()), |(message, steps)| {
+        let error = Error::new(ExitCode::PreflightFailed, message).steps(steps);
+        Err(error.hint("This command changed nothing"))
+    })
 }
 
 /// That the API server knows no such kind of object, which is no wrong name.

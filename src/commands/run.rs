@@ -7,6 +7,7 @@ use tokio::sync::Notify;
 
 use crate::{
     bao::Transport,
+    decide::rendering,
     engine::{End, Engine, Events, Outcome, Stop, Verifier},
     error::Error,
     model::exit_code::ExitCode,
@@ -58,10 +59,12 @@ pub(super) async fn run(request: Request<'_>) -> Result<ExitCode, Error> {
         show: Show::new(
             Box::new(screen),
             receiver,
-            CarriedFlags::of_change(request.target, request.change).running(
-                &reach.cluster.reference.namespace,
-                reach.side.operator.as_ref(),
-            ),
+            CarriedFlags::of_change(request.target, request.change)
+                .on(reach.cluster.platform())
+                .running(
+                    &reach.cluster.reference.namespace,
+                    reach.side.operator.as_ref(),
+                ),
         ),
         nonce: nonce(),
         stop: stop.clone(),
@@ -188,6 +191,10 @@ fn ended<T: Transport, C: Clock + 'static>(
     if let (ExitCode::Ok, Some(chart)) = (code, &reach.cluster.chart) {
         let to_change = chart.values_to_change(&outcome.run);
         show.result.warnings.extend(to_change);
+    }
+    if code == ExitCode::Ok {
+        let pending = rendering::consequence_of_waiver(&outcome.run, &reach.cluster);
+        show.result.warnings.extend(pending);
     }
     show.result.leader_moves = outcome.leader_moves;
     show.result.health = Some(outcome.health);

@@ -8,7 +8,7 @@ use crate::{
     decide::{
         absence::nobody_answers,
         cluster_health::cluster_health,
-        image_version,
+        image_version, migration,
         recovery::{self, Recovery},
         safe_to_unpause::replaced_by_unpausing,
         storage_type,
@@ -76,7 +76,8 @@ pub(super) async fn run(
     let reach = side
         .reach_if_possible(cluster, (&arguments.access, None), StepDownVia::Direct)
         .await?;
-    let carried_flags = CarriedFlags::of(target, None, Some(&arguments.access));
+    let carried_flags =
+        CarriedFlags::of(target, None, Some(&arguments.access)).on(reach.cluster.platform());
     let look = || Box::pin(look(&reach, unread.as_deref()));
     if arguments.goes_on() {
         let stop = signals::listen(arguments.timeout)?;
@@ -141,6 +142,9 @@ pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
                 command.args.push("--as-operator".to_owned());
             }
         }
+        // Every other command is refused until the migration has ended.
+        let (problems, next) = migration::obstacle(cluster)
+            .map_or((problems, next), |(why, steps)| (vec![why], steps));
         status.problems = problems;
         status.advise(next);
     }

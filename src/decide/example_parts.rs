@@ -143,6 +143,8 @@ pub(super) fn cluster(version: &str, replicas: u32) -> Cluster {
             jwt_role: "openbao-operator-upgrade".to_owned(),
             unseal: "static".to_owned(),
             read_replicas: 0,
+            verifies_images: false,
+            references: Vec::new(),
         },
         status: ClusterStatus {
             phase: Some("Running".to_owned()),
@@ -161,6 +163,7 @@ pub(super) fn cluster(version: &str, replicas: u32) -> Cluster {
         pause_requested: None,
         ownership_marks: OwnershipMarks::default(),
         chart: None,
+        operator: crate::model::platform::OperatorProfile::default(),
         version_owners: Vec::new(),
         unpaused_by: None,
         foreign_managers: Vec::new(),

@@ -32,6 +32,7 @@ pub use observed::{
 pub use operator::{
     at_rest, cr_only, hand_over, operation_lock, published_progress, rollout_hold, safe_to_unpause,
 };
+pub(crate) use operator::{migration, rendering};
 pub use planning::{outline, permissions, planned_writes};
 use safety::idle;
 pub(crate) use safety::{downtime, image_version, node_id, services, storage_type, verification};

@@ -10,6 +10,7 @@ use crate::{
         action::{Action, ReleaseBy},
         cluster::Cluster,
         fact::Fact,
+        halt::{Halt, HaltReason},
         intent::StepDownVia,
         names::{PodRef, Pool},
         node::NodeView,
@@ -89,6 +90,23 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                 let progress = progress_of(run, *current_partition, completed_pods);
                 kube.publish(cluster, &progress, mode).await?;
             }
+            Action::ResetProgress => {
+                let upgrade = known(cluster.status.upgrade.as_ref(), "status.upgrade")?;
+                // With the run's own target, the spec would look changed by someone else.
+                let progress = Progress {
+                    target: upgrade.target_version.clone(),
+                    ..progress_of(run, cluster.spec.replicas, &[])
+                };
+                kube.publish(cluster, &progress, mode).await?;
+            }
+            Action::HoldUpgrade => {
+                let message =
+                    "baoctl holds the upgrade while the operator renders the pod template";
+                let hold = Halt::new(HaltReason::TemplateNotRendered, message);
+                kube.publish_halt(cluster, &hold, self.ports.clock.wall())
+                    .await?;
+            }
+            Action::Unpause => kube.clear_pause(cluster, Some(Some(false))).await?,
             Action::PublishHalt { halt, at } => kube.publish_halt(cluster, halt, *at).await?,
             Action::CommitEntry { node } => nodes.touch(pod(observed, node)?).await?,
             Action::Hold { pool, hold } => {

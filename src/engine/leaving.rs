@@ -10,7 +10,7 @@ use crate::{
 use super::{Kube, lease::Ownership, reconcile::Engine, run_state::RunState};
 
 /// Looks at a hold that others may change at the same moment.
-const LOOKS: u32 = 3;
+const LOOKS: u32 = 5;
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Holds what is not upgraded, if the resource is still this run's. Returns

@@ -75,6 +75,9 @@ impl Stopwatch {
             | Action::DeletePart { .. }
             | Action::Complete
             | Action::ClearFailure { .. }
+            | Action::ResetProgress
+            | Action::HoldUpgrade
+            | Action::Unpause
             | Action::HandOver { .. }
             | Action::Relinquish
             | Action::RemoveRecord => {}

@@ -33,7 +33,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             // The operator itself gives its colours this strategy.
             && self.run.blue_green.is_none()
             // Giving the resource back un-pauses it.
-            && !matches!(action, Action::Relinquish);
+            && !matches!(action, Action::Relinquish | Action::Unpause);
         if !endangered {
             return std::future::pending().await;
         }

@@ -6,14 +6,13 @@ use http::Request;
 use http_body_util::BodyExt;
 use jiff::{Timestamp, fmt::rfc2822};
 use k8s_openapi::api::{
-    authentication::v1::SelfSubjectReview,
-    authorization::v1::SelfSubjectAccessReview,
-    core::v1::{ConfigMap, ServiceAccount},
+    authentication::v1::SelfSubjectReview, authorization::v1::SelfSubjectAccessReview,
+    core::v1::ConfigMap,
 };
 use kube::Client;
 use secrecy::{ExposeSecret, SecretString};
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::{
     adapter::Kube,
@@ -26,6 +25,7 @@ use crate::{
             errors::{clean, port_error},
             wire,
         },
+        operator::profile::served_groups,
         workload::config_files::CONFIG,
     },
     model::{cluster::Cluster, fact::Fact, survey::Permission},
@@ -178,15 +178,7 @@ pub async fn user(client: &Client) -> Result<String, PortError> {
 ///
 /// No answer, or no permission.
 pub async fn serves_clusters(client: &Client) -> Result<bool, PortError> {
-    let resource = names::resource();
-    match client.list_api_group_resources(&resource.api_version).await {
-        Ok(list) => Ok(list
-            .resources
-            .iter()
-            .any(|kind| kind.name == resource.plural)),
-        Err(kube::Error::Api(status)) if status.code == 404 => Ok(false),
-        Err(error) => Err(port_error("the openbao.org API group", error)),
-    }
+    Ok(!served_groups(client).await?.is_empty())
 }
 
 impl<C: Clock + 'static> Kube<C> {
@@ -236,63 +228,6 @@ impl<C: Clock + 'static> Kube<C> {
     pub async fn ca_bundle(&self) -> Result<Vec<u8>, PortError> {
         let secret = format!("{}-tls-ca", self.reference.name);
         wire::secret_key(&self.own, &self.reference.namespace, &secret, "ca.crt").await
-    }
-
-    pub(super) async fn ensure_upgrade_account(&self) -> Result<(), PortError> {
-        let namespace = &self.reference.namespace;
-        let name = names::upgrade_account(&self.reference);
-        let what = format!("serviceaccount {name}");
-        let path = core_path(namespace, "serviceaccounts", &name);
-        match wire::get::<ServiceAccount>(&self.own, &what, &path).await {
-            Ok(None) if !self.may_create_account.get() => return Err(PortError::NotFound(what)),
-            Ok(None) => {}
-            // Who may not look may still be given a token.
-            Ok(Some(_)) | Err(PortError::Forbidden(_)) => return Ok(()),
-            Err(error) => return Err(error),
-        }
-        let mut body = self.upgrade_account(&name);
-        let all = format!("/api/v1/namespaces/{namespace}/serviceaccounts");
-        let mut made = wire::create::<Value>(&self.own, &what, &all, &body, WriteMode::Real).await;
-        // The lock has covered them since 0.4.
-        if matches!(made, Err(PortError::Denied { .. })) {
-            if self.maintenance_override {
-                body["metadata"]["annotations"] = json!({ names::MAINTENANCE: "true" });
-            }
-            made = wire::create(&self.locked, &what, &all, &body, WriteMode::Real).await;
-            if self.maintenance_override && made.is_ok() {
-                let open = json!({ "metadata": { "annotations": { names::MAINTENANCE: null } } });
-                let (merge, real) = (wire::Patch::Merge, WriteMode::Real);
-                made = wire::patch(&self.locked, &what, &path, merge, &open, real).await;
-            }
-        }
-        match made {
-            // The operator was quicker.
-            Ok(_) | Err(PortError::Conflict { .. }) => Ok(()),
-            Err(error) => Err(error),
-        }
-    }
-
-    /// The account as the operator makes it: without its owner, or the label of its role, a
-    /// later one takes it for somebody else's, and stops (`docs/facts/operator.md` P13).
-    fn upgrade_account(&self, name: &str) -> Value {
-        let mut labels = names::labels(&self.reference);
-        labels["openbao.org/service-account-role"] = json!("upgrade");
-        let owners = self.last_read().into_iter().map(|cluster| {
-            let mut owner = names::owner(&cluster);
-            // To block its deletion takes a right on the resource's finalizers.
-            owner["blockOwnerDeletion"] = json!(false);
-            owner
-        });
-        json!({
-            "apiVersion": "v1",
-            "kind": "ServiceAccount",
-            "metadata": {
-                "name": name,
-                "namespace": self.reference.namespace,
-                "labels": labels,
-                "ownerReferences": owners.collect::<Vec<_>>(),
-            },
-        })
     }
 
     pub(super) async fn read_config(&self, cluster: &Cluster) -> Result<String, PortError> {

@@ -26,7 +26,12 @@ use crate::{
         operator::{account::OperatorAccount, by_name, cluster, schema::Schema},
         workload::cache::WorkloadCache,
     },
-    model::{chart::Chart, cluster::Cluster, names::ClusterRef},
+    model::{
+        chart::Chart,
+        cluster::Cluster,
+        names::ClusterRef,
+        platform::{ApiGroup, OperatorProfile, Platform},
+    },
     ports::{Clock, Freshness, PortError},
 };
 
@@ -55,6 +60,8 @@ pub struct Access {
 pub struct Kube<C> {
     pub(super) own: Client,
     pub(super) locked: Client,
+    /// `locked` is the operator's ServiceAccount.
+    pub(super) as_operator: bool,
     pub(super) maintenance_override: bool,
     pub(super) reference: ClusterRef,
     pub(super) clock: Rc<C>,
@@ -71,6 +78,8 @@ pub struct Kube<C> {
     pub(super) by_name: OnceCell<Cluster>,
     /// The same, where it is a StatefulSet of the chart's.
     pub(super) chart: OnceCell<Chart>,
+    /// The operator, once it was discovered.
+    pub(super) profile: OnceCell<OperatorProfile>,
     /// What the lease carried when it was last seen.
     pub(super) notes: RefCell<Option<Rc<Notes>>>,
 }
@@ -88,6 +97,7 @@ impl<C: Clock + 'static> Kube<C> {
             }
         }
         Ok(Self {
+            as_operator: access.locked.is_some(),
             locked: access.locked.unwrap_or_else(|| access.own.clone()),
             own: access.own,
             maintenance_override: access.maintenance_override,
@@ -102,6 +112,7 @@ impl<C: Clock + 'static> Kube<C> {
             schema: OnceCell::new(),
             by_name: OnceCell::new(),
             chart: OnceCell::new(),
+            profile: OnceCell::new(),
             notes: RefCell::default(),
         })
     }
@@ -127,7 +138,7 @@ impl<C: Clock + 'static> Kube<C> {
     ///
     /// None that is known of.
     pub fn go_by_name(&self) -> Result<Cluster, PortError> {
-        let cluster = by_name::cluster(&self.reference)?;
+        let cluster = by_name::cluster(&self.reference, self.operator_profile())?;
         Ok(self.by_name.get_or_init(|| cluster).clone())
     }
 
@@ -143,6 +154,27 @@ impl<C: Clock + 'static> Kube<C> {
             self.chart.get_or_init(|| chart.clone());
         }
         Ok(cluster)
+    }
+
+    /// What manages the cluster, as far as it was discovered.
+    pub(crate) fn platform(&self) -> Platform {
+        match self.chart.get() {
+            Some(_) => Platform::Chart,
+            None => Platform::Operator(self.operator_profile()),
+        }
+    }
+
+    pub(super) fn operator_profile(&self) -> OperatorProfile {
+        self.profile.get().copied().unwrap_or_default()
+    }
+
+    pub(super) fn group(&self) -> ApiGroup {
+        self.operator_profile().group
+    }
+
+    /// The URL path of the OpenBaoCluster.
+    pub(super) fn cluster_path(&self) -> String {
+        names::cluster_path(self.group(), &self.reference)
     }
 
     /// The label selector of everything that belongs to the cluster.
@@ -168,9 +200,9 @@ impl<C: Clock + 'static> Kube<C> {
                 .fields(&format!("metadata.name={}", self.reference.name));
             let jobs = watcher::Config::default().labels(&self.job_selector());
             // The chart's carries fewer labels than its pods.
-            let sets = match self.chart.get() {
-                Some(_) => itself.clone(),
-                None => ours.clone(),
+            let sets = match self.platform() {
+                Platform::Chart => itself.clone(),
+                Platform::Operator(_) => ours.clone(),
             };
             Kinds {
                 clusters: Watch::new(self.clusters(), itself, Rc::clone(&pause)),
@@ -196,7 +228,7 @@ impl<C: Clock + 'static> Kube<C> {
             return Ok(*schema);
         }
         let object = self.read_object().await?;
-        let schema = Schema::discover(&self.own, &object).await?;
+        let schema = Schema::discover(&self.own, &object, self.profile_of(&object)).await?;
         Ok(*self.schema.get_or_init(|| schema))
     }
 
@@ -211,9 +243,9 @@ impl<C: Clock + 'static> Kube<C> {
 
     /// What the cluster is described by: its resource, or the chart's StatefulSet.
     fn clusters(&self) -> Api<DynamicObject> {
-        let resource = match self.chart.get() {
-            Some(_) => ApiResource::erase::<StatefulSet>(&()),
-            None => names::resource(),
+        let resource = match self.platform() {
+            Platform::Chart => ApiResource::erase::<StatefulSet>(&()),
+            Platform::Operator(profile) => names::resource(profile.group),
         };
         Api::namespaced_with(self.own.clone(), &self.reference.namespace, &resource)
     }
@@ -221,17 +253,17 @@ impl<C: Clock + 'static> Kube<C> {
     /// The label selector of the Jobs that hold back a step-down. The chart's are known
     /// by their owner alone.
     pub(super) fn job_selector(&self) -> String {
-        match self.chart.get() {
-            Some(_) => String::new(),
-            None => names::job_selector(&self.reference),
+        match self.platform() {
+            Platform::Chart => String::new(),
+            Platform::Operator(_) => names::job_selector(&self.reference),
         }
     }
 
     /// What the resource is called in messages.
     pub(super) fn what(&self) -> String {
-        let kind = match self.chart.get() {
-            Some(_) => "statefulset",
-            None => "openbaocluster",
+        let kind = match self.platform() {
+            Platform::Chart => "statefulset",
+            Platform::Operator(_) => "openbaocluster",
         };
         format!("{kind} {}", self.reference)
     }
@@ -249,7 +281,7 @@ impl<C: Clock + 'static> Kube<C> {
 
     /// The resource by a read.
     pub(super) async fn read_object(&self) -> Result<Rc<DynamicObject>, PortError> {
-        let path = names::cluster_path(&self.reference);
+        let path = self.cluster_path();
         let found = wire::get::<DynamicObject>(&self.own, &self.what(), &path).await?;
         if let Some(object) = found {
             return Ok(self.saw(object));
@@ -317,7 +349,7 @@ impl<C: Clock + 'static> Kube<C> {
         {
             return Ok(cluster.clone());
         }
-        let cluster = cluster::parse(object)?;
+        let cluster = cluster::parse(object, self.profile_of(object))?;
         let read = (Rc::clone(object), cluster.clone());
         self.read.replace(Some(read));
         Ok(cluster)

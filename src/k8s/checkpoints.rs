@@ -6,12 +6,7 @@ use jiff::Timestamp;
 use kube::{ResourceExt as _, core::DynamicObject};
 use serde_json::{Value, json};
 
-use super::{
-    access,
-    adapter::Kube,
-    names::{PAUSE_REQUESTED, cluster_path},
-    run_record::with_unknown_fields,
-};
+use super::{access, adapter::Kube, names::PAUSE_REQUESTED, run_record::with_unknown_fields};
 use crate::{
     k8s::{
         chart::lease_record::{Notes, take_pause_request},
@@ -57,7 +52,7 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
         mode: WriteMode,
     ) -> Result<(), PortError> {
         let object = self.object_of(cluster).await?;
-        let owner = Plane::of_lock(&object);
+        let owner = Plane::of_lock(&object, cluster.operator);
         let mut plane = owner.read(&object);
         let held = object.data.pointer("/status/operationLock");
         status::lock(&mut plane, held, holder, message, self.clock.wall());
@@ -205,6 +200,9 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
             };
             return self.annotate(holder.as_deref(), over, mode).await;
         }
+        if mode == WriteMode::Real {
+            self.remove_unmarked_account().await;
+        }
         let object = self.object_of(cluster).await?;
         let Some(patch) = ownership::relinquish(&object, paused_before) else {
             return Ok(());
@@ -323,7 +321,7 @@ impl<C: Clock + 'static> Kube<C> {
         body: &Value,
         mode: WriteMode,
     ) -> Result<Rc<DynamicObject>, PortError> {
-        let path = cluster_path(&self.reference);
+        let path = self.cluster_path();
         let stored: DynamicObject =
             wire::patch(&self.own, &self.what(), &path, kind, body, mode).await?;
         Ok(match mode {

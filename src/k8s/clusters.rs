@@ -1,15 +1,23 @@
 //! Which `OpenBaoCluster`s there are.
 
+use std::collections::BTreeSet;
+
 use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::{Api, Client, ResourceExt, api::ListParams, core::DynamicObject};
 
 use crate::{
-    model::{cluster::Cluster, fact::Fact, names::ClusterRef, sanitize::sanitized},
+    model::{
+        cluster::Cluster, fact::Fact, names::ClusterRef, platform::ApiGroup, sanitize::sanitized,
+    },
     ports::PortError,
 };
 
 use super::names;
-use crate::k8s::{chart::cluster as chart, client::errors::port_error, operator::cluster::parse};
+use crate::k8s::{
+    chart::cluster as chart,
+    client::errors::port_error,
+    operator::{cluster::parse, profile},
+};
 
 /// Of any name in Kubernetes.
 const LONGEST: usize = 253;
@@ -20,9 +28,44 @@ const LONGEST: usize = 253;
 ///
 /// No answer, no permission, or no such kind.
 pub async fn clusters(client: &Client, namespace: &str) -> Result<Vec<String>, PortError> {
-    let api = Api::namespaced_with(client.clone(), namespace, &names::resource());
-    let mut found: Vec<String> = list(api).await?.iter().map(name).collect();
-    found.sort();
+    clusters_in(client, namespace, None).await
+}
+
+/// The same, in one group or in all. Each name appears once.
+pub(crate) async fn clusters_in(
+    client: &Client,
+    namespace: &str,
+    group: Option<ApiGroup>,
+) -> Result<Vec<String>, PortError> {
+    let objects = list(client, Some(namespace), group).await?;
+    let names: BTreeSet<String> = objects.iter().map(name).collect();
+    Ok(names.into_iter().collect())
+}
+
+/// The clusters that the StatefulSets of a namespace belong to.
+#[derive(Debug, Default)]
+pub(crate) struct ByStatefulSet {
+    /// Names of the OpenBaoClusters that own one.
+    pub(crate) operator: BTreeSet<String>,
+    /// Names of those that the Helm chart installed.
+    pub(crate) chart: Vec<String>,
+}
+
+pub(crate) async fn by_statefulset(
+    client: &Client,
+    namespace: &str,
+) -> Result<ByStatefulSet, PortError> {
+    let sets = Api::<StatefulSet>::namespaced(client.clone(), namespace);
+    let sets = sets.list(&ListParams::default()).await;
+    let mut found = ByStatefulSet::default();
+    for set in sets.map_err(|error| port_error("statefulsets", error))? {
+        if let Some(owner) = profile::owner(&set) {
+            found.operator.insert(sanitized(&owner.name, LONGEST));
+        } else if chart::chart(&set).is_some() {
+            found.chart.push(sanitized(&set.name_any(), LONGEST));
+        }
+    }
+    found.chart.sort();
     Ok(found)
 }
 
@@ -32,15 +75,7 @@ pub async fn clusters(client: &Client, namespace: &str) -> Result<Vec<String>, P
 ///
 /// No answer, or no permission.
 pub async fn chart_clusters(client: &Client, namespace: &str) -> Result<Vec<String>, PortError> {
-    let sets = Api::<StatefulSet>::namespaced(client.clone(), namespace);
-    let sets = sets.list(&ListParams::default()).await;
-    let sets = sets.map_err(|error| port_error("statefulsets", error))?;
-    let of_chart = sets.items.iter().filter(|set| chart::chart(set).is_some());
-    let mut found: Vec<String> = of_chart
-        .map(|set| sanitized(&set.name_any(), LONGEST))
-        .collect();
-    found.sort();
-    Ok(found)
+    Ok(by_statefulset(client, namespace).await?.chart)
 }
 
 /// Those of every namespace, by namespace and name; one that cannot be understood is
@@ -50,7 +85,15 @@ pub async fn chart_clusters(client: &Client, namespace: &str) -> Result<Vec<Stri
 ///
 /// No answer, no permission, or no such kind.
 pub async fn all_clusters(client: &Client) -> Result<Vec<(ClusterRef, Fact<Cluster>)>, PortError> {
-    let found = list(Api::all_with(client.clone(), &names::resource())).await?;
+    all_clusters_in(client, None).await
+}
+
+/// The same, in one group or in all. A cluster that is migrating appears once for each group.
+pub(crate) async fn all_clusters_in(
+    client: &Client,
+    group: Option<ApiGroup>,
+) -> Result<Vec<(ClusterRef, Fact<Cluster>)>, PortError> {
+    let found = list(client, None, group).await?;
     let mut found: Vec<_> = found
         .iter()
         .map(|object| {
@@ -58,17 +101,37 @@ pub async fn all_clusters(client: &Client) -> Result<Vec<(ClusterRef, Fact<Clust
                 namespace: sanitized(&object.namespace().unwrap_or_default(), LONGEST),
                 name: name(object),
             };
-            (reference, parse(object).into())
+            (reference, parse(object, profile::of_object(object)).into())
         })
         .collect();
     found.sort_by(|(a, _), (b, _)| (&a.namespace, &a.name).cmp(&(&b.namespace, &b.name)));
     Ok(found)
 }
 
-async fn list(api: Api<DynamicObject>) -> Result<Vec<DynamicObject>, PortError> {
-    let list = api.list(&ListParams::default()).await;
-    list.map(|list| list.items)
-        .map_err(|error| port_error("openbaoclusters", error))
+/// Fails if any served group cannot be listed, because the result would look complete.
+async fn list(
+    client: &Client,
+    namespace: Option<&str>,
+    group: Option<ApiGroup>,
+) -> Result<Vec<DynamicObject>, PortError> {
+    let groups = match group {
+        Some(group) => vec![group],
+        None => profile::served_groups(client).await?,
+    };
+    if groups.is_empty() {
+        return Err(PortError::NotFound("openbaoclusters".to_owned()));
+    }
+    let mut objects = Vec::new();
+    for group in groups {
+        let resource = names::resource(group);
+        let api: Api<DynamicObject> = match namespace {
+            Some(namespace) => Api::namespaced_with(client.clone(), namespace, &resource),
+            None => Api::all_with(client.clone(), &resource),
+        };
+        let list = api.list(&ListParams::default()).await;
+        objects.extend(list.map_err(|error| port_error("openbaoclusters", error))?);
+    }
+    Ok(objects)
 }
 
 fn name(object: &DynamicObject) -> String {

@@ -25,6 +25,7 @@ pub use client::direct::Direct;
 pub use client::forward::PortForward;
 pub use client::request_deadline::RequestDeadline;
 pub use clusters::{all_clusters, chart_clusters, clusters};
+pub(crate) use clusters::{all_clusters_in, by_statefulset, clusters_in};
 pub use kube::Client;
 pub use operator::account::{OperatorAccount, find_operator};
 pub use operator::schema::Schema;

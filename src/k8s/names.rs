@@ -4,23 +4,35 @@
 use kube::core::{ApiResource, GroupVersionKind};
 
 pub(super) use crate::model::names::is_name;
-use crate::model::{cluster::Cluster, names::ClusterRef};
+use crate::model::{cluster::Cluster, names::ClusterRef, platform::ApiGroup};
 
-/// The field manager under which the operator applies all it makes.
-pub(super) const OPERATOR_MANAGER: &str = "openbao-operator";
 /// The container of a server pod.
 pub(super) const CONTAINER: &str = "openbao";
 /// The annotation that opens the admission lock to those who may.
 pub(super) const MAINTENANCE: &str = "openbao.org/maintenance";
 /// Says that the annotation above is baoctl's and goes with it.
 pub(super) const MAINTENANCE_OURS: &str = "baoctl.openbao.org/maintenance";
+/// The UID of the OpenBaoCluster that owns an object. Only the operator may set it.
+pub(super) const OWNER_UID: &str = "openbao.org/owner-uid";
+/// On a StatefulSet: the generation of the OpenBaoCluster that the operator rendered last.
+pub(super) const RENDERED_GENERATION: &str = "openbao.org/cluster-generation";
+/// On a StatefulSet: the server image that the operator rendered last.
+pub(super) const RENDERED_IMAGE: &str = "openbao.org/resolved-main-image";
+/// On the voters' StatefulSet: a hash of the template that the operator rendered last.
+pub(super) const TEMPLATE_HASH: &str = "openbao.org/voter-rollout-template";
+/// On the voters' StatefulSet: the operator's marks of an unfinished retry or repair.
+pub(super) const OPERATOR_HOLDS: [&str; 3] = [
+    "openbao.org/voter-retry-hold",
+    "openbao.org/voter-retry-reset",
+    "openbao.org/voter-template-repair",
+];
 /// The annotation that asks a run to stop.
 pub(super) const PAUSE_REQUESTED: &str = "baoctl.openbao.org/pause-requested";
 
 /// The kind `OpenBaoCluster`.
-pub(super) fn resource() -> ApiResource {
+pub(super) fn resource(group: ApiGroup) -> ApiResource {
     ApiResource::from_gvk_with_plural(
-        &GroupVersionKind::gvk("openbao.org", "v1alpha1", "OpenBaoCluster"),
+        &GroupVersionKind::gvk(group.name(), "v1alpha1", "OpenBaoCluster"),
         "openbaoclusters",
     )
 }
@@ -65,7 +77,7 @@ pub(super) fn hook_labels(cluster: &ClusterRef) -> serde_json::Value {
 /// The resource as the owner of what is made for it.
 pub(super) fn owner(cluster: &Cluster) -> serde_json::Value {
     serde_json::json!({
-        "apiVersion": "openbao.org/v1alpha1",
+        "apiVersion": cluster.operator.group.api_version(),
         "kind": "OpenBaoCluster",
         "name": cluster.reference.name,
         "uid": cluster.uid,
@@ -80,9 +92,9 @@ pub(super) fn upgrade_account(cluster: &ClusterRef) -> String {
 }
 
 /// URL path of the resource.
-pub(super) fn cluster_path(cluster: &ClusterRef) -> String {
+pub(super) fn cluster_path(group: ApiGroup, cluster: &ClusterRef) -> String {
     format!(
-        "/apis/openbao.org/v1alpha1/namespaces/{}/openbaoclusters/{}",
+        "/apis/{group}/v1alpha1/namespaces/{}/openbaoclusters/{}",
         cluster.namespace, cluster.name
     )
 }

@@ -65,6 +65,13 @@ pub enum Action {
         /// The ordinals that are done.
         completed_pods: Vec<u32>,
     },
+    /// Reset the progress in `status.upgrade`. Admission denies a lower `spec.version` while
+    /// an upgrade has progress.
+    ResetProgress,
+    /// Write a failure to `status.upgrade`, so that the operator does not continue the upgrade.
+    HoldUpgrade,
+    /// Set `spec.paused=false`, so that the operator renders the pod template.
+    Unpause,
     /// Write why the run has halted: the failure, and the condition Degraded.
     PublishHalt {
         /// The reason with what was seen.
@@ -308,6 +315,7 @@ impl Action {
             Self::StepDown { .. }
                 | Self::Release { .. }
                 | Self::ClearFailure { .. }
+                | Self::Unpause
                 | Self::Relinquish
                 | Self::RemoveRecord
                 | Self::ChangeMember { .. }

@@ -25,6 +25,9 @@ impl fmt::Display for Action {
             Self::Publish {
                 current_partition, ..
             } => write!(f, "publish progress, partition {current_partition}"),
+            Self::ResetProgress => f.write_str("reset the progress of the abandoned upgrade"),
+            Self::HoldUpgrade => f.write_str("keep the operator from continuing the upgrade"),
+            Self::Unpause => f.write_str("unpause the operator to render the pod template"),
             Self::PublishHalt { halt, .. } => {
                 write!(f, "record the halt reason {}", halt.reason.code())
             }

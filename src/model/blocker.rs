@@ -28,6 +28,12 @@ pub enum Blocker {
     },
     /// The operator has not acknowledged the pause and is not known to be away.
     OperatorNotPaused,
+    /// The operator has not rendered the pod template for the current spec.
+    AwaitingTemplate {
+        /// `status.workload.lastError`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        error: Option<String>,
+    },
     /// The resource or the StatefulSet changed too recently.
     NotStill {
         /// How long it has held still.
@@ -354,6 +360,7 @@ impl Blocker {
             }
             Self::Unseen { .. }
             | Self::OperatorNotPaused
+            | Self::AwaitingTemplate { .. }
             | Self::NotStill { .. }
             | Self::JobsRunning { .. }
             | Self::NotObserved { .. }

@@ -8,6 +8,7 @@ impl Blocker {
     pub const fn code(&self) -> &'static str {
         match self {
             Self::Unseen { .. } => "Unseen",
+            Self::AwaitingTemplate { .. } => "AwaitingTemplate",
             Self::OperatorNotPaused => "OperatorNotPaused",
             Self::NotStill { .. } => "NotStill",
             Self::JobsRunning { .. } => "JobsRunning",

@@ -47,6 +47,12 @@ impl fmt::Display for Blocker {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Unseen { what, why } => write!(f, "{what} could not be observed: {why}"),
+            Self::AwaitingTemplate { error } => {
+                f.write_str("the operator has not rendered the pod template")?;
+                error
+                    .iter()
+                    .try_for_each(|error| write!(f, "; it reports {error}"))
+            }
             Self::OperatorNotPaused => {
                 f.write_str("the operator has not acknowledged spec.paused yet")
             }

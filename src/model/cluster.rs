@@ -9,8 +9,10 @@ use super::{
     fact::Fact,
     names::{ClusterRef, ResourceVersion},
     pause::PauseRequest,
+    platform::{OperatorProfile, Platform},
     record::RunRecord,
     revision::Revision,
+    rights::Reference,
 };
 
 /// One view of the resource.
@@ -44,6 +46,9 @@ pub struct Cluster {
     /// Where there is no such resource: the chart's StatefulSet in its place.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub chart: Option<Chart>,
+    /// The operator that manages it. Meaningless if `chart` is set.
+    #[serde(default)]
+    pub operator: OperatorProfile,
     /// Field managers that own `spec.version`, for the GitOps warning.
     pub version_owners: Vec<String>,
     /// Field managers whose entries must go before the operator may write
@@ -53,6 +58,13 @@ pub struct Cluster {
 }
 
 impl Cluster {
+    pub(crate) const fn platform(&self) -> Platform {
+        match self.chart {
+            Some(_) => Platform::Chart,
+            None => Platform::Operator(self.operator),
+        }
+    }
+
     /// The ConfigMap with the servers' configuration: of the voters' revision,
     /// where they have one.
     #[must_use]
@@ -126,8 +138,9 @@ pub struct OwnershipMarks {
 }
 
 /// The parts of `spec` that matter.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
+#[expect(clippy::struct_excessive_bools, reason = "independent settings")]
 pub struct ClusterSpec {
     /// `spec.version`, verbatim.
     pub version: String,
@@ -169,6 +182,13 @@ pub struct ClusterSpec {
     pub unseal: String,
     /// `spec.readReplicas.replicas`, 0 when absent.
     pub read_replicas: u32,
+    /// The operator verifies the server image: `spec.imageVerification.enabled`, which the
+    /// Hardened profile turns on by default.
+    #[serde(default)]
+    pub verifies_images: bool,
+    /// The objects that the spec names, and the privileged features that it uses.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub references: Vec<Reference>,
 }
 
 /// The parts of `status` that matter.

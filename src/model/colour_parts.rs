@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{
+    cluster::Cluster,
     config_file::ConfigFile,
     green::{self, GreenError},
     public_service::PublicService,
@@ -41,6 +42,16 @@ impl ColourParts {
     pub fn green_text(&self, cluster: &str, blue: &Revision) -> Option<Result<String, GreenError>> {
         let config = self.blue_config.as_ref()?;
         Some(green::config(&config.text, cluster, blue))
+    }
+
+    /// The same for this cluster's operator.
+    pub(crate) fn green_text_for(
+        &self,
+        cluster: &Cluster,
+        blue: &Revision,
+    ) -> Option<Result<String, GreenError>> {
+        let (text, name) = (&self.blue_config.as_ref()?.text, &cluster.reference.name);
+        Some(green::config_for(cluster.operator, text, name, blue))
     }
 
     /// Whether a pod that starts on an empty volume would found a cluster.

@@ -104,6 +104,8 @@ pub enum HaltReason {
     RecordLost,
     /// The template or the strategy is not what the run left.
     WorkloadChanged,
+    /// The operator did not render the pod template of the target.
+    TemplateNotRendered,
     /// A pod runs something nobody asked for: another version than its image
     /// promises, or another template.
     UnexpectedRevision,

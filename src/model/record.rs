@@ -9,6 +9,7 @@ use super::{
     intent::Order,
     names::{ClusterRef, PodRef},
     revision::Revision,
+    run_kind::RunKind,
     service::TrackedService,
     upgrade_line::{Opening, UpgradeLine},
     version::Version,
@@ -124,14 +125,14 @@ impl RunRecord {
     /// own objects it writes nothing, or the image in that template.
     #[must_use]
     pub const fn follows_template(&self) -> bool {
-        self.target.revision.is_some()
+        self.kind().is_on_chart()
     }
 
     /// Whether it replaces pods that are as their template has them, and changes nothing
     /// else.
     #[must_use]
     pub const fn is_restart(&self) -> bool {
-        !self.restarts.is_empty()
+        self.kind().is_restart()
     }
 
     /// Whether a restart has yet to replace this incarnation.
@@ -159,14 +160,14 @@ impl RunRecord {
         }
         let is_redirected = self.superseded.is_some() && self.blue_green.is_none();
         let line = UpgradeLine {
-            opening: match &self.blue_green {
+            opening: match self.kind() {
                 _ if self.took_over && !is_redirected => Opening::TakeOver {
                     cr_only: self.cr_only,
                 },
-                Some(_) => Opening::BlueGreen,
-                None if self.is_restart() => Opening::Restart,
-                None if self.template_image.is_some() => Opening::SetImage,
-                None => Opening::Rolling,
+                RunKind::BlueGreen => Opening::BlueGreen,
+                RunKind::Restart | RunKind::ChartRestart => Opening::Restart,
+                RunKind::ChartSetImage => Opening::SetImage,
+                RunKind::Rolling | RunKind::CrOnly | RunKind::ChartRollout => Opening::Rolling,
             },
             cluster,
             to: &self.target.version,
@@ -179,7 +180,7 @@ impl RunRecord {
                 Some(until) => until.flag(),
             },
             image: Some(self.target.image.as_str())
-                .filter(|_| !self.follows_template() || self.template_image.is_some()),
+                .filter(|_| !matches!(self.kind(), RunKind::ChartRollout | RunKind::ChartRestart)),
             waivers: &self.waivers,
             snapshot: self.snapshot_wanted.as_deref(),
         };

@@ -63,6 +63,15 @@ pub struct Workload {
     pub maintenance: bool,
     /// That annotation was put there by baoctl, which takes it off again.
     pub maintenance_ours: bool,
+    /// What the operator rendered last, if it records that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rendered: Option<Rendered>,
+    /// The operator has marked it for a retry or repair of its own.
+    #[serde(default)]
+    pub operator_hold: bool,
+    /// How long the startup probe of the template allows a server to start; 0 without one.
+    #[serde(default)]
+    pub startup_seconds: u32,
     /// The pods it owns, by ordinal.
     pub pods: Vec<Pod>,
     /// Fresh warnings about the StatefulSet itself, newest first. Asked for only
@@ -97,6 +106,16 @@ impl Workload {
         let mut pods = below.filter_map(|name| self.pods.iter().find(|pod| pod.pod.name == name));
         pods.find(|pod| self.ordered_ready && (pod.terminating || !pod.ready))
     }
+}
+
+/// The operator's record of the template that it applied last.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Rendered {
+    /// The generation of the OpenBaoCluster that it was rendered from.
+    pub generation: i64,
+    /// The server image, with a digest if the operator verified it.
+    pub image: String,
 }
 
 /// `spec.updateStrategy`.

@@ -9,7 +9,7 @@ use super::{
     fault::{Fault, Seconds},
     fault_target::FaultTarget,
     rng::SimRng,
-    scenario::{Planned, Scenario, When},
+    scenario::{OperatorState, Planned, Scenario, When},
 };
 
 /// How much goes wrong.
@@ -74,7 +74,7 @@ pub fn draw(scenario: &Scenario, amount: &Amount, rng: &mut SimRng) -> Vec<Plann
 }
 
 /// The scenario on a cluster that is drawn: its size, who leads, in which order,
-/// from which version to which, and whether the run is sent back.
+/// from which version to which, whether the run is sent back, and the operator's generation.
 #[must_use]
 pub fn any_cluster(scenario: &Scenario, rng: &mut SimRng) -> Scenario {
     let pick = |rng: &mut SimRng, most: u64| usize::try_from(rng.below(most)).unwrap_or(0);
@@ -99,8 +99,19 @@ pub fn any_cluster(scenario: &Scenario, rng: &mut SimRng) -> Scenario {
         let waivers = drawn.waivers.get_or_insert_default();
         waivers.push(Waiver::NoToken);
     }
+    if !scenario.cluster.is_chart() {
+        let generations = [OperatorState::V0_6, OperatorState::V0_7];
+        let mut rng = SimRng::seeded(rng.number() ^ GENERATION_STREAM);
+        if let Some(operator) = generations.get(pick(&mut rng, 4)) {
+            drawn.cluster.operator = *operator;
+        }
+    }
     drawn
 }
+
+/// Selects the random stream for the operator's generation. With this value, the regression seeds
+/// that predate operators 0.6 and 0.7 keep the default operator.
+const GENERATION_STREAM: u64 = 0x0082_317a;
 
 /// The faults that chance draws; the others need a scenario that says more.
 pub const DRAWN: [u8; 30] = [
@@ -262,6 +273,32 @@ fn whole_ms(span: Duration) -> Duration {
 mod tests {
     use super::*;
     use crate::model::version::Version;
+
+    #[test]
+    fn every_generation_is_drawn_and_regression_seeds_keep_their_operator() {
+        let scenario = Scenario::undisturbed(Version::new(2, 7, 2));
+        let operator = |seed: u64| {
+            let drawn = any_cluster(&scenario, &mut SimRng::seeded(seed ^ 0xc105));
+            assert_eq!(drawn.check(), Ok(()));
+            drawn.cluster.operator
+        };
+        for expected in [
+            OperatorState::Before0_4,
+            OperatorState::V0_6,
+            OperatorState::V0_7,
+        ] {
+            assert!(
+                (0..40).any(|seed| operator(seed) == expected),
+                "{expected:?}"
+            );
+        }
+        for seed in [
+            120, 443, 1009, 1786, 2446, 2779, 3144, 3713, 3986, 4243, 5561, 5861, 6745, 7053, 9019,
+            100_961, 102_558, 103_366, 400_157, 505_012, 1_002_287,
+        ] {
+            assert_eq!(operator(seed), OperatorState::Before0_4, "{seed}");
+        }
+    }
 
     #[test]
     fn what_is_drawn_can_be_saved_and_rehearsed_again() {

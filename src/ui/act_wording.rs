@@ -43,7 +43,21 @@ pub(super) fn begun(action: &Action, verbose: bool) -> String {
 /// What an act came to; nothing for bookkeeping that follows every pod.
 pub(super) fn done(action: &Action, verbose: bool) -> Option<String> {
     Some(match action {
-        Action::Hold { .. } | Action::Unhold { .. } if !verbose => return None,
+        Action::Hold { .. }
+        | Action::Unhold { .. }
+        | Action::ResetProgress
+        | Action::HoldUpgrade
+            if !verbose =>
+        {
+            return None;
+        }
+        Action::ResetProgress => "progress of the abandoned upgrade reset".to_owned(),
+        Action::HoldUpgrade => {
+            "upgrade marked as failed, so that the operator does not continue it".to_owned()
+        }
+        Action::Unpause => {
+            "operator unpaused to render the pod template; every pod is held".to_owned()
+        }
         Action::TakeLock { displaced: None } => "operation lock acquired".to_owned(),
         Action::TakeLock {
             displaced: Some(holder),

@@ -27,6 +27,12 @@ pub fn write(out: &mut dyn Write, look: Look, list: &ClusterList) -> io::Result<
     let mut rows = vec![head.map(str::to_owned)];
     rows.extend(list.clusters.iter().map(row));
     table::write(out, look, &rows, &[3])?;
+    let pairs = list.clusters.windows(2);
+    for pair in pairs.filter(|pair| pair[0].cluster == pair[1].cluster) {
+        let front = format!("{}: ", pair[0].cluster);
+        let why = "exists in two API groups, so its migration is not finished";
+        writeln!(out, "{}", look.line(&front, Tone::Bad, why))?;
+    }
     for one in &list.clusters {
         if let Some(why) = &one.unreadable {
             let front = format!("{}: ", one.cluster);

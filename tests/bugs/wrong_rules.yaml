@@ -2,14 +2,12 @@
 # lines and whatever their indentation, and `wrong` what they say in the program that
 # the suite rehearses. `bugs::has` is in added/src/bugs.rs, with what each one means.
 # Where a rule is written anew, its entry here is as well.
-- file: src/k8s/operator/status_field_owners.rs
+- file: src/k8s/operator/status_writes.rs
   rule: |
-    self.controller()
+    let kind = Patch::Apply(plane.manager());
   wrong: |
-    if bugs::has(Bug::OwnsTheStatus) {
-        return "baoctl-status";
-    }
-    self.controller()
+    let is_own = bugs::has(Bug::OwnsTheStatus);
+    let kind = Patch::Apply(if is_own { "baoctl-status" } else { plane.manager() });
 
 - file: src/k8s/operator/ownership.rs
   rule: |
@@ -227,9 +225,9 @@
 
 - file: src/decide/operator/at_rest.rs
   rule: |
-    if held || workload.maintenance_ours {
+    if held || workload.maintenance_ours || workload.operator_hold {
   wrong: |
-    if (held || workload.maintenance_ours) && !bugs::has(Bug::LeavesTheHold) {
+    if (held || workload.maintenance_ours || workload.operator_hold) && !bugs::has(Bug::LeavesTheHold) {
 
 - file: src/decide/steps/statefulset_step.rs
   rule: |

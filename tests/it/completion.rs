@@ -79,10 +79,7 @@ fn a_script_gets_the_name_or_the_one_value_it_asks_for() {
             "status prod -n vault -o jsonpath={.outcome}/{.exitCode}",
             "ok/0\n",
         ),
-        (
-            "status gone -n vault -o jsonpath={.error.code}",
-            "unreachable\n",
-        ),
+        ("status gone -n vault -o jsonpath={.error.code}", "usage\n"),
     ] {
         let output = server.run(line);
         assert_eq!(String::from_utf8_lossy(&output.stdout), value, "{output:?}");

@@ -1,6 +1,7 @@
 //! The one integration binary; `tests/it/layering.rs` fails when a file beside
 //! this one is not listed.
 
+mod api_groups;
 mod artifacts; // what is shipped beside the code says what the code says
 mod at_rest; // what commands say of a cluster that nobody upgrades
 mod bao_archive; // recorded snapshots pass, and nothing cut or changed does

@@ -20,6 +20,10 @@ pub(crate) fn command(line: &str) -> Command {
             command.env_remove(name);
         }
     }
+    // It would otherwise read the developer's own cluster.
+    if line.starts_with("rbac") {
+        command.env("KUBECONFIG", "/nonexistent");
+    }
     command
         .args(line.split_whitespace())
         .current_dir(env!("CARGO_MANIFEST_DIR"))

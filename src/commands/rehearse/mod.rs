@@ -16,6 +16,8 @@ mod outages;
 mod parallel;
 mod play;
 mod process;
+#[cfg(test)]
+mod recent_operators;
 mod repeat;
 mod seeds;
 mod single;

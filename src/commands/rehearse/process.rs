@@ -149,6 +149,7 @@ pub(super) async fn reach(
     let side = Side {
         kube: Rc::new(kube),
         kind: None,
+        api_group: request.target.api_group,
         server: ApiServer::default(),
         clock,
         counts,

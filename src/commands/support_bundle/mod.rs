@@ -70,6 +70,7 @@ pub(super) async fn run(
         let contents = collect(&reach, arguments, unread).await?;
         let mut summary = contents.summary();
         summary.cluster = Some(reference);
+        summary.resource = Some(reach.cluster.platform().resource());
         archive.write(contents, &summary, now).map_err(|error| {
             let message = format!("cannot write {}", path.display());
             Error::new(ExitCode::Unexpected, message).because(error)
@@ -92,7 +93,9 @@ async fn collect<T: Transport, C: Clock + Clone + 'static>(
     let kube = &reach.side.kube;
     let collection = Box::pin(kube.collect(&reach.cluster, arguments.log_lines, limit)).await;
     let unread = match unread {
-        Some(error) if !collection.has_workload() => return Err(error),
+        Some(error) if !collection.has_workload() => {
+            return Err(error.with_exit_code(ExitCode::Unreachable));
+        }
         unread => unread.map(|error| error.body().message),
     };
     let Collection {

@@ -60,7 +60,7 @@ pub(super) fn made(
     }
     let wanted = colours
         .parts
-        .green_text(&cluster.reference.name, &colours.run.blue)
+        .green_text_for(cluster, &colours.run.blue)
         .and_then(Result::ok);
     Some(Decision::Act(match (colours.config(green), wanted) {
         (Some(config), Some(wanted)) if config.text == wanted => Action::CreateStatefulSet {

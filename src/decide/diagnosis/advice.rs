@@ -22,7 +22,7 @@ use super::{
 };
 use crate::decide::{
     blue_green, heirs, hung_step_down, idle, leadership, one_way_door,
-    out_of_service::out_of_service, safe_to_unpause::replaced_by_unpausing,
+    out_of_service::out_of_service, rendering, safe_to_unpause::replaced_by_unpausing,
     start_steps_done::is_unrecorded, unseal,
 };
 
@@ -181,6 +181,17 @@ impl Halted<'_> {
                     &another_target::when_to_go_on(run, observed),
                 )
             }
+            HaltReason::TemplateNotRendered => vec![
+                self.to_resume(
+                    "Check that the operator is running and can verify the image, if the cluster \
+                     requires that. Then run",
+                ),
+                NextStep::run(
+                    "To continue without the operator, which can then restart every pod again \
+                     without a step-down when it returns",
+                    self.resume().flag("--ignore-check", rendering::CHECK),
+                ),
+            ],
             HaltReason::CannotLead => then(self.restarts(), THEN),
             // When the pod exits, leadership moves as it does in a step-down.
             HaltReason::StepDownIgnored | HaltReason::StepDownFailed => {

@@ -25,9 +25,15 @@ use super::{
     broken::Broken, catch_up_progress::CatchUp, hook_seen::HookSeen, operator_idle::fingerprint,
 };
 pub use super::{
-    caught_up::Reading, leader_since::LeaderSince, member_request::MemberRequest,
-    outage_watch::OutageWatch, recent_commits::Commits, refused_eviction::Refusal,
-    step_down::StepDown, step_down_watch::StepDownWatch, unpaused::Unpaused,
+    caught_up::Reading,
+    leader_since::LeaderSince,
+    member_request::MemberRequest,
+    outage_watch::OutageWatch,
+    recent_commits::Commits,
+    refused_eviction::Refusal,
+    render_window::RenderWindow,
+    step_down::{StepDown, StepDownWatch},
+    unpaused::Unpaused,
 };
 use crate::decide::{leadership, limits::STEP_DOWN_FORGOTTEN};
 
@@ -71,6 +77,8 @@ pub struct History {
     pub could_not_lead: BTreeSet<String>,
     /// Who un-paused the operator while this process drove.
     pub unpaused: Option<Unpaused>,
+    /// Whether this process itself has the operator unpaused.
+    pub rendering: RenderWindow,
     /// The latest refused eviction.
     pub refused: Option<Refusal>,
     /// The run record when the command was decided on; `None` where nobody told.
@@ -115,8 +123,16 @@ impl History {
         if committed(self) != before {
             self.last_commit_at = now;
         }
+        if observed
+            .cluster
+            .known()
+            .is_some_and(|it| self.rendering.observe(it))
+        {
+            // The operator may be in the middle of a pass. Publishing removes the failure.
+            (self.operator_quiet, self.published) = (false, None);
+        }
         // Remembered, since what the operator does until it is paused again shows only later.
-        if self.begun && self.unpaused.is_none() {
+        if self.begun && self.unpaused.is_none() && !self.rendering.is_open() {
             self.unpaused = Unpaused::seen(observed);
         }
         self.hook.observe(&observed.hook);
@@ -277,6 +293,7 @@ impl History {
             Action::Begin { .. } => self.begun = true,
             Action::SetImage { pool, .. } => self.image_set.push(*pool),
             Action::Complete => self.completed = true,
+            Action::Unpause => self.rendering.open(),
             Action::Publish {
                 current_partition,
                 completed_pods,
@@ -302,6 +319,8 @@ impl History {
             | Action::TakeSnapshot { .. }
             | Action::Record { .. }
             | Action::Declare { .. }
+            | Action::ResetProgress
+            | Action::HoldUpgrade
             | Action::DisownTemplate
             | Action::Unhold { .. }
             | Action::HandOver { .. }
@@ -316,7 +335,10 @@ impl History {
     pub fn unanswered(&mut self, action: &Action, now: Duration) {
         if matches!(
             action,
-            Action::StepDown { .. } | Action::Hold { .. } | Action::ChangeMember { .. }
+            Action::StepDown { .. }
+                | Action::Hold { .. }
+                | Action::ChangeMember { .. }
+                | Action::Unpause
         ) {
             self.acted(action, now);
         }

@@ -11,7 +11,7 @@ pub mod operator_idle;
 pub(super) mod outage_watch;
 pub mod recent_commits;
 pub(super) mod refused_eviction;
+pub(super) mod render_window;
 pub(super) mod step_down;
-pub(super) mod step_down_watch;
 pub(super) mod unpaused;
 pub mod voters_from_logs;

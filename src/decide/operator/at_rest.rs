@@ -74,7 +74,7 @@ pub fn unheld(world: &World<'_>, kind: Pool) -> Option<Decision> {
         );
     // By partition the last release leaves it at 0 already; the annotation
     // that opened the operator's lock must go all the same.
-    if held || workload.maintenance_ours {
+    if held || workload.maintenance_ours || workload.operator_hold {
         return Some(Decision::Act(Action::Unhold { pool: kind }));
     }
     (!workload.is_observed()).then(|| Decision::wait(Blocker::NotObserved { pool: kind }))

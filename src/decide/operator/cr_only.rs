@@ -30,7 +30,7 @@ pub fn refused(cluster: &Cluster, observed: &Observation) -> Option<&'static str
     if voters.is_some_and(|voters| old(voters).is_empty()) {
         // There is nothing left that it would have to release.
         None
-    } else if cluster.status.accepted_strategy.is_some() {
+    } else if cluster.operator.finishes_rolling_upgrades() {
         Some(
             "--cr-only requires an operator version that does not set \
              status.acceptedUpgradeStrategy: later versions delete all old pods at once on a \

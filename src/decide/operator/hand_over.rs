@@ -12,12 +12,13 @@ use crate::model::{
     fact::Fact,
     intent::DriverChange,
     names::Pool,
+    observation::Observation,
     plan::{Plan, PlanStep},
     record::RunRecord,
-    workload::UpdateStrategy,
+    workload::{Pod, UpdateStrategy},
 };
 
-use super::{published_progress::progress, rollout_hold::not_on_target};
+use super::{published_progress::progress, rendering, rollout_hold::not_on_target};
 use crate::decide::{
     Decision, may_disrupt::disturbing, operator_idle::acknowledged, versions::is, world::World,
 };
@@ -31,12 +32,34 @@ pub fn refused(run: &RunRecord, cluster: &Cluster) -> Option<&'static str> {
         Some("the operator does not recognize a restart as unfinished work")
     } else if !acknowledged(cluster) {
         Some("no operator has acknowledged the pause, so nothing would continue the upgrade")
-    } else if cluster.status.accepted_strategy.is_none() {
-        // `docs/facts/operator.md` P28; the field came with the releases that end one.
+    } else if !cluster.operator.finishes_rolling_upgrades() {
         Some("this operator release gets stuck at the last pod of its own rolling upgrades")
+    } else if cluster
+        .operator
+        .refuses_upgrade(&run.from, &run.target.version)
+    {
+        Some("this operator release refuses to upgrade from before OpenBao 2.6 to 2.6 or later")
+    } else if cluster.operator.guards_template() && rendering::is_waived(run) {
+        Some(
+            "this operator release continues an upgrade only with a pod template that it \
+             rendered, but this run waived operator.template",
+        )
     } else {
         None
     }
+}
+
+/// The same, for what only the StatefulSets show.
+pub(crate) fn refused_by_pods(run: &RunRecord, observed: &Observation) -> Option<&'static str> {
+    let set = observed.workload(Pool::ReadReplicas)?;
+    let is_outdated = |pod: &Pod| {
+        pod.revision != set.update_revision || !run.target.is_image(set.image.as_deref())
+    };
+    // It waits for them before the first voter (`docs/facts/operator.md` P30).
+    set.pods.iter().any(is_outdated).then_some(
+        "some read replicas are not upgraded yet. The operator does not lower their partition, \
+         so it would wait for them forever",
+    )
 }
 
 /// The plan: all that is left, or what comes before the operator does it.
@@ -66,6 +89,14 @@ pub fn plan(plan: Plan, driver_change: DriverChange) -> Plan {
         leader_moves: 0,
         point_of_no_return: None,
         ..plan
+    }
+}
+
+/// Adds the step in which the operator renders the template, if it has to.
+pub(crate) fn add_rendering(plan: &mut Plan, run: &RunRecord, observed: &Observation) {
+    if let Some(reason) = rendering::due(run, observed, DriverChange::ToOperator) {
+        plan.steps
+            .insert(0, rendering::plan_step(&plan.cluster, reason));
     }
 }
 

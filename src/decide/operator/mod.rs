@@ -3,7 +3,9 @@
 pub mod at_rest;
 pub mod cr_only;
 pub mod hand_over;
+pub(crate) mod migration;
 pub mod operation_lock;
 pub mod published_progress;
+pub(crate) mod rendering;
 pub mod rollout_hold;
 pub mod safe_to_unpause;

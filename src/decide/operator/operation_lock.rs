@@ -63,16 +63,21 @@ pub(crate) fn own(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     if !paused || asked_to_pause || stored != Some(run) {
         return Some(Decision::Act(Action::Begin {
             record: Box::new(RunRecord {
-                paused_before: match (stored, &cluster.pause_requested) {
-                    (Some(stored), _) => stored.paused_before,
-                    (None, Some(request)) => request.paused_before,
-                    (None, None) => cluster.spec.paused,
-                },
+                paused_before: paused_before(cluster),
                 ..run.clone()
             }),
         }));
     }
     None
+}
+
+/// What `spec.paused` was before baoctl set it.
+pub(crate) fn paused_before(cluster: &Cluster) -> Option<bool> {
+    match (&cluster.run, &cluster.pause_requested) {
+        (Fact::Known(Some(stored)), _) => stored.paused_before,
+        (_, Some(request)) => request.paused_before,
+        (_, None) => cluster.spec.paused,
+    }
 }
 
 /// The run record as it is stored, where it is not another run's.

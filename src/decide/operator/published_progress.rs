@@ -5,6 +5,8 @@ use crate::model::{
     blocker::Blocker,
     cluster::Cluster,
     names::Pool,
+    record::RunRecord,
+    version::Version,
     workload::{Pod, Workload},
 };
 
@@ -105,6 +107,17 @@ pub(crate) fn publish(world: &World<'_>, cluster: &Cluster) -> Option<Decision> 
         current_partition: wanted.0,
         completed_pods: wanted.1,
     }))
+}
+
+/// Whether admission would deny the run's target in `spec.version`, because `status.upgrade`
+/// shows progress towards a later version (`docs/facts/operator.md` P48).
+pub(crate) fn blocks_target(run: &RunRecord, cluster: &Cluster) -> bool {
+    cluster.status.upgrade.as_ref().is_some_and(|upgrade| {
+        let has_progress =
+            upgrade.current_partition < cluster.spec.replicas || !upgrade.completed_pods.is_empty();
+        let version = upgrade.target_version.parse::<Version>();
+        has_progress && version.is_ok_and(|version| version > run.target.version)
+    })
 }
 
 fn same_set(a: &[u32], b: &[u32]) -> bool {

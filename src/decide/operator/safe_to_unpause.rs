@@ -10,7 +10,10 @@ use crate::model::{
     workload::{UpdateStrategy, Workload},
 };
 
-use super::rollout_hold::{fitting, is_on_delete_at_rest, not_on_target};
+use super::{
+    rendering,
+    rollout_hold::{fitting, is_on_delete_at_rest, not_on_target},
+};
 use crate::decide::{versions::is, world::World};
 
 /// The hold that has to be written before a run leaves the cluster alone, or
@@ -28,6 +31,9 @@ pub fn before_leaving(world: &World<'_>) -> Option<Action> {
         return None;
     }
     let cluster = world.observed.cluster.known()?;
+    if let (Some(pause), Fact::Known(Some(_))) = (rendering::pause_again(world), &cluster.run) {
+        return Some(pause);
+    }
     let declared = is(&cluster.spec.version, &world.run.target.version);
     if !declared && cluster.status.upgrade.is_none() {
         // No template can be the target's yet.

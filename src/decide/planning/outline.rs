@@ -3,11 +3,12 @@
 
 use crate::model::{
     action::ReleaseBy,
-    intent::Order,
+    intent::{DriverChange, Order},
     names::{ClusterRef, PodName, Pool},
     observation::Observation,
     plan::{Plan, PlanStep},
     record::RunRecord,
+    run_kind::RunKind,
     server_config::changes,
     survey::Survey,
     workload::{Pod, Workload},
@@ -20,6 +21,7 @@ use crate::decide::{
     order_choice::expected_moves,
     preflight::{config::to_be_replaced, services::sent_to_sealed_pods},
     preparing::runs_the_target,
+    rendering,
     start_steps_done::{is_declared, is_locked, is_recorded, seen},
     statefulset_step::is_held,
     versions::is_one_way,
@@ -74,14 +76,18 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
         })
         .map(|(kind, workload)| (kind, workload.name.clone()))
         .collect();
-    if run.follows_template() {
-        draft.record(&reference);
-        draft.snapshot();
-    } else if run.cr_only {
-        draft.snapshot();
-    } else {
-        draft.prepare(held);
+    match run.kind() {
+        RunKind::ChartRollout | RunKind::ChartSetImage | RunKind::ChartRestart => {
+            draft.record(&reference);
+            draft.snapshot();
+        }
+        RunKind::CrOnly => draft.snapshot(),
+        RunKind::Rolling | RunKind::Restart | RunKind::BlueGreen => draft.prepare(held),
     }
+    let rendering = rendering::due(run, observed, DriverChange::None);
+    let mut rendering = rendering.map(|reason| rendering::plan_step(&reference, reason));
+    let first = rendering.take_if(|_| !rendering::has_image(run, observed));
+    draft.steps.extend(first);
     for kind in [Pool::ReadReplicas, Pool::Voters] {
         if let Some(workload) = observed
             .workload(kind)
@@ -89,6 +95,10 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
         {
             draft.pool(kind, workload);
         }
+    }
+    if let Some(step) = rendering {
+        draft.steps.push(step);
+        draft.say("replace every pod again, one at a time, with the leader last".to_owned());
     }
     if run.cr_only {
         draft.prepare(Vec::new());
@@ -236,7 +246,8 @@ impl Draft<'_> {
     fn pool(&mut self, kind: Pool, workload: &Workload) {
         let run = self.run;
         let statefulset = format!("statefulset/{}", workload.name);
-        if !run.target.is_image(workload.image.as_deref()) {
+        let is_rendered = rendering::due(run, self.observed, DriverChange::None).is_some();
+        if !is_rendered && !run.target.is_image(workload.image.as_deref()) {
             self.write(
                 &format!("set the image of the {kind}"),
                 format!("{statefulset} spec.template image"),

@@ -3,8 +3,9 @@
 use crate::model::{
     action::ReleaseBy,
     cluster::Cluster,
+    platform::Platform,
     record::RunRecord,
-    rights::{Condition, NEEDS, Purpose, Role},
+    rights::{Condition, NEEDS, Object, Purpose, Role},
     survey::Permission,
 };
 
@@ -57,20 +58,22 @@ pub(crate) fn permissions_with(
         Condition::Hook => resource.spec.blue_green_spec.pre_promotion_hook.is_some(),
         Condition::Releases => !run.cr_only,
         Condition::StepDownJob => access.step_down_job,
-        Condition::Operated => resource.chart.is_none(),
-        Condition::OnTheLease => resource.chart.is_some(),
+        Condition::Operated => resource.platform() != Platform::Chart,
+        Condition::OnTheLease => resource.platform() == Platform::Chart,
         Condition::SetsImage => run.template_image.is_some(),
         Condition::DeletesPods => removal == ReleaseBy::Deletion,
     };
     let config = resource.config_map();
     let needs = NEEDS
         .iter()
-        .filter(|need| need.purposes.contains(&purpose) && need.only.iter().all(holds));
+        .filter(|need| need.purposes.contains(&purpose) && need.only.iter().all(holds))
+        // For the Helm chart, it only rules out an OpenBaoCluster of the same name.
+        .filter(|need| need.object != Object::Cluster || holds(&Condition::Operated));
     let mut list: Vec<Permission> = Vec::new();
     for need in needs {
         for verb in need.verbs {
             let permission = Permission {
-                group: need.group.to_owned(),
+                group: need.group_in(resource.operator.group).to_owned(),
                 resource: need.resource.to_owned(),
                 verb: (*verb).to_owned(),
                 name: need.object.name(&resource.reference.name, &config),

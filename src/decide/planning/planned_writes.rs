@@ -1,15 +1,19 @@
 //! One of each kind of write a run will make, for preflight's dry runs.
 
 use crate::{
-    decide::{blue_green::must_retain, downtime},
+    decide::{blue_green::must_retain, downtime, published_progress::blocks_target, rendering},
     model::{
         action::{Action, Hold, ReleaseBy},
         blue_green::{BlueGreenPhase, BlueGreenStatus},
         blue_green_run::BlueGreenRun,
+        cluster::Cluster,
         colour_parts::ColourParts,
+        intent::DriverChange,
         names::Pool,
         observation::Observation,
         record::{RunRecord, TemplateImage},
+        run_kind::RunKind,
+        version::Version,
         workload::Workload,
     },
 };
@@ -20,44 +24,69 @@ pub fn writes(run: &RunRecord, observed: &Observation) -> Vec<Action> {
     if let Some(colours) = &run.blue_green {
         return of_colours(run, colours, observed);
     }
-    if run.follows_template() || run.is_restart() {
-        let begin = Action::Begin {
-            record: Box::new(run.clone()),
-        };
-        let image =
-            (run.template_image == Some(TemplateImage::Pending)).then(|| Action::SetImage {
-                pool: Pool::Voters,
-                image: run.target.image.clone(),
-            });
-        let voters = observed.workload(Pool::Voters);
-        let eviction = voters.and_then(|voters| release(run, observed, Pool::Voters, voters));
-        let mut writes: Vec<Action> = [begin].into_iter().chain(image).chain(eviction).collect();
-        if !run.follows_template() {
-            writes.extend([Action::TakeLock { displaced: None }, Action::Complete]);
+    let lock = Action::TakeLock { displaced: None };
+    let begin = Action::Begin {
+        record: Box::new(run.clone()),
+    };
+    let voters = observed.workload(Pool::Voters);
+    let eviction = voters.and_then(|voters| release(run, observed, Pool::Voters, voters));
+    let mut writes = Vec::new();
+    match run.kind() {
+        RunKind::ChartRollout | RunKind::ChartSetImage | RunKind::ChartRestart => {
+            writes.push(begin);
+            if run.template_image == Some(TemplateImage::Pending) {
+                writes.push(set_image(run, Pool::Voters));
+            }
+            writes.extend(eviction);
         }
-        return writes;
-    }
-    let mut writes = vec![
-        Action::TakeLock { displaced: None },
-        Action::Begin {
-            record: Box::new(run.clone()),
-        },
-        Action::Declare {
-            version: run.target.version.clone(),
-            image: run.target.image.clone(),
-        },
-        Action::Publish {
-            current_partition: run.target.replicas,
-            completed_pods: Vec::new(),
-        },
-    ];
-    if !run.cr_only {
-        for pool in [Pool::ReadReplicas, Pool::Voters] {
-            writes.extend(of_pool(run, observed, pool));
+        RunKind::Restart => {
+            writes.push(begin);
+            writes.extend(eviction);
+            writes.extend([lock, Action::Complete]);
+        }
+        kind @ (RunKind::Rolling | RunKind::CrOnly | RunKind::BlueGreen) => {
+            let publish = Action::Publish {
+                current_partition: run.target.replicas,
+                completed_pods: Vec::new(),
+            };
+            writes.extend([lock, begin, declaration(run, observed), publish]);
+            if kind != RunKind::CrOnly {
+                for pool in [Pool::ReadReplicas, Pool::Voters] {
+                    writes.extend(of_pool(run, observed, pool));
+                }
+            }
+            writes.push(Action::Complete);
         }
     }
-    writes.push(Action::Complete);
     writes
+}
+
+/// A dry run stores nothing, so a version that is admitted only after the reset cannot be tried.
+/// One below `status.currentVersion` is never admitted, and its dry run shows that.
+fn declaration(run: &RunRecord, observed: &Observation) -> Action {
+    let is_admitted_after_reset = |cluster: &Cluster| {
+        let current = cluster.status.current_version.as_deref();
+        let current = current.and_then(|text| text.parse::<Version>().ok());
+        blocks_target(run, cluster) && current.is_none_or(|it| it <= run.target.version)
+    };
+    if observed
+        .cluster
+        .known()
+        .is_some_and(is_admitted_after_reset)
+    {
+        return Action::ResetProgress;
+    }
+    Action::Declare {
+        version: run.target.version.clone(),
+        image: run.target.image.clone(),
+    }
+}
+
+fn set_image(run: &RunRecord, pool: Pool) -> Action {
+    Action::SetImage {
+        pool,
+        image: run.target.image.clone(),
+    }
 }
 
 /// What replaces the pods of one StatefulSet.
@@ -76,10 +105,12 @@ fn of_pool(run: &RunRecord, observed: &Observation, pool: Pool) -> Vec<Action> {
             hold: Hold::OnDelete,
         });
     }
-    writes.push(Action::SetImage {
-        pool,
-        image: run.target.image.clone(),
-    });
+    // If the operator pinned a digest, admission may deny the tag.
+    let is_pinned =
+        run.target.admitted_image.is_some() && run.target.admitted_image == workload.image;
+    if !is_pinned && rendering::due(run, observed, DriverChange::None).is_none() {
+        writes.push(set_image(run, pool));
+    }
     writes.extend(release(run, observed, pool, workload));
     writes.push(Action::Unhold { pool });
     writes

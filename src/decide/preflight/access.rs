@@ -204,7 +204,12 @@ fn admission(preflight: &Preflight<'_>) -> Finding {
             ID,
             format!("the dry run was denied{named}: {}", trouble.join("; ")),
         );
-        if !policies.is_empty() {
+        // This policy guards the OpenBaoCluster, which baoctl always writes as the user.
+        let is_validation = |policy: &String| policy.contains("validate-openbaocluster");
+        if policies.iter().any(is_validation) {
+            finding = finding.steps([print_role(preflight)]);
+        }
+        if !policies.iter().all(is_validation) {
             finding = finding.remedy(ways_through(preflight));
         }
         return finding;

@@ -7,7 +7,7 @@ use crate::model::{
     waiver::Waiver,
 };
 
-use super::{Preflight, is_door_ahead, judge};
+use super::{Preflight, if_applicable, is_door_ahead, judge};
 
 /// Hours after which the last backup is told of: every schedule that people
 /// write for a cluster of secrets is daily or closer.
@@ -19,7 +19,9 @@ const SMALL_MIB: u64 = 256;
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     findings.push(in_progress(preflight));
     findings.push(snapshot(preflight));
-    findings.push(recent(preflight));
+    findings.push(if_applicable(preflight, "backup.recent", || {
+        recent(preflight)
+    }));
     findings.push(space(preflight));
 }
 

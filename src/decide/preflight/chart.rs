@@ -26,32 +26,9 @@ pub const CHECKS: &[(&str, &str)] = &[
     ),
 ];
 
-/// Checks of what there is only beside an operator.
-const OF_THE_OPERATOR: [&str; 13] = [
-    "cluster.initialized",
-    "cluster.profile-set",
-    "cluster.strategy",
-    "cluster.operation-lock",
-    "cluster.unfinished-upgrade",
-    "cluster.break-glass",
-    "cluster.not-paused-by-other",
-    "cluster.gitops-owner",
-    "cluster.restore",
-    "cluster.claim",
-    "cluster.policies",
-    "workload.revisions-clean",
-    "backup.recent",
-];
-
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     if !preflight.run.follows_template() {
         return;
-    }
-    for finding in findings.iter_mut() {
-        if OF_THE_OPERATOR.contains(&finding.id.as_str()) {
-            let id = finding.id.clone();
-            *finding = Finding::skipped(&id, "this cluster is not managed by the operator");
-        }
     }
     let observed = &preflight.survey.observed;
     let of_set = |id, question: fn(&Preflight<'_>, &Workload) -> Finding| {
@@ -159,18 +136,5 @@ fn behind(preflight: &Preflight<'_>, set: &Workload) -> Finding {
                 names(&new)
             ),
         ),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::decide::preflight::CHECKS as ALL;
-
-    #[test]
-    fn what_is_left_out_are_checks() {
-        for id in OF_THE_OPERATOR {
-            assert!(ALL.iter().any(|(known, _)| *known == id), "{id}");
-        }
     }
 }

@@ -8,7 +8,7 @@ use crate::{
     },
 };
 
-use super::{Preflight, judge};
+use super::{Preflight, judge, of_cluster};
 
 /// What to do about an upgrade that the operator has not finished.
 fn take_over(cluster: &Cluster) -> [NextStep; 2] {
@@ -24,11 +24,8 @@ fn take_over(cluster: &Cluster) -> [NextStep; 2] {
 }
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
-    let fact = &preflight.survey.observed.cluster;
     let mut ask = |id: &str, question: fn(&Preflight<'_>, &Cluster) -> Finding| {
-        findings.push(judge(id, "the cluster resource", fact, |cluster| {
-            question(preflight, cluster)
-        }));
+        findings.push(of_cluster(preflight, id, question));
     };
     ask("cluster.exists", |_, cluster| {
         if cluster.deleting {

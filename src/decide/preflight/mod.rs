@@ -5,6 +5,7 @@ mod access;
 mod autopilot;
 mod backup;
 mod blocked;
+mod catalog;
 pub mod chart;
 mod cluster;
 pub mod colours;
@@ -13,6 +14,7 @@ mod disruption_budget;
 mod no_token;
 mod node_id;
 mod nodes;
+mod operator;
 mod ownership_marks;
 mod per_pod;
 mod plugins;
@@ -24,9 +26,12 @@ mod storage;
 mod version;
 mod workload;
 
+pub use catalog::CHECKS;
+
 use crate::{
     decide::one_way_door,
     model::{
+        cluster::Cluster,
         command::Command,
         fact::Fact,
         finding::{Finding, Verdict},
@@ -73,6 +78,7 @@ pub fn check(preflight: &Preflight<'_>) -> Vec<Finding> {
     access::check(preflight, &mut findings);
     cluster::check(preflight, &mut findings);
     ownership_marks::check(preflight, &mut findings);
+    operator::check(preflight, &mut findings);
     version::check(preflight, &mut findings);
     workload::check(preflight, &mut findings);
     findings.push(storage::check(preflight));
@@ -144,217 +150,6 @@ fn is_waited_for(finding: &Finding) -> bool {
     }
 }
 
-/// Every check's id with one line of what it asks, in the order of the report.
-pub const CHECKS: &[(&str, &str)] = &[
-    ("kube.reachable", "the Kubernetes API server responds"),
-    (
-        "kube.clock-skew",
-        "the API server's clock matches the local clock",
-    ),
-    (
-        "kube.permissions",
-        "you have every Kubernetes permission that the run needs",
-    ),
-    (
-        "kube.admission",
-        "every planned write passes a server-side dry run",
-    ),
-    ("auth.login", "baoctl can log in to OpenBao"),
-    ("auth.not-root", "the token is not a root token"),
-    (
-        "auth.capabilities",
-        "the token has the capabilities that the run needs",
-    ),
-    ("auth.idle-entry", "the token can commit a no-op Raft entry"),
-    (
-        "cluster.exists",
-        "the cluster exists and is not being deleted",
-    ),
-    ("cluster.initialized", "the cluster is initialized"),
-    ("cluster.profile-set", "spec.profile is set"),
-    (
-        "cluster.strategy",
-        "spec.upgrade.strategy matches the requested upgrade",
-    ),
-    (
-        "cluster.operation-lock",
-        "no other operation holds the operation lock",
-    ),
-    ("cluster.lease", "no other baoctl process holds the Lease"),
-    (
-        "cluster.unfinished-upgrade",
-        "no other upgrade is unfinished",
-    ),
-    (
-        "cluster.break-glass",
-        "the operator is not in break-glass mode",
-    ),
-    (
-        "cluster.paused-by",
-        "no other user requested a pause, or you passed --end-pause",
-    ),
-    (
-        "cluster.not-paused-by-other",
-        "spec.paused was not set outside baoctl",
-    ),
-    (
-        "cluster.restore",
-        "the cluster is not locked by a restore and was not created by one",
-    ),
-    ("cluster.claim", "the cluster is not managed by a claim"),
-    (
-        "cluster.policies",
-        "the operator's OpenBao policies are reconciled",
-    ),
-    ("cluster.gitops-owner", "no GitOps tool owns spec.version"),
-    (
-        "version.semver",
-        "the current and target versions are valid",
-    ),
-    (
-        "version.image-tag",
-        "the image tag matches the target version",
-    ),
-    (
-        "version.no-downgrade",
-        "the target version is not older than the current version",
-    ),
-    (
-        "version.known-bad-pair",
-        "the upgrade between these versions is not known to fail",
-    ),
-    (
-        "version.one-way-pair",
-        "the upgrade is reversible, or you accepted that it is not",
-    ),
-    (
-        "version.removed-seal",
-        "the target version supports the cluster's seal",
-    ),
-    (
-        "version.removed-storage",
-        "the target version supports the cluster's storage type",
-    ),
-    (
-        "version.removed-plugins",
-        "no auth method or secrets engine depends on a removed built-in plugin",
-    ),
-    (
-        "version.vulnerable",
-        "the target version has no known vulnerability that a later release fixes",
-    ),
-    ("version.skipped-minor", "no minor version is skipped"),
-    ("version.major", "the major version does not change"),
-    (
-        "workload.statefulset",
-        "the StatefulSet's settings support a safe upgrade",
-    ),
-    ("workload.replicas-ready", "all pods are Ready"),
-    (
-        "workload.revisions-clean",
-        "all pods run the current revision of the template",
-    ),
-    (
-        "workload.disruption-budget",
-        "the PodDisruptionBudget allows one pod to be evicted",
-    ),
-    (
-        "workload.termination-grace",
-        "the termination grace period is long enough for a leader to exit",
-    ),
-    (
-        "workload.node-drain",
-        "no pod is being evicted, and every node is Ready and not cordoned",
-    ),
-    (
-        "workload.volumes",
-        "every server's volume exists and survives the deletion of its pod",
-    ),
-    (
-        "workload.downtime",
-        "the cluster stays available, or you accepted downtime",
-    ),
-    (
-        "workload.storage",
-        "the Raft data is on a persistent volume, at the same path in the new pods",
-    ),
-    (
-        "config.changes",
-        "the new pods get the same settings as the running ones",
-    ),
-    ("config.seal", "the seal type stays the same"),
-    (
-        "service.selectors",
-        "the Services that reach the leader can select the new pods",
-    ),
-    (
-        "service.not-ready-addresses",
-        "no Service sends clients to sealed pods",
-    ),
-    ("bao.unsealed", "every server responds and is unsealed"),
-    (
-        "bao.auto-unseal",
-        "a restarted server unseals automatically",
-    ),
-    (
-        "bao.tls",
-        "the servers' certificates are trusted and not about to expire",
-    ),
-    ("bao.versions-uniform", "all servers run the same version"),
-    (
-        "bao.one-cluster-id",
-        "all servers belong to the same cluster",
-    ),
-    (
-        "bao.standby-reads",
-        "standbys serve reads, which shows that they can become leader",
-    ),
-    (
-        "bao.standby-forwards",
-        "a write through each standby reaches the leader",
-    ),
-    (
-        "raft.one-leader",
-        "exactly one server is the leader, and the others agree",
-    ),
-    ("raft.voters-are-pods", "every pod is a voter"),
-    ("raft.no-strangers", "every Raft voter has a matching pod"),
-    (
-        "raft.quorum-margin",
-        "the cluster keeps quorum without one voter",
-    ),
-    ("raft.in-sync", "every server has caught up with the leader"),
-    (
-        "raft.addresses",
-        "each server advertises an address of its own pod",
-    ),
-    (
-        "raft.node-id",
-        "each new pod gets the node ID that Raft lists",
-    ),
-    (
-        "raft.autopilot",
-        "autopilot reports that the cluster is healthy",
-    ),
-    (
-        "raft.non-voter-list",
-        "no voter is on autopilot's list of permanent non-voters",
-    ),
-    (
-        "raft.snapshot-in-progress",
-        "no operator backup is running, which would delay step-downs",
-    ),
-    (
-        "backup.snapshot",
-        "a snapshot will be taken if one is required",
-    ),
-    ("backup.recent", "the operator's last backup is recent"),
-    (
-        "backup.space",
-        "there is enough disk space for the snapshot",
-    ),
-];
-
 /// A finding that needs a login that cannot be made without writing: judged
 /// again when the run has begun, before its first change.
 fn deferred(preflight: &Preflight<'_>, id: &str) -> Option<Finding> {
@@ -383,6 +178,33 @@ fn print_policy() -> NextStep {
         "To print the OpenBao policy that the token needs",
         Command::new(Command::BAOCTL, "rbac --openbao-policy"),
     )
+}
+
+/// Evaluates a check, unless it does not apply to the run's platform.
+fn if_applicable(
+    preflight: &Preflight<'_>,
+    id: &str,
+    evaluate: impl FnOnce() -> Finding,
+) -> Finding {
+    if catalog::applies(id, preflight.run.kind()) {
+        evaluate()
+    } else {
+        Finding::skipped(id, "this cluster is not managed by the operator")
+    }
+}
+
+/// Evaluates a check of the cluster's resource.
+fn of_cluster(
+    preflight: &Preflight<'_>,
+    id: &str,
+    question: fn(&Preflight<'_>, &Cluster) -> Finding,
+) -> Finding {
+    let fact = &preflight.survey.observed.cluster;
+    if_applicable(preflight, id, || {
+        judge(id, "the cluster resource", fact, |it| {
+            question(preflight, it)
+        })
+    })
 }
 
 /// A fact as a finding: judged when known, unknown otherwise.

@@ -2,16 +2,14 @@
 
 use crate::model::{cluster::Cluster, command::Command, finding::Finding};
 
-use super::{Preflight, judge};
+use super::{Preflight, of_cluster};
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
-    let cluster = &preflight.survey.observed.cluster;
-    let mut ask = |id: &str, question: fn(&Cluster) -> Finding| {
-        findings.push(judge(id, "the cluster resource", cluster, question));
-    };
-    ask("cluster.restore", restore);
-    ask("cluster.claim", claim);
-    ask("cluster.policies", policies);
+    findings.extend([
+        of_cluster(preflight, "cluster.restore", |_, it| restore(it)),
+        of_cluster(preflight, "cluster.claim", |_, it| claim(it)),
+        of_cluster(preflight, "cluster.policies", |_, it| policies(it)),
+    ]);
 }
 
 fn restore(cluster: &Cluster) -> Finding {

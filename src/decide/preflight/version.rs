@@ -43,6 +43,11 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     });
     findings.push(match known_bad(from, to) {
         Some(why) => Finding::fail("version.known-bad-pair", why),
+        None if is_refused_by_operator(preflight) => Finding::warn(
+            "version.known-bad-pair",
+            "the operator refuses this upgrade, so you cannot hand it over. Its reason, that \
+             standbys cannot forward requests across versions, is fixed in OpenBao 2.6.3",
+        ),
         None => Finding::pass("version.known-bad-pair", "no known problem"),
     });
     findings.push(one_way(preflight, from, to));
@@ -193,9 +198,14 @@ pub(super) fn is_not_waived_by_id(preflight: &Preflight<'_>, finding: &Finding) 
             let to = &preflight.run.target.version;
             one_way_door::shut_by(to, preflight.run, &preflight.survey.observed).is_some()
         }
-        "backup.snapshot" | "cluster.paused-by" => true,
+        "backup.snapshot" | "cluster.paused-by" | "cluster.migration" => true,
         _ => false,
     }
+}
+
+fn is_refused_by_operator(preflight: &Preflight<'_>) -> bool {
+    let (run, cluster) = (preflight.run, preflight.survey.observed.cluster.known());
+    cluster.is_some_and(|it| it.operator.refuses_upgrade(&run.from, &run.target.version))
 }
 
 fn storage(preflight: &Preflight<'_>) -> Finding {

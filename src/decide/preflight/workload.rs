@@ -14,14 +14,14 @@ use crate::{
     },
 };
 
-use super::{Preflight, disruption_budget, judge, print_role};
+use super::{Preflight, disruption_budget, if_applicable, judge, print_role};
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let observed = &preflight.survey.observed;
     let voters = &observed.voters;
     let mut ask = |id: &str, question: fn(&Preflight<'_>, &Workload) -> Finding| {
-        findings.push(judge(id, "the StatefulSet", voters, |workload| {
-            question(preflight, workload)
+        findings.push(if_applicable(preflight, id, || {
+            judge(id, "the StatefulSet", voters, |it| question(preflight, it))
         }));
     };
     ask("workload.statefulset", shape);

@@ -46,7 +46,8 @@ pub(super) fn chosen(
             _ if asked && run.blue_green.is_some() => {
                 Some("--cr-only applies to rolling upgrades only")
             }
-            DriverChange::ToOperator => hand_over::refused(&run, cluster),
+            DriverChange::ToOperator => hand_over::refused(&run, cluster)
+                .or_else(|| hand_over::refused_by_pods(&run, beginning.observed)),
             _ if asked && !run.cr_only => Some(
                 "this upgrade has already written to the StatefulSets; --cr-only applies only to the operator's own upgrade",
             ),

@@ -52,6 +52,9 @@ pub(crate) fn prepare(world: &World<'_>, cluster: &Cluster) -> Option<Decision> 
         if let Some(decision) = statefulset_step::hold(world) {
             return Some(decision);
         }
+        if published_progress::blocks_target(run, cluster) {
+            return Some(Decision::Act(Action::ResetProgress));
+        }
         return Some(Decision::Act(Action::Declare {
             version: run.target.version.clone(),
             image: run.target.image.clone(),

@@ -15,12 +15,12 @@ use super::{
 };
 use crate::decide::{
     Decision,
-    at_rest::{complete, is_at_rest, unheld},
+    at_rest::{complete, is_at_rest, is_completed, unheld},
     blue_green, cr_only, hand_over, one_way_door,
     operation_lock::{is_only_locked, own, quiet},
     pinned_target::target_changed,
     published_progress::{publish, publish_meanwhile},
-    timeouts,
+    rendering, timeouts,
     world::World,
 };
 
@@ -58,6 +58,9 @@ fn next(world: &World<'_>) -> Decision {
     if let Some(halt) = one_way_door::halt(world) {
         return Decision::Halt(halt);
     }
+    if let Some(decision) = rendering::meanwhile(world, cluster) {
+        return decision;
+    }
     if let Some(wait) = one_way_door::unknown(world) {
         return wait;
     }
@@ -71,9 +74,14 @@ fn next(world: &World<'_>) -> Decision {
         return decision;
     }
     if world.driver_change == DriverChange::ToOperator {
-        return hand_over::next(world, cluster);
+        return rendering::start(world, cluster).unwrap_or_else(|| hand_over::next(world, cluster));
     }
     if let Some(decision) = stranded::next(world) {
+        return decision;
+    }
+    if !rendering::has_image(world.run, world.observed)
+        && let Some(decision) = rendering::start(world, cluster)
+    {
         return decision;
     }
     for kind in [Pool::ReadReplicas, Pool::Voters] {
@@ -86,6 +94,12 @@ fn next(world: &World<'_>) -> Decision {
     }
     if follows {
         return template::after_the_pods();
+    }
+    // An earlier release set the image, so a second rollout is needed.
+    if !is_completed(world.run, cluster)
+        && let Some(decision) = rendering::start(world, cluster)
+    {
+        return decision;
     }
     publish(world, cluster).unwrap_or_else(|| finish(world, cluster))
 }

@@ -95,7 +95,8 @@ fn an_operator_that_would_release_several_or_none_is_not_asked() {
     world.voters_mut().replicas = 3;
     world.voters_mut().pods[1].revision = "prod-2.6.2".to_owned();
     assert!(refused(&mut world).is_some_and(|why| why.contains("only one old pod")));
-    world.cluster().status.accepted_strategy = Some("RollingUpdate".to_owned());
+    world.cluster().operator.generation =
+        crate::model::platform::OperatorGeneration::AcceptsStrategy;
     assert!(refused(&mut world).is_some_and(|why| why.contains("acceptedUpgradeStrategy")));
 }
 

@@ -111,6 +111,7 @@ pub(crate) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
         | Blocker::NotVoter { .. } => RECHECK_NODE,
         Blocker::Unseen { .. }
         | Blocker::OperatorNotPaused
+        | Blocker::AwaitingTemplate { .. }
         | Blocker::JobsRunning { .. }
         | Blocker::NotObserved { .. }
         | Blocker::PodMissing { .. }

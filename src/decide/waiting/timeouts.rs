@@ -145,12 +145,22 @@ fn is_on_a_lost_node(pod: &Pod) -> bool {
     pod.disruption.as_ref().is_some_and(Disruption::is_by_taint)
 }
 
+/// The default gives way to a longer startup probe, which says how long a start may take here.
+fn start_timeout(world: &World<'_>) -> Duration {
+    if world.start_timeout != START_TIMEOUT {
+        return world.start_timeout;
+    }
+    let probes = world.observed.workloads().map(|set| set.startup_seconds);
+    let probe = Duration::from_secs(probes.max().unwrap_or_default().into());
+    START_TIMEOUT.max(probe + 2 * MINUTE)
+}
+
 /// The timeout for one wait, and what it becomes when it is used up.
 fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
     let pod = blocker.pod().and_then(|name| world.pod(name));
     let start = |old| {
         if pod.is_some_and(|pod| is_new(pod, world)) {
-            world.start_timeout
+            start_timeout(world)
         } else {
             old
         }
@@ -162,6 +172,9 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         Blocker::OperatorNotPaused | Blocker::NotStill { .. } => {
             (5 * MINUTE, HaltReason::WaitedTooLong)
         }
+        // A change of the spec wakes the operator at once (P23); verifying an image takes
+        // seconds.
+        Blocker::AwaitingTemplate { .. } => (MINUTE, HaltReason::TemplateNotRendered),
         // The operator's executor gives up after 10 min
         // (`docs/facts/operator.md` P29).
         Blocker::JobsRunning { .. } => (12 * MINUTE, HaltReason::WaitedTooLong),

@@ -1,25 +1,29 @@
 //! A cluster of the plain Helm chart: recognised by its StatefulSet, and read into the
-//! model as if it had a resource.
+//! model from it.
 
 use std::rc::Rc;
 
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Container};
 use kube::ResourceExt;
-use serde_json::json;
 
 use super::lease_record::Notes;
 use crate::{
     k8s::{
         adapter::Kube,
         client::fields::LONGEST,
-        operator::cluster,
+        names::PAUSE_REQUESTED,
+        operator::cluster::pause_of,
+        run_record,
         workload::statefulsets::{image, server},
     },
     model::{
         chart::{Chart, TemplateOwner},
-        cluster::Cluster,
+        cluster::{Cluster, ClusterSpec, ClusterStatus, OwnershipMarks},
+        fact::Fact,
         image::tag,
-        names::{ClusterRef, Pool},
+        names::{ClusterRef, Pool, ResourceVersion},
+        platform::OperatorProfile,
+        record::RunRecord,
         sanitize::sanitized,
         workload::Pod,
     },
@@ -67,25 +71,38 @@ fn cluster_of(
     let plain_template = server(set).is_some_and(is_plain);
     let mixed_tls = pods.iter().any(|pod| pod.plain_http != plain_template);
     let spec = set.spec.as_ref();
-    let object = json!({
-        "metadata": {
-            "namespace": reference.namespace, "name": reference.name,
-            "uid": set.uid(), "resourceVersion": set.resource_version(),
-            "generation": set.metadata.generation, "annotations": notes,
-        },
-        "spec": {
-            "version": version(wanted.as_ref()).unwrap_or_else(|| "unknown".to_owned()),
-            "image": wanted,
-            "replicas": spec.and_then(|spec| spec.replicas).unwrap_or(1),
-            "tls": { "enabled": !plain_template && !mixed_tls },
-        },
-        "status": { "currentVersion": version(running) },
-    });
-    let object =
-        serde_json::from_value(object).map_err(|error| PortError::Other(error.to_string()))?;
+    let missing = |field| PortError::Other(format!("statefulset {reference} has no {field}"));
+    let known = |text: Option<String>, field| {
+        text.map(|text| sanitized(&text, LONGEST))
+            .ok_or_else(|| missing(field))
+    };
+    let replicas = spec.and_then(|spec| spec.replicas?.try_into().ok());
+    let record = notes.get(RunRecord::ANNOTATION);
     Ok(Cluster {
+        reference: reference.clone(),
+        uid: known(set.uid(), "uid")?,
+        resource_version: ResourceVersion(known(set.resource_version(), "resourceVersion")?),
+        generation: set.metadata.generation.unwrap_or_default(),
+        deleting: false,
+        spec: ClusterSpec {
+            version: version(wanted.as_ref()).unwrap_or_else(|| "unknown".to_owned()),
+            image: wanted.clone(),
+            replicas: replicas.unwrap_or(1),
+            plain_http: plain_template || mixed_tls,
+            ..ClusterSpec::default()
+        },
+        status: ClusterStatus {
+            current_version: version(running),
+            ..ClusterStatus::default()
+        },
+        run: record.map_or(Fact::Known(None), |text| run_record::parse(text)),
+        pause_requested: notes.get(PAUSE_REQUESTED).map(|text| pause_of(text)),
+        unpaused_by: None,
+        ownership_marks: OwnershipMarks::default(),
         chart: Some(Chart { mixed_tls, ..chart }),
-        ..cluster::parse(&object)?
+        operator: OperatorProfile::default(),
+        version_owners: Vec::new(),
+        foreign_managers: Vec::new(),
     })
 }
 
@@ -168,7 +185,7 @@ fn is_synced(set: &StatefulSet) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::Value;
+    use serde_json::{Value, json};
 
     use super::*;
 

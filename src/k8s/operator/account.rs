@@ -12,7 +12,7 @@ use crate::{
         client::{errors::port_error, wire},
         names::is_name,
     },
-    model::rights::operator_groups,
+    model::{platform::ApiGroup, rights::operator_groups},
     ports::PortError,
 };
 
@@ -76,13 +76,28 @@ pub async fn find_operator(client: &Client) -> Result<OperatorAccount, PortError
         .filter_map(|list| list["items"].as_array())
         .flatten()
         .filter(|policy| policy["metadata"]["name"].as_str().is_some_and(is_the_lock))
-        .find_map(|policy| account_in(&policy["spec"].to_string()))
+        .map(|policy| &policy["spec"])
+        .find_map(|spec| account_in_variables(spec).or_else(|| account_in(&spec.to_string())))
         .ok_or_else(|| PortError::NotFound("the operator's admission policy".to_owned()))
 }
 
 /// Charts put a release's name around the policy's.
 fn is_the_lock(name: &str) -> bool {
     name.contains("lock-managed-resource") || name.contains("lock-controller-statefulset")
+}
+
+/// Later policies build the user name from two variables, each a CEL string literal.
+fn account_in_variables(spec: &Value) -> Option<OperatorAccount> {
+    let literal = |name: &str| {
+        let mut variables = spec["variables"].as_array()?.iter();
+        let text = variables.find(|it| it["name"] == name)?["expression"].as_str()?;
+        let text = text.trim().strip_prefix(['\'', '"'])?;
+        text.strip_suffix(['\'', '"']).filter(|text| is_name(text))
+    };
+    Some(OperatorAccount {
+        namespace: literal("operator_namespace")?.to_owned(),
+        name: literal("controller_serviceaccount_name")?.to_owned(),
+    })
 }
 
 /// The first ServiceAccount a policy names that is none of Kubernetes' own.
@@ -109,6 +124,7 @@ fn account_in(text: &str) -> Option<OperatorAccount> {
 pub(crate) async fn executor_image(
     client: &Client,
     named: Option<&OperatorAccount>,
+    group: ApiGroup,
 ) -> Result<String, PortError> {
     let account = match named {
         Some(account) => account.clone(),
@@ -138,7 +154,7 @@ pub(crate) async fn executor_image(
         .into_iter()
         .filter_map(|deployment| deployment.spec?.template.spec)
         .filter(|pod| pod.service_account_name.as_deref() == Some(account.name.as_str()))
-        .filter_map(|pod| image_in(&pod))
+        .filter_map(|pod| image_in(&pod, group))
         .collect();
     images.sort();
     images.dedup();
@@ -162,7 +178,7 @@ fn unnamed(why: &str) -> PortError {
     ))
 }
 
-fn image_in(pod: &PodSpec) -> Option<String> {
+fn image_in(pod: &PodSpec, group: ApiGroup) -> Option<String> {
     let value = |name: &str| {
         pod.containers
             .iter()
@@ -172,8 +188,11 @@ fn image_in(pod: &PodSpec) -> Option<String> {
             .and_then(|var| var.value.clone())
             .filter(|value| !value.is_empty())
     };
+    if let Some(image) = value("OPERATOR_UPGRADE_IMAGE") {
+        return Some(image);
+    }
     let repository = value("OPERATOR_UPGRADE_IMAGE_REPOSITORY")
-        .unwrap_or_else(|| "ghcr.io/dc-tec/openbao-upgrade".to_owned());
+        .unwrap_or_else(|| group.executor_repository().to_owned());
     Some(format!("{repository}:{}", value("OPERATOR_VERSION")?))
 }
 
@@ -193,6 +212,39 @@ mod tests {
         assert_eq!(
             account.user(),
             "system:serviceaccount:openbao-operator-system:openbao-operator-controller"
+        );
+    }
+
+    #[test]
+    fn the_account_is_found_in_the_variables_of_a_later_policy() {
+        let policy = |namespace: &str| {
+            serde_json::json!({ "variables": [
+                { "name": "operator_namespace", "expression": namespace },
+                { "name": "controller_serviceaccount_name", "expression": "'controller'\n" },
+            ] })
+        };
+        let account = account_in_variables(&policy("\"ops\"")).expect("an account");
+        assert_eq!(account.to_string(), "ops/controller");
+        assert_eq!(account_in_variables(&policy("request.namespace")), None);
+        assert_eq!(account_in_variables(&policy("'a' + 'b'")), None);
+    }
+
+    #[test]
+    fn the_executor_image_follows_the_deployment_and_then_the_api_group() {
+        let image = |group, env: Value| {
+            let pod = serde_json::json!({ "containers": [{ "name": "manager", "env": env }] });
+            image_in(&serde_json::from_value(pod).expect("a pod"), group).expect("an image")
+        };
+        let version = serde_json::json!({ "name": "OPERATOR_VERSION", "value": "0.7.0" });
+        let whole =
+            serde_json::json!({ "name": "OPERATOR_UPGRADE_IMAGE", "value": "mirror/up@sha256:1" });
+        assert_eq!(
+            image(ApiGroup::KubeBao, serde_json::json!([version])),
+            "ghcr.io/kubebao/openbao-upgrade:0.7.0"
+        );
+        assert_eq!(
+            image(ApiGroup::OpenBao, serde_json::json!([version, whole])),
+            "mirror/up@sha256:1"
         );
     }
 

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::cluster::parse;
 use crate::{
-    model::{cluster::Cluster, names::ClusterRef},
+    model::{cluster::Cluster, names::ClusterRef, platform::OperatorProfile},
     ports::PortError,
 };
 
@@ -13,7 +13,10 @@ pub(crate) const NO_UID: &str = "unknown";
 
 /// What is assumed of a cluster whose resource cannot be read: its name, and what
 /// the operator does where a resource says nothing.
-pub(crate) fn cluster(reference: &ClusterRef) -> Result<Cluster, PortError> {
+pub(crate) fn cluster(
+    reference: &ClusterRef,
+    profile: OperatorProfile,
+) -> Result<Cluster, PortError> {
     let object = json!({
         "metadata": {
             "namespace": reference.namespace, "name": reference.name,
@@ -23,5 +26,5 @@ pub(crate) fn cluster(reference: &ClusterRef) -> Result<Cluster, PortError> {
     });
     let object =
         serde_json::from_value(object).map_err(|error| PortError::Other(error.to_string()))?;
-    parse(&object)
+    parse(&object, profile)
 }

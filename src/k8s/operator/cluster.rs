@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use kube::core::DynamicObject;
 use serde_json::Value;
 
-use super::{blue_green, ownership};
+use super::{blue_green, ownership, references};
 use crate::{
     k8s::{
         client::{
@@ -22,6 +22,7 @@ use crate::{
         fact::Fact,
         names::{ClusterRef, ResourceVersion},
         pause::PauseRequest,
+        platform::OperatorProfile,
         record::RunRecord,
         sanitize::sanitized,
     },
@@ -33,7 +34,10 @@ const DEFAULT_ROLE: &str = "openbao-operator-upgrade";
 
 /// Reads the resource. Both generations of the operator are understood at once:
 /// a field is looked for under each of its names.
-pub(crate) fn parse(object: &DynamicObject) -> Result<Cluster, PortError> {
+pub(crate) fn parse(
+    object: &DynamicObject,
+    operator: OperatorProfile,
+) -> Result<Cluster, PortError> {
     let missing = |field: &str| PortError::Other(format!("the OpenBaoCluster has no {field}"));
     let meta = &object.metadata;
     let spec = object.data.get("spec").ok_or_else(|| missing("spec"))?;
@@ -54,7 +58,8 @@ pub(crate) fn parse(object: &DynamicObject) -> Result<Cluster, PortError> {
         resource_version: ResourceVersion(known(&meta.resource_version, "resourceVersion")?),
         generation: meta.generation.unwrap_or_default(),
         deleting: meta.deletion_timestamp.is_some(),
-        spec: spec_of(spec).ok_or_else(|| missing("spec.version"))?,
+        spec: spec_of(spec, meta.name.as_deref().unwrap_or_default())
+            .ok_or_else(|| missing("spec.version"))?,
         status,
         run: annotation(RunRecord::ANNOTATION)
             .map_or(Fact::Known(None), |text| run_record::parse(text)),
@@ -71,12 +76,13 @@ pub(crate) fn parse(object: &DynamicObject) -> Result<Cluster, PortError> {
             reconciles_policies: flag(spec, "/reconcilePolicies").unwrap_or_default(),
         },
         chart: None,
+        operator,
         version_owners: ownership::version_owners(object),
         foreign_managers: ownership::foreign(object),
     })
 }
 
-fn spec_of(spec: &Value) -> Option<ClusterSpec> {
+fn spec_of(spec: &Value, name: &str) -> Option<ClusterSpec> {
     Some(ClusterSpec {
         version: text(spec, "/version")?,
         image: text(spec, "/image"),
@@ -98,6 +104,11 @@ fn spec_of(spec: &Value) -> Option<ClusterSpec> {
         jwt_role: text(spec, "/upgrade/jwtAuthRole").unwrap_or_else(|| DEFAULT_ROLE.to_owned()),
         unseal: text(spec, "/unseal/type").unwrap_or_else(|| "static".to_owned()),
         read_replicas: number(spec, "/readReplicas/replicas").unwrap_or_default(),
+        verifies_images: match at(spec, "/imageVerification") {
+            Some(section) => flag(section, "/enabled").unwrap_or_default(),
+            None => text(spec, "/profile").as_deref() == Some("Hardened"),
+        },
+        references: references::of(spec, name),
     })
 }
 
@@ -220,7 +231,10 @@ mod tests {
             "spec": { "version": "2.6.2" },
             "status": status,
         });
-        parse(&serde_json::from_value(object).expect("an object"))
+        parse(
+            &serde_json::from_value(object).expect("an object"),
+            OperatorProfile::default(),
+        )
     }
 
     #[test]

@@ -2,10 +2,9 @@
 
 use k8s_openapi::api::{batch::v1::Job, core::v1::Pod};
 use kube::{ResourceExt, api::ListParams};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{
-    hook_job,
     jobs::{self, Outcome, outcome},
     locked_objects::LockedObject,
 };
@@ -13,7 +12,7 @@ use crate::{
     k8s::{
         adapter::Kube,
         client::{errors::clean, fields::LONGEST, wire},
-        names::MAINTENANCE,
+        names::{self, MAINTENANCE},
     },
     model::{
         blue_green::PromotionHook,
@@ -54,7 +53,7 @@ impl<C: Clock + 'static> Kube<C> {
             "/apis/batch/v1/namespaces/{}/jobs",
             self.reference.namespace
         );
-        let job = hook_job::job(cluster, hook, run, self.maintenance_override);
+        let job = job(cluster, hook, run, self.maintenance_override);
         wire::create::<Value>(&self.locked, &what, &path, &job, mode)
             .await
             .map(drop)
@@ -84,7 +83,7 @@ impl<C: Clock + 'static> Kube<C> {
             for pod in pods.items {
                 events.extend(self.warnings_about(&pod.uid().unwrap_or_default()).await);
                 let name = pod.name_any();
-                log.extend(self.log(&name, hook_job::CONTAINER, false).await);
+                log.extend(self.log(&name, CONTAINER, false).await);
             }
         }
         PodEvidence { events, log }
@@ -134,6 +133,63 @@ fn why(job: &Job) -> String {
     let words = [&failed.reason, &failed.message];
     let words: Vec<&str> = words.into_iter().flatten().map(String::as_str).collect();
     clean(&words.join(": "))
+}
+
+/// The container of the Job.
+const CONTAINER: &str = "validation";
+
+/// The Job, as the operator would create it (`docs/facts/operator.md` P36). Labels are on it alone: its pod must neither be one of the cluster's
+/// servers nor count for their disruption budget.
+fn job(cluster: &Cluster, hook: &PromotionHook, run: &str, maintenance: bool) -> Value {
+    let reference = &cluster.reference;
+    let mut annotations = json!({ HookJob::RUN: run });
+    if maintenance {
+        annotations[MAINTENANCE] = json!("true");
+    }
+    let mut container = json!({
+        "name": CONTAINER,
+        "image": hook.image,
+        "securityContext": {
+            "allowPrivilegeEscalation": false,
+            "capabilities": { "drop": ["ALL"] },
+        },
+    });
+    for (field, words) in [("command", &hook.command), ("args", &hook.args)] {
+        if !words.is_empty() {
+            container[field] = json!(words);
+        }
+    }
+    json!({
+        "apiVersion": "batch/v1",
+        "kind": "Job",
+        "metadata": {
+            "name": HookJob::name_of(&reference.name),
+            "namespace": reference.namespace,
+            "labels": names::hook_labels(reference),
+            "annotations": annotations,
+            "ownerReferences": [names::owner(cluster)],
+        },
+        "spec": {
+            "backoffLimit": 0,
+            "activeDeadlineSeconds": hook.timeout.as_secs(),
+            "ttlSecondsAfterFinished": 3600,
+            "template": {
+                "spec": {
+                    "restartPolicy": "Never",
+                    // What the operator leaves out: a tenant namespace enforces
+                    // the restricted standard, and lets no pod of a Job without
+                    // it begin (P9).
+                    "securityContext": {
+                        "runAsNonRoot": true,
+                        "runAsUser": 1000,
+                        "runAsGroup": 1000,
+                        "seccompProfile": { "type": "RuntimeDefault" },
+                    },
+                    "containers": [container],
+                },
+            },
+        },
+    })
 }
 
 #[cfg(test)]

@@ -163,10 +163,11 @@ impl<C: Clock + 'static> Kube<C> {
     ) -> Result<(), PortError> {
         let image = match &cluster.spec.executor_image {
             Some(image) => image.clone(),
-            None => executor_image(&self.own, self.operator.get()).await?,
+            None => executor_image(&self.own, self.operator.get(), self.group()).await?,
         };
         self.ensure_upgrade_account().await?;
-        let job = job_spec::job(cluster, leader, &image, self.maintenance_override);
+        let mut job = job_spec::job(cluster, leader, &image, self.maintenance_override);
+        self.mark_owner(&mut job);
         let path = format!(
             "/apis/batch/v1/namespaces/{}/jobs",
             self.reference.namespace

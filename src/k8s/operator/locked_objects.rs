@@ -8,8 +8,9 @@ use crate::{
     k8s::{
         adapter::Kube,
         client::wire::{self, Patch},
-        names::{MAINTENANCE, MAINTENANCE_OURS, OPERATOR_MANAGER},
+        names::{MAINTENANCE, MAINTENANCE_OURS, OWNER_UID},
     },
+    model::platform::OperatorProfile,
     ports::{Clock, PortError, WriteMode},
 };
 
@@ -32,15 +33,32 @@ impl<C: Clock + 'static> Kube<C> {
     pub(crate) async fn make_locked<T: DeserializeOwned>(
         &self,
         object: &LockedObject<'_>,
-        body: Value,
+        mut body: Value,
         mode: WriteMode,
     ) -> Result<T, PortError> {
         let (what, path) = (&object.what, &object.path);
         if wire::get::<Value>(&self.own, what, path).await?.is_some() {
             return Err(PortError::Conflict { what: what.clone() });
         }
-        let kind = Patch::Apply(OPERATOR_MANAGER);
+        let kind = Patch::Apply(OperatorProfile::MANAGER);
+        self.mark_owner(&mut body);
         self.write_locked(object, kind, body, mode).await
+    }
+
+    /// Sets the operator's ownership annotation on a new object if the write impersonates the
+    /// operator. Otherwise removes it, because admission would deny it (P49).
+    pub(crate) fn mark_owner(&self, body: &mut Value) {
+        let metadata = &mut body["metadata"];
+        if !self.as_operator {
+            let annotations = metadata.get_mut("annotations");
+            if let Some(annotations) = annotations.and_then(Value::as_object_mut) {
+                annotations.remove(OWNER_UID);
+            }
+        } else if self.operator_profile().marks_owned_objects()
+            && let Some(uid) = metadata.pointer("/ownerReferences/0/uid").cloned()
+        {
+            metadata["annotations"][OWNER_UID] = uid;
+        }
     }
 
     /// Writes with the annotation that opens the lock, where that was asked for,

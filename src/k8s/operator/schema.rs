@@ -1,10 +1,11 @@
-//! Which generation of the `OpenBaoCluster` schema the cluster serves, found by
-//! looking and never by a version (`docs/facts/operator.md` P2).
+//! The optional status fields that the served schema declares. The API server rejects an apply
+//! with any other field (`docs/facts/operator.md` P2). The schema is large, so it is read only to
+//! write a failure.
 
 use kube::{Client, core::DynamicObject};
 use serde_json::Value;
 
-use crate::{k8s::client::wire, ports::PortError};
+use crate::{k8s::client::wire, model::platform::OperatorProfile, ports::PortError};
 
 /// The fields whose presence differs between generations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -33,13 +34,13 @@ impl Schema {
         }
     }
 
-    /// Guesses from what one object holds. `lastErrorReason` is assumed: every
-    /// generation read so far has it.
-    fn guess(object: &DynamicObject) -> Self {
+    /// Falls back to the operator's profile and to what one object holds.
+    fn guess(object: &DynamicObject, profile: OperatorProfile) -> Self {
         let has = |pointer: &str| object.data.pointer(pointer).is_some();
+        let failure = profile.has_only_failure_field() || has("/status/upgrade/failure");
         Self {
-            failure: has("/status/upgrade/failure"),
-            last_error: !has("/status/upgrade/failure") || has("/status/upgrade/lastErrorReason"),
+            failure,
+            last_error: !failure || has("/status/upgrade/lastErrorReason"),
             observed_generation: has("/status/observedGeneration"),
             executor_image: has("/spec/upgrade/executorImage"),
         }
@@ -50,9 +51,12 @@ impl Schema {
     pub(crate) async fn discover(
         client: &Client,
         object: &DynamicObject,
+        profile: OperatorProfile,
     ) -> Result<Self, PortError> {
-        let crd =
-            "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/openbaoclusters.openbao.org";
+        let group = profile.group;
+        let crd = &format!(
+            "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/openbaoclusters.{group}"
+        );
         match wire::get::<Value>(client, "the OpenBaoCluster CRD", crd).await {
             Ok(Some(crd)) => {
                 if let Some(schema) = served_schema(&crd) {
@@ -62,7 +66,7 @@ impl Schema {
             Ok(None) | Err(PortError::Forbidden(_)) => {}
             Err(error) => return Err(error),
         }
-        let path = "/openapi/v3/apis/openbao.org/v1alpha1";
+        let path = &format!("/openapi/v3/apis/{}", group.api_version());
         match wire::get::<Value>(client, "the OpenAPI document", path).await {
             Ok(Some(document)) => {
                 if let Some(schema) = published_schema(&document) {
@@ -72,7 +76,7 @@ impl Schema {
             Ok(None) | Err(PortError::Forbidden(_)) => {}
             Err(error) => return Err(error),
         }
-        Ok(Self::guess(object))
+        Ok(Self::guess(object, profile))
     }
 }
 

@@ -9,6 +9,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use kube::core::DynamicObject;
 use serde_json::{Map, Value, json};
 
+use crate::model::platform::OperatorProfile;
+
 /// One controller's part of the status.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Plane {
@@ -25,36 +27,28 @@ const CONDITIONS: [&str; 2] = ["Upgrading", "Degraded"];
 
 impl Plane {
     /// The plane of the operation lock: that of its present owner. A lock that
-    /// is free has none; then a field that only later operators write tells
-    /// (`docs/facts/operator.md` P16).
-    pub(crate) fn of_lock(object: &DynamicObject) -> Self {
+    /// is free has none, so the operator's profile decides.
+    pub(crate) fn of_lock(object: &DynamicObject, profile: OperatorProfile) -> Self {
         let holds = |plane: Self| {
             entries(object).any(|entry| {
-                entry.manager.as_deref() == Some(plane.controller())
+                entry.manager.as_deref() == Some(plane.manager())
                     && owned(entry).is_some_and(|fields| fields.contains_key("f:operationLock"))
             })
         };
-        let later = ["observedGeneration", "acceptedUpgradeStrategy"]
-            .iter()
-            .any(|field| status(object).is_some_and(|status| status.get(*field).is_some()));
-        if holds(Self::Lock) || (later && !holds(Self::AdminOps)) {
+        if holds(Self::Lock) || (profile.has_lock_manager() && !holds(Self::AdminOps)) {
             Self::Lock
         } else {
             Self::AdminOps
         }
     }
 
-    const fn controller(self) -> &'static str {
-        match self {
-            Self::AdminOps => "openbao-adminops-controller",
-            Self::Lock => "openbao-operationlock-controller",
-            Self::Status => "openbao-status-controller",
-        }
-    }
-
     /// The field manager it is applied as.
-    pub(crate) fn manager(self) -> &'static str {
-        self.controller()
+    pub(crate) const fn manager(self) -> &'static str {
+        match self {
+            Self::AdminOps => OperatorProfile::ADMIN_OPS_MANAGER,
+            Self::Lock => OperatorProfile::LOCK_MANAGER,
+            Self::Status => OperatorProfile::STATUS_MANAGER,
+        }
     }
 
     /// The fields that baoctl itself writes, whole and whoever owns them.
@@ -74,7 +68,7 @@ impl Plane {
         };
         for entry in entries(object) {
             // Of what it wrote by an update an apply takes nothing away.
-            if entry.manager.as_deref() == Some(self.controller())
+            if entry.manager.as_deref() == Some(self.manager())
                 && entry.operation.as_deref() == Some("Apply")
                 && let Some(fields) = owned(entry)
                 && let Some(Value::Object(part)) = projected(status, fields)

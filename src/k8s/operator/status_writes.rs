@@ -10,7 +10,6 @@ use crate::{
     k8s::{
         adapter::Kube,
         client::wire::{self, Patch, version_of},
-        names::cluster_path,
     },
     ports::{Clock, PortError, WriteMode},
 };
@@ -80,7 +79,7 @@ impl<C: Clock + 'static> Kube<C> {
             }
         }
         let body = json!({
-            "apiVersion": "openbao.org/v1alpha1",
+            "apiVersion": self.group().api_version(),
             "kind": "OpenBaoCluster",
             "metadata": {
                 "name": self.reference.name,
@@ -140,7 +139,7 @@ impl<C: Clock + 'static> Kube<C> {
     }
 
     fn status_path(&self) -> String {
-        format!("{}/status", cluster_path(&self.reference))
+        format!("{}/status", self.cluster_path())
     }
 }
 

@@ -54,7 +54,7 @@ impl<C: Clock + 'static> Kube<C> {
         let mut reads = Vec::from(labelled);
         reads.extend(WHOLE_NAMESPACE.map(all));
         if cluster.chart.is_none() {
-            reads.push(("openbaoclusters", names::cluster_path(&self.reference)));
+            reads.push(("openbaoclusters", self.cluster_path()));
         }
         reads.push(("leases", self.lease_path()));
         let reads = reads.iter().map(|(resource, path)| async move {

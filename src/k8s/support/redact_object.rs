@@ -57,6 +57,7 @@ const SAFE_SETTINGS: &[&str] = &[
 const SAFE_ANNOTATIONS: &[&str] = &[
     "baoctl.openbao.org",
     "meta.helm.sh",
+    "migration.kubebao.org",
     "openbao.org",
     "pv.kubernetes.io",
     "volume.kubernetes.io",

@@ -9,7 +9,7 @@ use crate::{
     k8s::{
         adapter::Kube,
         client::wire::{self, Patch},
-        names::{CONTAINER, MAINTENANCE, MAINTENANCE_OURS, statefulset_path},
+        names::{CONTAINER, MAINTENANCE, MAINTENANCE_OURS, OPERATOR_HOLDS, statefulset_path},
         operator::ownership,
     },
     model::{action::Hold, workload::Workload},
@@ -45,6 +45,16 @@ pub(crate) fn with_image(image: &str) -> Value {
     })
 }
 
+/// With these annotations, the operator would continue a retry or repair that baoctl took over.
+fn drop_operator_holds(body: &mut Value, workload: &Workload) {
+    for key in OPERATOR_HOLDS
+        .into_iter()
+        .filter(|_| workload.operator_hold)
+    {
+        body["metadata"]["annotations"][key] = Value::Null;
+    }
+}
+
 impl<C: Clock + 'static> Kube<C> {
     /// Changes the spec, with the annotation that opens the lock in the same
     /// write where that was asked for.
@@ -59,7 +69,8 @@ impl<C: Clock + 'static> Kube<C> {
         if self.maintenance_override && !workload.maintenance {
             metadata["annotations"] = json!({ MAINTENANCE: "true", MAINTENANCE_OURS: "true" });
         }
-        let body = json!({ "metadata": metadata, "spec": spec });
+        let mut body = json!({ "metadata": metadata, "spec": spec });
+        drop_operator_holds(&mut body, workload);
         self.patch_set(workload, kind, &body, mode).await
     }
 
@@ -106,13 +117,14 @@ impl<C: Clock + 'static> Kube<C> {
         let set = self.same_set(workload).await?;
         if set.annotations().contains_key(MAINTENANCE_OURS) {
             // The old object still carries it, which is enough for the lock.
-            let body = json!({
+            let mut body = json!({
                 "metadata": {
                     "resourceVersion": workload.resource_version.0,
                     "annotations": { MAINTENANCE: null, MAINTENANCE_OURS: null },
                 },
                 "spec": rolling(0),
             });
+            drop_operator_holds(&mut body, workload);
             return self
                 .patch_set(workload, Patch::Merge, &body, mode)
                 .await

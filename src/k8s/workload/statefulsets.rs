@@ -14,7 +14,10 @@ use super::{liveness::spares_sealed, pods};
 use crate::{
     k8s::{
         client::wire::MANAGER,
-        names::{CONTAINER, MAINTENANCE, MAINTENANCE_OURS, is_name},
+        names::{
+            CONTAINER, MAINTENANCE, MAINTENANCE_OURS, OPERATOR_HOLDS, RENDERED_GENERATION,
+            RENDERED_IMAGE, is_name,
+        },
         operator::by_name::NO_UID,
     },
     model::{
@@ -22,7 +25,7 @@ use crate::{
         names::{Pool, ResourceVersion},
         retention::{ClaimPolicy, ClaimRetention},
         sanitize::sanitized,
-        workload::{UpdateStrategy, Workload},
+        workload::{Rendered, UpdateStrategy, Workload},
     },
     ports::PortError,
 };
@@ -156,6 +159,11 @@ pub(crate) fn parse<'a>(
             .and_then(|seconds| u32::try_from(seconds).ok())
             .unwrap_or_default(),
         spares_sealed: spares_sealed(server(set)),
+        rendered: rendered(set),
+        operator_hold: OPERATOR_HOLDS
+            .iter()
+            .any(|key| set.annotations().contains_key(*key)),
+        startup_seconds: server(set).and_then(startup_seconds).unwrap_or_default(),
         maintenance_ours: set.annotations().contains_key(MAINTENANCE_OURS),
         maintenance: set
             .annotations()
@@ -166,6 +174,25 @@ pub(crate) fn parse<'a>(
         pods,
         warnings: Vec::new(),
     })
+}
+
+fn rendered(set: &StatefulSet) -> Option<Rendered> {
+    let annotations = set.annotations();
+    let generation = annotations.get(RENDERED_GENERATION);
+    Some(Rendered {
+        image: sanitized(annotations.get(RENDERED_IMAGE)?, LONGEST),
+        generation: generation
+            .and_then(|it| it.parse().ok())
+            .unwrap_or_default(),
+    })
+}
+
+fn startup_seconds(server: &Container) -> Option<u32> {
+    let probe = server.startup_probe.as_ref()?;
+    let failures = probe.failure_threshold.unwrap_or(3);
+    let probing = failures.saturating_mul(probe.period_seconds.unwrap_or(10));
+    let delay = probe.initial_delay_seconds.unwrap_or_default();
+    probing.saturating_add(delay).try_into().ok()
 }
 
 /// Whoever made the pods old again: a reloader, `kubectl rollout restart`.

@@ -1,7 +1,7 @@
 //! The server configuration of green.
 
 use super::GreenError;
-use crate::model::revision::Revision;
+use crate::model::{platform::OperatorProfile, revision::Revision};
 
 /// What green has in its storage stanza and blue has not. It joins without
 /// votes, and does not stand for election while it is far behind.
@@ -20,6 +20,21 @@ const SETTINGS: [(&str, &str); 2] = [
 ///
 /// Blue's configuration does not have the operator's form.
 pub fn config(text: &str, cluster: &str, blue: &Revision) -> Result<String, GreenError> {
+    config_for(OperatorProfile::default(), text, cluster, blue)
+}
+
+/// The same under this operator.
+pub(crate) fn config_for(
+    operator: OperatorProfile,
+    text: &str,
+    cluster: &str,
+    blue: &Revision,
+) -> Result<String, GreenError> {
+    let added = if operator.delays_green_elections() {
+        &SETTINGS[..]
+    } else {
+        &SETTINGS[..1]
+    };
     let Stanza {
         lines,
         start,
@@ -27,12 +42,12 @@ pub fn config(text: &str, cluster: &str, blue: &Revision) -> Result<String, Gree
         end,
         mut settings,
     } = Stanza::find(text)?;
-    for (name, _) in SETTINGS {
-        if settings.iter().any(|(present, _)| *present == name) {
+    for (name, _) in added {
+        if settings.iter().any(|(present, _)| present == name) {
             return Err(GreenError::Present(name));
         }
     }
-    settings.extend(SETTINGS);
+    settings.extend(added);
 
     let mut green = with_settings(&lines[..=start], &settings);
     let mut joins = 0;
@@ -179,6 +194,18 @@ service_registration "kubernetes" {
 }
 "#;
         assert_eq!(made(BLUE).as_deref(), Ok(expected));
+    }
+
+    #[test]
+    fn green_has_no_election_timeout_under_a_later_operator() {
+        let operator = OperatorProfile {
+            generation: crate::model::platform::OperatorGeneration::RecordsTemplate,
+            ..OperatorProfile::default()
+        };
+        let blue = Revision::named("b1").expect("a revision");
+        let green = config_for(operator, BLUE, "prod", &blue).expect("green");
+        assert!(green.contains("retry_join_as_non_voter") && !green.contains("election_timeout"));
+        assert_eq!(voter_config(&green, "prod").as_deref(), Some(BLUE));
     }
 
     #[test]

@@ -7,6 +7,6 @@ mod error;
 mod set;
 
 pub use config::config;
-pub(crate) use config::voter_config;
+pub(crate) use config::{config_for, voter_config};
 pub use error::GreenError;
 pub use set::{Green, has_self_init, statefulset};

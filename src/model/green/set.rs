@@ -9,8 +9,12 @@ use crate::model::revision::{Revision, hex_digest};
 const CONTAINER: &str = "openbao";
 /// The template's annotation with the SHA-256 of the configuration's text.
 const CONFIG_HASH: &str = "openbao.org/config-hash";
-/// The annotation that opens the admission lock: blue's own affair.
-const MAINTENANCE: &str = "openbao.org/maintenance";
+/// Prefixes of the operator's annotations that describe only blue.
+const OF_BLUE_ONLY: [&str; 3] = [
+    "openbao.org/maintenance",
+    "openbao.org/resolved-main-image",
+    "openbao.org/voter-",
+];
 
 /// What green is made for.
 #[derive(Debug, Clone, Copy)]
@@ -89,7 +93,8 @@ pub fn has_self_init(set: &Value, cluster: &str) -> bool {
 fn annotations(blue: &Value) -> Map<String, Value> {
     let all = blue.pointer("/metadata/annotations");
     let all = all.and_then(Value::as_object).into_iter().flatten();
-    all.filter(|(name, _)| name.starts_with("openbao.org/") && *name != MAINTENANCE)
+    all.filter(|(name, _)| name.starts_with("openbao.org/"))
+        .filter(|(name, _)| !OF_BLUE_ONLY.iter().any(|prefix| name.starts_with(prefix)))
         .map(|(name, value)| (name.clone(), value.clone()))
         .collect()
 }

@@ -1,8 +1,8 @@
 //! All Roles that one account is given.
 
-use crate::model::names::ClusterRef;
+use crate::model::{names::ClusterRef, platform::ApiGroup};
 
-use super::{ClusterKind, Purpose, Role, Subject};
+use super::{ClusterKind, Object, Purpose, Reference, Role, Rule, Subject};
 
 /// Roles, and who is given them.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -24,9 +24,42 @@ impl Grants {
         operator: Option<(&str, &str)>,
         subjects: &[Subject],
     ) -> Self {
-        let mut roles = vec![Role::least(purpose, (kind, cluster), operator.is_some())];
+        Self::least_in(
+            &[ApiGroup::default()],
+            purpose,
+            (kind, cluster),
+            operator,
+            subjects,
+        )
+    }
+
+    /// The same for a cluster in any of these API groups.
+    pub(crate) fn least_in(
+        groups: &[ApiGroup],
+        purpose: Purpose,
+        (kind, cluster): (ClusterKind, &ClusterRef),
+        operator: Option<(&str, &str)>,
+        subjects: &[Subject],
+    ) -> Self {
+        let mut role = Role::least_in(groups, purpose, (kind, cluster), operator.is_some());
+        if kind == ClusterKind::OpenBaoCluster {
+            let others = ApiGroup::ALL.into_iter().filter(|it| !groups.contains(it));
+            role.rules.extend(others.map(|group| {
+                let why = "to detect a migration between API groups";
+                on_cluster(group, cluster, "get", why)
+            }));
+        }
+        let mut roles = vec![role];
         if let Some((namespace, name)) = operator {
-            roles.extend(Role::impersonating(cluster, namespace, name));
+            let [account, mut groups] = Role::impersonating(cluster, namespace, name);
+            groups.rules.push(Rule {
+                group: "admissionregistration.k8s.io",
+                resource: "validatingadmissionpolicies",
+                objects: Vec::new(),
+                verbs: vec!["list"],
+                why: vec!["to find the operator's ServiceAccount for --as-operator"],
+            });
+            roles.extend([account, groups]);
         }
         let subjects = subjects.iter().cloned();
         Self {
@@ -35,5 +68,67 @@ impl Grants {
                 .map(|subject| subject.at_home_in(&cluster.namespace))
                 .collect(),
         }
+    }
+
+    /// Adds what the admission policy requires for the references in a cluster's spec.
+    pub(crate) fn allow_references(
+        &mut self,
+        cluster: &ClusterRef,
+        group: ApiGroup,
+        references: &[Reference],
+    ) {
+        // A ClusterRole, or a Role in another namespace, is shared with other teams' clusters.
+        let shared_name = format!("baoctl-{}-{}-references", cluster.namespace, cluster.name);
+        for reference in references {
+            let scope = reference.scope(&cluster.namespace);
+            let is_in_scope = |role: &Role| role.namespace.as_deref() == scope;
+            let shared = |role: &Role| role.name == shared_name && is_in_scope(role);
+            let at = if is_in_scope(&self.roles[0]) {
+                0
+            } else if let Some(at) = self.roles.iter().position(shared) {
+                at
+            } else {
+                self.roles.push(Role {
+                    name: shared_name.clone(),
+                    namespace: scope.map(str::to_owned),
+                    rules: Vec::new(),
+                });
+                self.roles.len() - 1
+            };
+            self.roles[at].rules.push(reference.rule(group));
+        }
+    }
+
+    /// Adds what `--maintenance-override` requires.
+    pub(crate) fn allow_maintenance(&mut self, cluster: &ClusterRef, groups: &[ApiGroup]) {
+        let why = "to pass the operator's admission lock with --maintenance-override";
+        let rules = &mut self.roles[0].rules;
+        rules.extend(
+            groups
+                .iter()
+                .map(|it| on_cluster(*it, cluster, "maintenance", why)),
+        );
+        rules.push(Rule {
+            group: "",
+            resource: "serviceaccounts",
+            objects: Vec::from_iter(Object::UpgradeAccount.name(&cluster.name, "")),
+            verbs: vec!["patch", "delete"],
+            why: vec!["to clean up the ServiceAccount that baoctl created for the login"],
+        });
+    }
+}
+
+fn on_cluster(
+    group: ApiGroup,
+    cluster: &ClusterRef,
+    verb: &'static str,
+    why: &'static str,
+) -> Rule {
+    Rule {
+        group: group.name(),
+        resource: "openbaoclusters",
+        objects: vec![cluster.name.clone()],
+        verbs: vec![verb],
+        why: vec![why],
     }
 }

@@ -2,6 +2,7 @@
 //! grants them, and both read them here.
 
 use super::Purpose::{self, BlueGreen, Pause, Preflight, Rolling, Status};
+use crate::model::platform::ApiGroup;
 
 /// Verbs on one resource.
 #[derive(Debug, Clone, Copy)]
@@ -113,6 +114,15 @@ const fn any(
 }
 
 impl Need {
+    /// Its API group, for a cluster whose operator serves `group`.
+    pub(crate) fn group_in(&self, group: ApiGroup) -> &'static str {
+        if self.group == OPENBAO {
+            group.name()
+        } else {
+            self.group
+        }
+    }
+
     const fn of(self, object: Object) -> Self {
         Self { object, ..self }
     }
@@ -122,7 +132,8 @@ impl Need {
     }
 }
 
-const OPENBAO: &str = "openbao.org";
+/// Stands for the group of the cluster; see [`Need::group_in`].
+const OPENBAO: &str = ApiGroup::OpenBao.name();
 const CLUSTERS: &str = "openbaoclusters";
 const STATUS: &str = "openbaoclusters/status";
 const SETS: &str = "statefulsets";
@@ -187,5 +198,6 @@ pub const NEEDS: &[Need] = &[
     any("coordination.k8s.io", "leases", &["create", "update"], UPGRADES, ONE_DRIVER),
     any("coordination.k8s.io", "leases", &["create", "update"], PAUSES, "to request a pause").only(&[OnTheLease]),
     any("apps", SETS, &["get"], PAUSES, "to read the StatefulSets").only(&[OnTheLease]),
+    any("apps", SETS, &["list"], PAUSES, "to find the API group that owns the cluster").only(&[Operated]),
     any("", "pods", &["list"], PAUSES, "to read the pods").only(&[OnTheLease]),
 ];

@@ -7,6 +7,7 @@ mod kubernetes;
 mod openbao;
 mod operator;
 mod purpose;
+mod reference;
 mod role;
 mod subject;
 
@@ -17,5 +18,6 @@ pub(crate) use openbao::MOUNT_READS;
 pub use openbao::{BY_DEFAULT, PATHS, PathNeed, line};
 pub use operator::operator_groups;
 pub use purpose::Purpose;
+pub use reference::{Reference, ReferenceKind};
 pub use role::{Role, Rule};
 pub use subject::Subject;

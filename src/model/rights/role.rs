@@ -1,8 +1,8 @@
 //! The least Role for a purpose.
 
-use crate::model::names::ClusterRef;
+use crate::model::{names::ClusterRef, platform::ApiGroup};
 
-use super::{ClusterKind, Condition, NEEDS, Purpose, operator_groups};
+use super::{ClusterKind, Condition, NEEDS, Need, Purpose, operator_groups};
 
 /// The order in which Kubernetes' own documents name the verbs.
 const ORDER: [&str; 7] = [
@@ -45,6 +45,21 @@ impl Role {
         (kind, cluster): (ClusterKind, &ClusterRef),
         as_operator: bool,
     ) -> Self {
+        Self::least_in(
+            &[ApiGroup::default()],
+            purpose,
+            (kind, cluster),
+            as_operator,
+        )
+    }
+
+    /// The same for a cluster in any of these API groups.
+    pub(crate) fn least_in(
+        groups: &[ApiGroup],
+        purpose: Purpose,
+        (kind, cluster): (ClusterKind, &ClusterRef),
+        as_operator: bool,
+    ) -> Self {
         let config = format!("{}-config", cluster.name);
         let needs = || {
             NEEDS
@@ -54,7 +69,9 @@ impl Role {
                 .filter(|need| !(as_operator && need.only.contains(&Condition::OwnWrites)))
         };
         let mut rules: Vec<Rule> = Vec::new();
-        for need in needs() {
+        let in_each_group =
+            |need: &'static Need| groups.iter().map(move |it| (need, need.group_in(*it)));
+        for (need, group) in needs().flat_map(in_each_group) {
             let object = need.object.name(&cluster.name, &config);
             let objects = Vec::from_iter(object.clone());
             for verb in need.verbs {
@@ -69,13 +86,12 @@ impl Role {
                     continue;
                 }
                 let same = rules.iter_mut().find(|rule| {
-                    (rule.group, rule.resource, &rule.objects)
-                        == (need.group, need.resource, &objects)
+                    (rule.group, rule.resource, &rule.objects) == (group, need.resource, &objects)
                 });
                 match same {
                     Some(rule) => rule.add(verb, need.why),
                     None => rules.push(Rule {
-                        group: need.group,
+                        group,
                         resource: need.resource,
                         objects: objects.clone(),
                         verbs: vec![verb],

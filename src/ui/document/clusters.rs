@@ -31,6 +31,10 @@ pub struct ClusterList {
 pub struct ClusterSummary {
     /// Which one.
     pub cluster: ClusterRef,
+    /// The qualified kind of the cluster's object, such as `openbaocluster.kubebao.org` or
+    /// `statefulset.apps`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resource: Option<String>,
     /// `status.currentVersion`.
     pub current_version: Option<String>,
     /// `spec.version`.
@@ -78,6 +82,7 @@ impl ClusterSummary {
     pub fn of(reference: ClusterRef, cluster: &Fact<Cluster>) -> Self {
         let mut summary = Self {
             cluster: reference,
+            resource: cluster.known().map(|it| it.platform().resource()),
             current_version: None,
             spec_version: None,
             phase: None,

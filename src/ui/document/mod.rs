@@ -102,6 +102,10 @@ pub struct PreflightReport {
     /// What went wrong.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ErrorBody>,
+    /// The qualified kind of the cluster's object, such as `openbaocluster.kubebao.org` or
+    /// `statefulset.apps`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resource: Option<String>,
     /// The cluster, once known.
     pub cluster: Option<ClusterRef>,
     /// The version it runs, once known.
@@ -126,6 +130,10 @@ pub struct UpgradePlan {
     /// What went wrong.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ErrorBody>,
+    /// The qualified kind of the cluster's object, such as `openbaocluster.kubebao.org` or
+    /// `statefulset.apps`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resource: Option<String>,
     /// The plan, when preflight allows one.
     pub plan: Option<Plan>,
     /// What preflight found.
@@ -144,6 +152,7 @@ impl PreflightReport {
     pub fn new(exit_code: ExitCode, findings: Vec<Finding>) -> Self {
         Self {
             api_version: API_VERSION.to_owned(),
+            resource: None,
             outcome: exit_code.outcome().to_owned(),
             exit_code,
             error: None,
@@ -167,6 +176,7 @@ impl UpgradePlan {
     pub fn new(exit_code: ExitCode, plan: Option<Plan>, findings: Vec<Finding>) -> Self {
         Self {
             api_version: API_VERSION.to_owned(),
+            resource: None,
             outcome: exit_code.outcome().to_owned(),
             exit_code,
             error: None,
@@ -216,14 +226,19 @@ impl Document {
     /// The names of what it is about: clusters as `resource.group/name`.
     #[must_use]
     pub fn names(&self) -> Vec<String> {
-        let clusters: Vec<&ClusterRef> = match self {
-            Self::PreflightReport(document) => document.cluster.iter().collect(),
-            Self::UpgradePlan(document) => document.plan.iter().map(|plan| &plan.cluster).collect(),
-            Self::UpgradeStatus(document) => document.cluster.iter().collect(),
-            Self::UpgradeResult(document) => document.cluster.iter().collect(),
-            Self::SupportBundle(document) => document.cluster.iter().collect(),
+        let name = |resource: &Option<String>, cluster: &ClusterRef| {
+            let resource = resource.as_deref().unwrap_or(ClusterRef::RESOURCE);
+            format!("{resource}/{}", cluster.name)
+        };
+        let (resource, cluster) = match self {
+            Self::PreflightReport(it) => (&it.resource, it.cluster.as_ref()),
+            Self::UpgradePlan(it) => (&it.resource, it.plan.as_ref().map(|plan| &plan.cluster)),
+            Self::UpgradeStatus(it) => (&it.resource, it.cluster.as_ref()),
+            Self::UpgradeResult(it) => (&it.resource, it.cluster.as_ref()),
+            Self::SupportBundle(it) => (&it.resource, it.cluster.as_ref()),
             Self::ClusterList(document) => {
-                document.clusters.iter().map(|one| &one.cluster).collect()
+                let clusters = document.clusters.iter();
+                return clusters.map(|it| name(&it.resource, &it.cluster)).collect();
             }
             Self::CheckList(document) => {
                 return document
@@ -236,10 +251,26 @@ impl Document {
                 let targets = document.targets.iter();
                 return targets.map(|target| target.version.to_string()).collect();
             }
-            Self::RehearsalReport(_) | Self::VersionInfo(_) => Vec::new(),
+            Self::RehearsalReport(_) | Self::VersionInfo(_) => return Vec::new(),
         };
-        let name = |cluster: &ClusterRef| format!("{}/{}", ClusterRef::RESOURCE, cluster.name);
-        clusters.into_iter().map(name).collect()
+        Vec::from_iter(cluster.map(|cluster| name(resource, cluster)))
+    }
+
+    /// Sets the qualified kind of the cluster's object, if the document is about one cluster.
+    pub(crate) fn set_resource(&mut self, resource: String) {
+        let field = match self {
+            Self::PreflightReport(it) => &mut it.resource,
+            Self::UpgradePlan(it) => &mut it.resource,
+            Self::UpgradeStatus(it) => &mut it.resource,
+            Self::UpgradeResult(it) => &mut it.resource,
+            Self::SupportBundle(it) => &mut it.resource,
+            Self::RehearsalReport(_)
+            | Self::VersionInfo(_)
+            | Self::CheckList(_)
+            | Self::ClusterList(_)
+            | Self::TargetList(_) => return,
+        };
+        *field = Some(resource);
     }
 
     /// Why a run stopped.

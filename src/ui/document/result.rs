@@ -36,6 +36,10 @@ pub struct UpgradeResult {
     /// What went wrong.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ErrorBody>,
+    /// The qualified kind of the cluster's object, such as `openbaocluster.kubebao.org` or
+    /// `statefulset.apps`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resource: Option<String>,
     /// What there is to say where no pod was upgraded: nothing to do, paused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
@@ -173,6 +177,7 @@ impl UpgradeResult {
     pub fn new(exit_code: ExitCode) -> Self {
         Self {
             api_version: API_VERSION.to_owned(),
+            resource: None,
             outcome: exit_code.outcome().to_owned(),
             exit_code,
             error: None,

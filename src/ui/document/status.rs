@@ -37,6 +37,10 @@ pub struct UpgradeStatus {
     /// What went wrong.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ErrorBody>,
+    /// The qualified kind of the cluster's object, such as `openbaocluster.kubebao.org` or
+    /// `statefulset.apps`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resource: Option<String>,
     /// The cluster, once known.
     pub cluster: Option<ClusterRef>,
     /// `spec.version`.
@@ -177,6 +181,7 @@ impl UpgradeStatus {
     pub fn new(exit_code: ExitCode) -> Self {
         Self {
             api_version: API_VERSION.to_owned(),
+            resource: None,
             outcome: exit_code.outcome().to_owned(),
             exit_code,
             error: None,

@@ -20,6 +20,10 @@ pub struct SupportBundle {
     /// Why no archive was written.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ErrorBody>,
+    /// The qualified kind of the cluster's object, such as `openbaocluster.kubebao.org` or
+    /// `statefulset.apps`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resource: Option<String>,
     /// The cluster, if it was found.
     pub cluster: Option<ClusterRef>,
     /// The path of the archive, if one was written.
@@ -44,6 +48,7 @@ impl SupportBundle {
     pub(crate) fn new(exit_code: ExitCode) -> Self {
         Self {
             api_version: API_VERSION.to_owned(),
+            resource: None,
             outcome: exit_code.outcome().to_owned(),
             exit_code,
             error: None,

@@ -71,6 +71,9 @@ fn workload() -> Workload {
         spares_sealed: Fact::Known(true),
         maintenance: false,
         maintenance_ours: false,
+        rendered: None,
+        operator_hold: false,
+        startup_seconds: 0,
         pods: Vec::new(),
         warnings: Vec::new(),
     }

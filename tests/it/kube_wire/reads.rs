@@ -229,26 +229,36 @@ async fn names_of_users_and_clusters() {
         201,
         json!({ "status": { "userInfo": { "username": "oidc/jane doe" } } }),
     )
+    .answer(200, kinds("openbaoclusters"))
+    .refuse(404, UNSERVED)
     .answer(200, list(&[one("at-rest-2.6.2/openbaoclusters")]));
     let client = api.client();
     assert_eq!(user(&client).await.expect("a name"), "oidc-jane-doe");
     assert_eq!(clusters(&client, "vault").await.expect("names"), ["prod"]);
 }
 
+const UNSERVED: &str = "the server could not find the requested resource";
+
+fn kinds(name: &str) -> serde_json::Value {
+    json!({
+        "kind": "APIResourceList",
+        "groupVersion": "openbao.org/v1alpha1",
+        "resources": [{ "name": name, "kind": "X", "namespaced": true, "singularName": "", "verbs": [] }],
+    })
+}
+
 /// A 404 alone does not tell a wrong name from an API server without the kind.
 #[tokio::test]
 async fn a_kind_that_is_not_served_is_told_from_an_object_that_is_not_there() {
     let api = Api::default();
-    let kinds = |name: &str| {
-        json!({
-            "kind": "APIResourceList",
-            "groupVersion": "openbao.org/v1alpha1",
-            "resources": [{ "name": name, "kind": "X", "namespaced": true, "singularName": "", "verbs": [] }],
-        })
-    };
-    api.answer(200, kinds("openbaoclusters"))
+    // Each call asks for the old group, then for the new one.
+    api.refuse(404, UNSERVED)
+        .answer(200, kinds("openbaoclusters"))
         .answer(200, kinds("openbaobackups"))
-        .refuse(404, "the server could not find the requested resource")
+        .refuse(404, UNSERVED)
+        .refuse(404, UNSERVED)
+        .refuse(404, UNSERVED)
+        .refuse(404, UNSERVED)
         .refuse(503, "not yet");
     let client = api.client();
     assert_eq!(serves_clusters(&client).await, Ok(true));
@@ -256,7 +266,9 @@ async fn a_kind_that_is_not_served_is_told_from_an_object_that_is_not_there() {
     assert_eq!(serves_clusters(&client).await, Ok(false));
     let away = serves_clusters(&client).await;
     assert!(matches!(away, Err(PortError::NoAnswer(_))), "{away:?}");
-    assert_eq!(api.asked()[0].line, "GET /apis/openbao.org/v1alpha1");
+    let asked = api.asked();
+    assert_eq!(asked[0].line, "GET /apis/openbao.org/v1alpha1");
+    assert_eq!(asked[1].line, "GET /apis/kubebao.org/v1alpha1");
 }
 
 /// Whoever may create a Deployment anywhere would otherwise say whom to

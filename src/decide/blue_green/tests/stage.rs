@@ -267,6 +267,9 @@ pub(super) fn set(revision: &Revision, version: &str) -> Workload {
         spares_sealed: Fact::Known(true),
         maintenance: false,
         maintenance_ours: false,
+        rendered: None,
+        operator_hold: false,
+        startup_seconds: 0,
         pods,
         warnings: Vec::new(),
     }

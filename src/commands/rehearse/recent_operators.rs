@@ -1,0 +1,260 @@
+//! Runs under operators 0.6 and 0.7.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::{
+    test_cluster::{Cluster, DONE, REFUSED},
+    two_colours::on_a_thread,
+};
+use crate::{
+    model::{exit_code::ExitCode, halt::HaltReason},
+    sim::{
+        executor::Ended,
+        kubernetes::{Key, Kind},
+    },
+};
+
+const OPERATORS: [&str; 2] = ["0.6", "0.7"];
+const TO_2_7: &str = "baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way \
+                      --allow-no-snapshot --as-operator";
+const WAIVER: &str = "--ignore-check operator.template";
+const HALTED: Ended<ExitCode> = Ended::With(ExitCode::Halted);
+const STOPPED: Ended<ExitCode> = Ended::With(ExitCode::Paused);
+
+fn cluster(operator: &str, (from, to): (&str, &str), shape: &str) -> Cluster {
+    let cluster = Cluster::new(&format!(
+        "name: recent\nto: {to}\n\
+         cluster: {{ version: {from}, operator: '{operator}', lock: since0.6, {shape} }}\n"
+    ));
+    cluster.wait(Duration::from_secs(1));
+    cluster
+}
+
+fn crossing(operator: &str, shape: &str) -> Cluster {
+    cluster(operator, ("2.6.2", "2.7.2"), shape)
+}
+
+impl Cluster {
+    fn stored(&self, kind: Kind, name: &str) -> Value {
+        let world = self.world.lock();
+        let object = world.kubernetes.object(&Key::new(kind, "vault", name));
+        object.cloned().unwrap_or_default()
+    }
+
+    fn resource(&self) -> Value {
+        self.stored(self.scenario.cluster.cluster_kind(), "prod")
+    }
+
+    fn pods(&self) -> Vec<String> {
+        let pods = self.world.lock().kubernetes.pods().into_iter();
+        pods.map(|pod| pod.uid).collect()
+    }
+
+    #[track_caller]
+    fn ends(&mut self, line: &str, expected: &Ended<ExitCode>) {
+        let ended = self.paste(line);
+        assert_eq!(ended, *expected, "{line}: {}", self.report());
+    }
+
+    /// Whether the operator replaces a pod if it runs for ten minutes.
+    fn has_pending_rollout(&self) -> bool {
+        let before = self.pods();
+        self.world.lock().operator.set_running(true);
+        self.wait(Duration::from_secs(600));
+        self.pods() != before
+    }
+
+    #[track_caller]
+    fn assert_at_rest(&self, version: &str) {
+        let violations = self.violations();
+        assert!(violations.is_empty(), "{violations:#?}");
+        assert!(!self.has_pending_rollout());
+        let status = &self.resource()["status"];
+        assert_eq!(status["currentVersion"], version);
+        assert!(status["upgrade"].is_null(), "{status}");
+        let set = self.stored(Kind::StatefulSet, &self.world_voters());
+        assert!(set["metadata"]["annotations"]["openbao.org/voter-retry-hold"].is_null());
+    }
+
+    fn world_voters(&self) -> String {
+        match self.resource()["status"]["blueGreen"]["blueRevision"].as_str() {
+            Some(revision) => format!("prod-{revision}"),
+            None => "prod".to_owned(),
+        }
+    }
+
+    fn expect_way_back(&self) {
+        let from = self.scenario.cluster.version.to_string();
+        self.world.lock().oracle.turn_back(&from);
+    }
+}
+
+#[test]
+fn an_upgrade_to_2_7_leaves_no_rollout_pending() {
+    on_a_thread(|| {
+        for operator in OPERATORS {
+            for shape in ["", "readReplicas: 2", "imageVerification: enforced"] {
+                let mut cluster = crossing(operator, shape);
+                cluster.ends(TO_2_7, &DONE);
+                let replaced = cluster.result().pods.len();
+                assert_eq!(replaced, cluster.pods().len(), "each pod once: {shape}");
+                cluster.assert_at_rest("2.7.2");
+            }
+        }
+    });
+}
+
+#[test]
+fn the_upgrade_account_does_not_block_the_migration() {
+    on_a_thread(|| {
+        let mut cluster = crossing("0.6", "");
+        cluster.ends(TO_2_7, &DONE);
+        let account = cluster.stored(Kind::ServiceAccount, "prod-upgrade-serviceaccount");
+        assert_eq!(
+            account["metadata"]["annotations"]["openbao.org/owner-uid"],
+            cluster.resource()["metadata"]["uid"]
+        );
+    });
+}
+
+#[test]
+fn without_the_operator_the_run_halts_until_the_second_rollout_is_accepted() {
+    on_a_thread(|| {
+        let mut cluster = crossing("0.7", "");
+        cluster.world.lock().operator.kill();
+        let pods = cluster.pods();
+        cluster.ends(TO_2_7, &HALTED);
+        let halt = cluster.result().halt.expect("a halt");
+        assert_eq!(halt.reason, HaltReason::TemplateNotRendered);
+        assert_eq!(cluster.pods(), pods);
+        assert_eq!(cluster.resource()["spec"]["paused"], true);
+        let command = halt.next_steps.iter().filter_map(|it| it.command.as_ref());
+        let mut commands = command.map(ToString::to_string);
+        let waived = commands.find(|it| it.contains(WAIVER)).expect("advice");
+        cluster.ends(&format!("{waived} --as-operator"), &DONE);
+        let warnings = cluster.result().warnings;
+        assert!(warnings.iter().any(|it| it.contains("operator.template")));
+        assert!(cluster.has_pending_rollout());
+    });
+}
+
+#[test]
+fn a_run_whose_image_an_earlier_release_set_gets_a_second_rollout() {
+    on_a_thread(|| {
+        let mut cluster = crossing("0.6", "");
+        let line = format!("{TO_2_7} {WAIVER} --until-point-of-no-return");
+        cluster.ends(&line, &STOPPED);
+        let mut record = cluster.record().expect("a record");
+        let waivers = record["waivers"].as_array_mut().expect("waivers");
+        waivers.retain(|waiver| !waiver.to_string().contains("operator.template"));
+        cluster.set_record(&record);
+        cluster.ends("baoctl resume prod -n vault --as-operator", &DONE);
+        cluster.assert_at_rest("2.7.2");
+    });
+}
+
+#[test]
+fn the_rollback_at_the_point_of_no_return_is_admitted() {
+    on_a_thread(|| {
+        for (operator, shape) in [("0.6", ""), ("0.7", "imageVerification: enforced")] {
+            let mut cluster = crossing(operator, shape);
+            cluster.ends(&format!("{TO_2_7} --until-point-of-no-return"), &STOPPED);
+            let progress = cluster.resource()["status"]["upgrade"]["completedPods"].clone();
+            assert!(progress.as_array().is_some_and(|it| !it.is_empty()));
+            cluster.expect_way_back();
+            cluster.ends("baoctl upgrade rollback prod -n vault --as-operator", &DONE);
+            cluster.assert_at_rest("2.6.2");
+        }
+    });
+}
+
+#[test]
+fn the_operator_finishes_a_patch_upgrade_that_was_handed_over() {
+    on_a_thread(|| {
+        for operator in OPERATORS {
+            let mut cluster = Cluster::new(&format!(
+                "name: hand-over\nto: 2.6.2\n\
+                 cluster: {{ version: 2.6.1, operator: '{operator}', lock: since0.6 }}\n\
+                 faults: [{{ when: {{ event: podDone }}, what: {{ crash: {{}} }} }}]\n"
+            ));
+            let line = "baoctl upgrade rolling prod -n vault --to 2.6.2 --as-operator";
+            cluster.ends(line, &super::test_cluster::KILLED);
+            assert!(cluster.resource()["status"]["upgrade"].is_object());
+            cluster.ends(
+                "baoctl resume prod -n vault --hand-over --as-operator",
+                &DONE,
+            );
+            cluster.wait(Duration::from_secs(300));
+            let status = &cluster.resource()["status"];
+            assert_eq!(status["currentVersion"], "2.6.2", "{status}");
+            assert!(status["upgrade"].is_null(), "{status}");
+        }
+    });
+}
+
+#[test]
+fn a_failed_upgrade_of_the_operator_is_rolled_back_without_its_holds() {
+    on_a_thread(|| {
+        let mut cluster = Cluster::new(
+            "name: take-over\nto: 2.7.2\n\
+             cluster: { version: 2.6.2, operator: '0.7', lock: since0.6 }\n\
+             faults: [{ when: { after: 0s }, what: { imageMissing: {} } }]\n",
+        );
+        cluster.wait(Duration::from_secs(1));
+        let spec = json!({ "version": "2.7.2", "image": "docker.io/openbao/openbao:2.7.2" });
+        let resource = (cluster.scenario.cluster.cluster_kind(), "prod");
+        cluster.patch(resource, json!({ "spec": spec }), "kubectl");
+        cluster.wait(Duration::from_secs(700));
+        assert!(cluster.resource()["status"]["upgrade"]["failure"].is_object());
+        cluster.expect_way_back();
+        let line = "baoctl upgrade rollback prod -n vault --take-over --as-operator";
+        cluster.ends(line, &DONE);
+        cluster.assert_at_rest("2.6.2");
+    });
+}
+
+#[test]
+fn blue_green_needs_a_waiver_and_a_digest_if_images_are_verified() {
+    on_a_thread(|| {
+        let shape = "strategy: blueGreen, imageVerification: enabled";
+        let mut cluster = cluster("0.7", ("2.6.1", "2.6.2"), shape);
+        let line = "baoctl upgrade bluegreen prod -n vault --to 2.6.2 --as-operator";
+        cluster.ends(line, &REFUSED);
+        assert!(cluster.finding("image.verification").verdict.stops());
+        cluster.ends(
+            &format!("{line} --ignore-check image.verification"),
+            &REFUSED,
+        );
+        assert!(cluster.finding("image.pinned").verdict.stops());
+        assert_eq!(cluster.record(), None);
+    });
+}
+
+#[test]
+fn blue_green_leaves_no_rollout_pending() {
+    on_a_thread(|| {
+        for operator in OPERATORS {
+            let mut cluster = crossing(operator, "strategy: blueGreen");
+            cluster.ends(&TO_2_7.replace("rolling", "bluegreen"), &DONE);
+            cluster.assert_at_rest("2.7.2");
+        }
+    });
+}
+
+#[test]
+fn nothing_is_written_during_a_migration() {
+    on_a_thread(|| {
+        let mut cluster = crossing("0.7", "migration: inProgress");
+        let before = cluster.resource();
+        cluster.ends(
+            &format!("{TO_2_7} --ignore-check cluster.migration"),
+            &REFUSED,
+        );
+        assert_eq!(cluster.resource(), before);
+        assert!(cluster.status().problems[0].contains("two API groups"));
+        let mut cluster = crossing("0.7", "migration: committed");
+        cluster.ends(TO_2_7, &DONE);
+    });
+}

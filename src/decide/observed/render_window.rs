@@ -1,0 +1,35 @@
+//! The period in which this process has the operator unpaused to render a template.
+
+use crate::model::cluster::Cluster;
+
+/// Tells this process's own unpausing from someone else's.
+#[derive(Debug, Clone, Default)]
+pub struct RenderWindow {
+    /// The generation of the resource in the latest observation.
+    generation: i64,
+    /// The generation on which the unpausing was decided, until the operator is paused again.
+    opened_at: Option<i64>,
+    /// How often it was opened.
+    pub(crate) attempts: u32,
+}
+
+impl RenderWindow {
+    pub(crate) const fn is_open(&self) -> bool {
+        self.opened_at.is_some()
+    }
+
+    /// Notes that the write was sent, even if its response was lost.
+    pub(crate) fn open(&mut self) {
+        self.attempts += u32::from(!self.is_open());
+        self.opened_at = Some(self.generation);
+    }
+
+    /// Returns true if this observation closes the window. A pause at the same generation does
+    /// not, because the write may still arrive.
+    pub(crate) fn observe(&mut self, cluster: &Cluster) -> bool {
+        self.generation = cluster.generation;
+        let is_paused = cluster.spec.paused == Some(true);
+        let closes = |opened_at: &mut i64| is_paused && cluster.generation > *opened_at;
+        self.opened_at.take_if(closes).is_some()
+    }
+}

@@ -1,0 +1,49 @@
+//! Keeps baoctl from changing a cluster that moves between API groups. A change to the old
+//! object stops the migration, and the new operator does not see it
+//! (`docs/facts/operator.md` P44).
+
+use crate::model::{
+    cluster::Cluster,
+    command::Command,
+    next_step::NextStep,
+    platform::{Migration, Platform},
+};
+
+/// The preflight check.
+pub(crate) const CHECK: &str = "cluster.migration";
+
+/// Why the cluster must not be changed, and what to do.
+pub(crate) fn obstacle(cluster: &Cluster) -> Option<(String, Vec<NextStep>)> {
+    let Platform::Operator(profile) = cluster.platform() else {
+        return None;
+    };
+    let reference = &cluster.reference;
+    Some(match profile.migration? {
+        Migration::UnderWay => (
+            format!(
+                "the OpenBaoCluster {reference} exists in two API groups, so its migration is \
+                 not finished"
+            ),
+            vec![NextStep::note(
+                "Finish the migration with the operator's `api-migration commit`, or undo it \
+                 with `api-migration rollback`. Then repeat this command",
+            )],
+        ),
+        Migration::NotRuledOut(other) => (
+            format!(
+                "{reference} may be migrating between API groups: you cannot read \
+                 OpenBaoClusters in {other}"
+            ),
+            vec![
+                NextStep::run(
+                    "To print a Role that can read both groups",
+                    Command::baoctl("rbac", reference),
+                ),
+                NextStep::note(format!(
+                    "If no migration is under way, pass --api-group {}",
+                    profile.group
+                )),
+            ],
+        ),
+    })
+}

@@ -1,0 +1,218 @@
+//! Lets the operator render the pod template of a rolling upgrade.
+//!
+//! Normally baoctl sets only the image. That is not enough if the operator would render more
+//! than the image, because it would replace every pod again after the run, without a step-down.
+//! baoctl then unpauses the operator until it has written its template, and replaces each pod
+//! once. Three things keep the operator from replacing pods meanwhile: the partition, the
+//! operation lock, and a failure in `status.upgrade` (`docs/facts/operator.md` P45). All three
+//! are stored in the cluster, so they still hold if baoctl crashes.
+
+use std::fmt;
+
+use crate::{
+    decide::{Decision, world::World},
+    model::{
+        action::{Action, Hold},
+        blocker::Blocker,
+        cluster::Cluster,
+        fact::Fact,
+        halt::{Halt, HaltReason},
+        intent::DriverChange,
+        names::{ClusterRef, Pool},
+        observation::Observation,
+        plan::PlanStep,
+        platform::Platform,
+        record::RunRecord,
+        run_kind::RunKind,
+        waiver::Waiver,
+        workload::{UpdateStrategy, Workload},
+    },
+};
+
+/// The preflight check. If it is waived, baoctl sets the image itself.
+pub(crate) const CHECK: &str = "operator.template";
+
+/// How often one process unpauses the operator.
+const ATTEMPTS: u32 = 3;
+
+/// Why setting the image is not enough.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Reason {
+    Verification,
+    Configuration,
+    HandOver,
+}
+
+impl fmt::Display for Reason {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Verification => "verifies the image and pins its digest",
+            Self::Configuration => "changes the listener configuration for this version",
+            Self::HandOver => "continues an upgrade only with its own template",
+        })
+    }
+}
+
+/// Why the operator has to render the template, if it can and has not yet. Ignores the waiver.
+pub(crate) fn needed(run: &RunRecord, observed: &Observation, to: DriverChange) -> Option<Reason> {
+    let is_rendered = |workload: &Workload| {
+        let rendered = workload.rendered.as_ref();
+        run.target.is_image(workload.image.as_deref())
+            && rendered.is_none_or(|it| run.target.is_image(Some(&it.image)))
+    };
+    let reason = reason(run, observed.cluster.known()?, to)?;
+    (!pools(observed).all(|(_, workload)| is_rendered(workload))).then_some(reason)
+}
+
+/// The same, unless the user waived it.
+pub(crate) fn due(run: &RunRecord, observed: &Observation, to: DriverChange) -> Option<Reason> {
+    needed(run, observed, to).filter(|_| !is_waived(run))
+}
+
+pub(crate) fn is_waived(run: &RunRecord) -> bool {
+    let waives = |waiver: &Waiver| matches!(waiver, Waiver::IgnoreCheck(id) if id == CHECK);
+    run.waivers.iter().any(waives)
+}
+
+fn reason(run: &RunRecord, cluster: &Cluster, to: DriverChange) -> Option<Reason> {
+    let (RunKind::Rolling, Platform::Operator(profile)) = (run.kind(), cluster.platform()) else {
+        return None;
+    };
+    let mut earlier = run
+        .abandoned
+        .iter()
+        .chain(&run.superseded)
+        .chain([&run.from]);
+    let reads_certificates = !cluster.spec.plain_http && cluster.spec.acme_domain.is_none();
+    if !profile.renders_held_templates() {
+        None
+    } else if cluster.spec.verifies_images {
+        Some(Reason::Verification)
+    } else if reads_certificates
+        && earlier.any(|version| profile.changes_listener(version, &run.target.version))
+    {
+        Some(Reason::Configuration)
+    } else {
+        (to == DriverChange::ToOperator && profile.guards_template()).then_some(Reason::HandOver)
+    }
+}
+
+/// What the waiver leads to, for a run on this cluster that set the image itself.
+pub(crate) fn consequence_of_waiver(run: &RunRecord, cluster: &Cluster) -> Option<String> {
+    let reason = reason(run, cluster, DriverChange::None).filter(|_| is_waived(run))?;
+    Some(format!(
+        "you waived {CHECK}: when the operator next reconciles the cluster, it {reason}, and \
+         can restart every pod again without a step-down"
+    ))
+}
+
+/// The step in the plan.
+pub(crate) fn plan_step(cluster: &ClusterRef, reason: Reason) -> PlanStep {
+    let text = format!(
+        "hold every pod and unpause the operator until it has rendered the pod template, \
+         because it {reason}"
+    );
+    let writes = format!(
+        "openbaocluster/{} status.upgrade.failure, spec.paused",
+        cluster.name
+    );
+    PlanStep::writing(&text, writes)
+}
+
+/// Whether every StatefulSet has the target image. If baoctl set it, the pods are upgraded first,
+/// because their hold cannot be raised while some of them are new.
+pub(crate) fn has_image(run: &RunRecord, observed: &Observation) -> bool {
+    pools(observed).all(|(_, workload)| run.target.is_image(workload.image.as_deref()))
+}
+
+fn pools(observed: &Observation) -> impl Iterator<Item = (Pool, &Workload)> {
+    let pools = [Pool::ReadReplicas, Pool::Voters].into_iter();
+    let pools = pools.filter_map(|pool| Some((pool, observed.workload(pool)?)));
+    pools.filter(|(_, workload)| workload.replicas > 0)
+}
+
+fn is_partitioned(workload: &Workload) -> bool {
+    matches!(workload.strategy, UpdateStrategy::RollingUpdate { partition, .. }
+        if partition >= workload.replicas)
+}
+
+/// The next step towards unpausing the operator, if it has to render the template.
+pub(crate) fn start(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+    due(world.run, world.observed, world.driver_change)?;
+    let observed = world.observed;
+    if let (Fact::Unknown(why), _) | (_, Fact::Unknown(why)) =
+        (&observed.voters, &observed.read_replicas)
+    {
+        return Some(Decision::unseen("the StatefulSets", why));
+    }
+    if world.history.rendering.attempts >= ATTEMPTS && !world.history.rendering.is_open() {
+        let message = format!(
+            "baoctl unpaused the operator {ATTEMPTS} times, but the pod templates do not have \
+             the image {}",
+            world.run.target.image
+        );
+        let halt = Halt::new(HaltReason::TemplateNotRendered, message);
+        return Some(Decision::Halt(halt));
+    }
+    for (pool, workload) in pools(observed) {
+        // The operator turns `OnDelete` into a rollout (P20).
+        if !is_partitioned(workload) {
+            let hold = Hold::Partition(workload.replicas);
+            return Some(Decision::Act(Action::Hold { pool, hold }));
+        }
+        if !workload.is_observed() {
+            return Some(Decision::wait(Blocker::NotObserved { pool }));
+        }
+    }
+    Some(match &cluster.status.upgrade {
+        None => Decision::Act(Action::Publish {
+            current_partition: world.run.target.replicas,
+            completed_pods: Vec::new(),
+        }),
+        Some(upgrade) if upgrade.failure_reason.is_none() => Decision::Act(Action::HoldUpgrade),
+        // Unpausing would discard the request.
+        Some(_) if cluster.pause_requested.is_some() => awaited(cluster),
+        Some(_) => Decision::Act(Action::Unpause),
+    })
+}
+
+/// The next step while this process has the operator unpaused.
+pub(crate) fn meanwhile(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+    let pause = pause_again(world)?;
+    let mut pools = pools(world.observed).map(|(_, workload)| workload);
+    let is_held = |it: &Workload| it.strategy == UpdateStrategy::OnDelete || is_partitioned(it);
+    if !pools.all(is_held) {
+        return Some(Decision::Act(pause));
+    }
+    let Some(voters) = world.observed.voters.known() else {
+        return Some(awaited(cluster));
+    };
+    let is_current = |(_, workload): (Pool, &Workload)| {
+        let rendered = workload.rendered.as_ref();
+        rendered.is_some_and(|it| it.generation >= cluster.generation)
+    };
+    if !self::pools(world.observed).all(is_current) {
+        return Some(awaited(cluster));
+    }
+    if !world.run.target.is_image(voters.image.as_deref()) {
+        let mut record = Box::new(world.run.clone());
+        record.target.admitted_image.clone_from(&voters.image);
+        return Some(Decision::Act(Action::Record { record }));
+    }
+    Some(Decision::Act(pause))
+}
+
+/// The action that pauses the operator, if this process has it unpaused.
+pub(crate) fn pause_again(world: &World<'_>) -> Option<Action> {
+    let cluster = world.observed.cluster.known()?;
+    let is_unpaused = world.history.rendering.is_open() && cluster.spec.paused != Some(true);
+    is_unpaused.then(|| Action::Begin {
+        record: Box::new(world.run.clone()),
+    })
+}
+
+fn awaited(cluster: &Cluster) -> Decision {
+    Decision::wait(Blocker::AwaitingTemplate {
+        error: cluster.status.workload_error.clone(),
+    })
+}

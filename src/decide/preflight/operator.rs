@@ -1,0 +1,122 @@
+//! Checks of what the operator does before, during and after the run.
+
+use crate::{
+    decide::{
+        migration,
+        operation_lock::paused_before,
+        rendering::{self, CHECK},
+    },
+    model::{
+        cluster::Cluster, finding::Finding, intent::DriverChange, run_kind::RunKind, waiver::Waiver,
+    },
+};
+
+use super::{Preflight, of_cluster};
+
+const VERIFICATION: &str = "image.verification";
+const PINNED: &str = "image.pinned";
+
+pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
+    findings.extend([
+        of_cluster(preflight, migration::CHECK, no_migration),
+        of_cluster(preflight, CHECK, template),
+        of_cluster(preflight, VERIFICATION, verification),
+        of_cluster(preflight, PINNED, pinned),
+    ]);
+}
+
+fn no_migration(_: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    match migration::obstacle(cluster) {
+        Some((message, steps)) => Finding::fail(migration::CHECK, message).steps(steps),
+        None => Finding::pass(migration::CHECK, cluster.operator.group.name()),
+    }
+}
+
+fn is_waived(preflight: &Preflight<'_>) -> bool {
+    let waiver = Waiver::IgnoreCheck(CHECK.to_owned());
+    rendering::is_waived(preflight.run) || preflight.intent.waives(&waiver)
+}
+
+fn needed(preflight: &Preflight<'_>) -> Option<rendering::Reason> {
+    rendering::needed(
+        preflight.run,
+        &preflight.survey.observed,
+        DriverChange::None,
+    )
+}
+
+fn template(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    let Some(reason) = needed(preflight) else {
+        return Finding::pass(CHECK, "the operator starts no rollout after the run");
+    };
+    if is_waived(preflight) {
+        let message = format!(
+            "baoctl sets only the image. After the run, the operator {reason}, and can restart \
+             every pod again without a step-down"
+        );
+        return Finding::fail(CHECK, message);
+    }
+    if paused_before(cluster) == Some(true) {
+        let message = format!(
+            "the operator must render the pod template because it {reason}, but spec.paused \
+             was set outside baoctl"
+        );
+        return Finding::fail(CHECK, message).remedy(format!(
+            "End that pause first. Alternatively, pass --ignore-check {CHECK} to set only the \
+             image; the operator can then restart every pod again when it is unpaused"
+        ));
+    }
+    let message = format!("the operator renders the pod template because it {reason}");
+    Finding::pass(CHECK, message)
+}
+
+/// Passes unless baoctl itself writes a new image to a cluster that verifies images.
+fn without_unverified_write(
+    id: &str,
+    preflight: &Preflight<'_>,
+    cluster: &Cluster,
+) -> Option<Finding> {
+    let run = preflight.run;
+    let mut templates = preflight.survey.observed.workloads();
+    let is_back = run.abandoned.is_some()
+        && (run.kind() == RunKind::BlueGreen || run.from_image.as_ref() == Some(&run.target.image));
+    let why = if !cluster.spec.verifies_images {
+        "the cluster does not verify images"
+    } else if needed(preflight).is_some() && !is_waived(preflight) {
+        "the operator verifies the image and pins its digest"
+    } else if is_back || templates.any(|it| run.target.is_image(it.image.as_deref())) {
+        "the run introduces no new image"
+    } else {
+        return None;
+    };
+    Some(Finding::pass(id, why))
+}
+
+fn verification(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    without_unverified_write(VERIFICATION, preflight, cluster).unwrap_or_else(|| {
+        let image = &preflight.run.target.image;
+        let message = format!(
+            "the cluster requires image verification, but this run writes {image} to a \
+             StatefulSet without the operator, and baoctl does not verify signatures"
+        );
+        Finding::fail(VERIFICATION, message).remedy(format!(
+            "Verify the image with `cosign verify` and the key or identity of \
+             spec.imageVerification. Then pass its digest with --image REPOSITORY@sha256:DIGEST \
+             and --ignore-check {VERIFICATION}"
+        ))
+    })
+}
+
+fn pinned(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    without_unverified_write(PINNED, preflight, cluster).unwrap_or_else(|| {
+        let image = &preflight.run.target.image;
+        if image.contains("@sha256:") {
+            return Finding::pass(PINNED, "the image is pinned by digest");
+        }
+        let message = format!(
+            "{image} has no digest. The operator would pin one after the run, which changes the \
+             pod template again"
+        );
+        Finding::fail(PINNED, message).remedy("Pass --image REPOSITORY@sha256:DIGEST")
+    })
+}

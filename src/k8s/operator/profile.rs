@@ -1,0 +1,277 @@
+//! Discovers which operator manages a cluster. The evidence is what the operator wrote, never a
+//! version string.
+
+use std::rc::Rc;
+
+use futures::future::join_all;
+use k8s_openapi::{api::apps::v1::StatefulSet, apimachinery::pkg::apis::meta::v1::OwnerReference};
+use kube::{Client, ResourceExt as _, core::DynamicObject};
+
+use crate::{
+    k8s::{
+        adapter::Kube,
+        client::{errors::port_error, wire},
+        names::{self, RENDERED_IMAGE, TEMPLATE_HASH},
+    },
+    model::platform::{ApiGroup, Migration, OperatorGeneration, OperatorProfile},
+    ports::{Clock, PortError},
+};
+
+/// The migration tool sets this on the copy in the new group.
+const MIGRATED_FROM: &str = "migration.kubebao.org/source-uid";
+
+/// The cluster's OpenBaoCluster in one served group.
+enum Lookup {
+    Found(Box<DynamicObject>),
+    Missing,
+    Forbidden(String),
+}
+
+impl<C: Clock + 'static> Kube<C> {
+    /// Chooses the cluster's API group and discovers its operator, once. `wanted` is
+    /// `--api-group`.
+    pub(crate) async fn discover_operator(
+        &self,
+        wanted: Option<ApiGroup>,
+    ) -> Result<(), PortError> {
+        if self.profile.get().is_some() {
+            return Ok(());
+        }
+        let lookups = self.lookups().await?;
+        // An API server that has just started forbids everything. The StatefulSets are listed
+        // only after a read succeeded, so that a refusal is not mistaken for a missing permission.
+        let is_found = lookups.iter().any(|(_, it)| matches!(it, Lookup::Found(_)));
+        let sets = if is_found {
+            self.owned_sets().await?
+        } else {
+            Vec::new()
+        };
+        let profile = choose(&lookups, &sets, wanted);
+        match lookups
+            .into_iter()
+            .find(|(group, _)| *group == profile.group)
+        {
+            Some((_, Lookup::Forbidden(why))) => Err(PortError::Forbidden(why)),
+            _ => {
+                self.profile.get_or_init(|| profile);
+                Ok(())
+            }
+        }
+    }
+
+    async fn owned_sets(&self) -> Result<Vec<Rc<StatefulSet>>, PortError> {
+        let selector = names::selector(&self.reference);
+        let mut sets = match self.list::<StatefulSet>("statefulsets", &selector).await {
+            Ok((sets, _)) => sets,
+            // The released Roles for `pause` cannot list them.
+            Err(PortError::Forbidden(_)) => Vec::new(),
+            Err(error) => return Err(error),
+        };
+        sets.retain(|set| owner(set).is_some_and(|owner| owner.name == self.reference.name));
+        Ok(sets)
+    }
+
+    async fn lookups(&self) -> Result<Vec<(ApiGroup, Lookup)>, PortError> {
+        let lookup = async |group| {
+            let path = names::cluster_path(group, &self.reference);
+            let found = match wire::get(&self.own, &self.what(), &path).await {
+                Ok(Some(object)) => Lookup::Found(Box::new(object)),
+                Ok(None) => Lookup::Missing,
+                Err(PortError::Forbidden(why)) => Lookup::Forbidden(why),
+                Err(error) => return Err(error),
+            };
+            Ok((group, found))
+        };
+        let groups = served_groups(&self.own).await?;
+        let lookups = join_all(groups.into_iter().map(lookup)).await;
+        lookups.into_iter().collect()
+    }
+
+    /// The discovered profile. Without discovery, the object is the only evidence.
+    pub(crate) fn profile_of(&self, object: &DynamicObject) -> OperatorProfile {
+        let discovered = self.profile.get().copied();
+        discovered.unwrap_or_else(|| of_object(object))
+    }
+}
+
+/// The groups in which the API server serves OpenBaoClusters, oldest first. A request for an
+/// object cannot tell, because authorization comes first and answers 403 for any group.
+pub(crate) async fn served_groups(client: &Client) -> Result<Vec<ApiGroup>, PortError> {
+    let answers = join_all(ApiGroup::ALL.map(|group| serves(client, group))).await;
+    let mut served = Vec::new();
+    for (group, answer) in ApiGroup::ALL.into_iter().zip(answers) {
+        match answer {
+            Ok(true) | Err(PortError::Forbidden(_)) => served.push(group),
+            Ok(false) => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(served)
+}
+
+async fn serves(client: &Client, group: ApiGroup) -> Result<bool, PortError> {
+    let resource = names::resource(group);
+    match client.list_api_group_resources(&resource.api_version).await {
+        Ok(list) => Ok((list.resources.iter()).any(|kind| kind.name == resource.plural)),
+        Err(kube::Error::Api(status)) if status.code == 404 => Ok(false),
+        Err(error) => Err(port_error(&format!("the {group} API group"), error)),
+    }
+}
+
+/// The OpenBaoCluster that controls a StatefulSet.
+pub(crate) fn owner(set: &StatefulSet) -> Option<&OwnerReference> {
+    let owners = set.owner_references().iter();
+    let owners = owners.filter(|owner| owner.kind == "OpenBaoCluster");
+    owners.max_by_key(|owner| owner.controller == Some(true))
+}
+
+/// The profile that an OpenBaoCluster shows by itself.
+pub(crate) fn of_object(object: &DynamicObject) -> OperatorProfile {
+    let types = object.types.as_ref();
+    let group = types.and_then(|types| ApiGroup::of(&types.api_version));
+    let group = group.unwrap_or_default();
+    OperatorProfile {
+        group,
+        generation: generation(group, Some(object), &[]),
+        migration: None,
+    }
+}
+
+fn generation(
+    group: ApiGroup,
+    object: Option<&DynamicObject>,
+    sets: &[Rc<StatefulSet>],
+) -> OperatorGeneration {
+    use OperatorGeneration::{
+        AcceptsStrategy, GuardsTemplate, ObservesGeneration, RecordsTemplate,
+    };
+    let in_status = |field| object.is_some_and(|it| it.data["status"].get(field).is_some());
+    let on_a_set = |key| sets.iter().any(|set| set.annotations().contains_key(key));
+    let evidence = [
+        (ObservesGeneration, in_status("observedGeneration")),
+        (AcceptsStrategy, in_status("acceptedUpgradeStrategy")),
+        (RecordsTemplate, on_a_set(RENDERED_IMAGE)),
+        (GuardsTemplate, on_a_set(TEMPLATE_HASH)),
+    ];
+    let shown = evidence.into_iter().filter(|(_, is_shown)| *is_shown);
+    shown.fold(group.first_generation(), |newest, (it, _)| newest.max(it))
+}
+
+fn choose(
+    lookups: &[(ApiGroup, Lookup)],
+    sets: &[Rc<StatefulSet>],
+    wanted: Option<ApiGroup>,
+) -> OperatorProfile {
+    let owners = sets.iter().filter_map(|set| owner(set));
+    let owner = owners.filter_map(|it| ApiGroup::of(&it.api_version)).max();
+    let newest = |is: fn(&Lookup) -> bool| {
+        let found = lookups.iter().rev().find(|(_, lookup)| is(lookup));
+        found.map(|(group, _)| *group)
+    };
+    let group = wanted
+        .or(owner)
+        .or_else(|| newest(|it| matches!(it, Lookup::Found(_))))
+        .or_else(|| newest(|it| matches!(it, Lookup::Forbidden(_))))
+        .or_else(|| newest(|_| true))
+        .unwrap_or_default();
+    let object = lookups.iter().find_map(|(of, lookup)| match lookup {
+        Lookup::Found(object) if *of == group => Some(&**object),
+        _ => None,
+    });
+    let is_copy = object.is_some_and(|it| it.annotations().contains_key(MIGRATED_FROM));
+    let is_certain = match owner {
+        Some(owner) if owner != group => false,
+        Some(_) => !is_copy || wanted.is_some(),
+        None => wanted.is_some(),
+    };
+    let mut others = lookups.iter().filter(|(other, _)| *other != group);
+    let migration = others.find_map(|(other, lookup)| match lookup {
+        Lookup::Found(_) => Some(Migration::UnderWay),
+        Lookup::Forbidden(_) if !is_certain => Some(Migration::NotRuledOut(*other)),
+        Lookup::Forbidden(_) | Lookup::Missing => None,
+    });
+    OperatorProfile {
+        group,
+        generation: generation(group, object, sets),
+        migration: object.and(migration),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+    use ApiGroup::{KubeBao, OpenBao};
+
+    fn found(annotations: &Value) -> Lookup {
+        let object = json!({ "metadata": { "name": "prod", "annotations": annotations },
+            "status": { "acceptedUpgradeStrategy": "RollingUpdate" } });
+        Lookup::Found(serde_json::from_value(object).expect("an object"))
+    }
+
+    fn set(group: ApiGroup, annotations: &Value) -> Vec<Rc<StatefulSet>> {
+        let set = json!({ "metadata": { "annotations": annotations, "ownerReferences": [{
+            "apiVersion": group.api_version(), "kind": "OpenBaoCluster", "name": "prod",
+            "uid": "1", "controller": true }] } });
+        vec![Rc::new(serde_json::from_value(set).expect("a StatefulSet"))]
+    }
+
+    #[test]
+    fn the_group_and_the_migration_follow_the_owner_and_both_lookups() {
+        use Lookup::Missing;
+        let forbidden = || Lookup::Forbidden(String::new());
+        let none = json!({});
+        let plain = || found(&none);
+        let copy = || found(&json!({ MIGRATED_FROM: "1" }));
+        let under_way = Some(Migration::UnderWay);
+        let unknown = |group| Some(Migration::NotRuledOut(group));
+        // The old object, the new object, the owner, --api-group, and the result.
+        #[rustfmt::skip]
+        let cases = [
+            (plain(), Missing, Some(OpenBao), None, (OpenBao, None)),
+            (Missing, copy(), Some(KubeBao), None, (KubeBao, None)),
+            (Missing, plain(), None, None, (KubeBao, None)),
+            (plain(), copy(), Some(OpenBao), None, (OpenBao, under_way)),
+            (plain(), copy(), Some(KubeBao), None, (KubeBao, under_way)),
+            (plain(), copy(), None, Some(OpenBao), (OpenBao, under_way)),
+            (plain(), forbidden(), Some(OpenBao), None, (OpenBao, None)),
+            (plain(), forbidden(), None, None, (OpenBao, unknown(KubeBao))),
+            (plain(), forbidden(), None, Some(OpenBao), (OpenBao, None)),
+            (plain(), forbidden(), Some(KubeBao), Some(OpenBao), (OpenBao, unknown(KubeBao))),
+            (forbidden(), copy(), Some(KubeBao), None, (KubeBao, unknown(OpenBao))),
+            (forbidden(), plain(), Some(KubeBao), None, (KubeBao, None)),
+            (forbidden(), Missing, None, None, (OpenBao, None)),
+        ];
+        for (at, (old, new, owner, wanted, expected)) in cases.into_iter().enumerate() {
+            let sets = owner.map(|group| set(group, &none)).unwrap_or_default();
+            let profile = choose(&[(OpenBao, old), (KubeBao, new)], &sets, wanted);
+            assert_eq!((profile.group, profile.migration), expected, "case {at}");
+        }
+    }
+
+    #[test]
+    fn the_generation_is_the_newest_for_which_there_is_evidence() {
+        let generation = |group, annotations: Value| {
+            let lookups = [(group, found(&json!({})))];
+            choose(&lookups, &set(group, &annotations), None).generation
+        };
+        let expected = [
+            (OpenBao, json!({}), OperatorGeneration::AcceptsStrategy),
+            (
+                OpenBao,
+                json!({ RENDERED_IMAGE: "a" }),
+                OperatorGeneration::RecordsTemplate,
+            ),
+            (
+                OpenBao,
+                json!({ TEMPLATE_HASH: "a" }),
+                OperatorGeneration::GuardsTemplate,
+            ),
+            (KubeBao, json!({}), OperatorGeneration::GuardsTemplate),
+        ];
+        for (group, annotations, expected) in expected {
+            assert_eq!(generation(group, annotations), expected);
+        }
+    }
+}

@@ -1,0 +1,111 @@
+//! The ServiceAccount that logs in to OpenBao. The operator creates it only for its own upgrades.
+
+use k8s_openapi::api::core::v1::ServiceAccount;
+use kube::ResourceExt as _;
+use serde_json::{Value, json};
+
+use crate::{
+    k8s::{
+        adapter::Kube,
+        client::wire,
+        names::{self, MAINTENANCE, MAINTENANCE_OURS, OWNER_UID, core_path},
+    },
+    ports::{Clock, PortError, WriteMode},
+};
+
+impl<C: Clock + 'static> Kube<C> {
+    pub(crate) async fn ensure_upgrade_account(&self) -> Result<(), PortError> {
+        let namespace = &self.reference.namespace;
+        let name = names::upgrade_account(&self.reference);
+        let what = format!("serviceaccount {name}");
+        let path = core_path(namespace, "serviceaccounts", &name);
+        match wire::get::<ServiceAccount>(&self.own, &what, &path).await {
+            Ok(None) if !self.may_create_account.get() => return Err(PortError::NotFound(what)),
+            Ok(None) => {}
+            // Who may not look may still be given a token.
+            Ok(Some(_)) | Err(PortError::Forbidden(_)) => return Ok(()),
+            Err(error) => return Err(error),
+        }
+        let mut body = self.upgrade_account(&name);
+        let marks = self.operator_profile().marks_owned_objects();
+        if let Some(cluster) = self.last_read().filter(|_| marks) {
+            body["metadata"]["annotations"][OWNER_UID] = json!(cluster.uid);
+        }
+        let all = format!("/api/v1/namespaces/{namespace}/serviceaccounts");
+        let mut made = wire::create::<Value>(&self.own, &what, &all, &body, WriteMode::Real).await;
+        // The lock has covered them since 0.4.
+        if matches!(made, Err(PortError::Denied { .. })) {
+            self.mark_owner(&mut body);
+            if self.maintenance_override {
+                body["metadata"]["annotations"] = json!({ MAINTENANCE: "true" });
+            }
+            // The lock stays open on an account that the run deletes again.
+            if self.maintenance_override && marks {
+                body["metadata"]["annotations"][MAINTENANCE_OURS] = json!("true");
+            }
+            made = wire::create(&self.locked, &what, &all, &body, WriteMode::Real).await;
+            if self.maintenance_override && !marks && made.is_ok() {
+                let open = json!({ "metadata": { "annotations": { MAINTENANCE: null } } });
+                let (merge, real) = (wire::Patch::Merge, WriteMode::Real);
+                made = wire::patch(&self.locked, &what, &path, merge, &open, real).await;
+            }
+        }
+        match made {
+            // The operator was quicker.
+            Ok(_) | Err(PortError::Conflict { .. }) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// The account as the operator makes it: without its owner, or the label of its role, a
+    /// later one takes it for somebody else's, and stops (`docs/facts/operator.md` P13).
+    fn upgrade_account(&self, name: &str) -> Value {
+        let mut labels = names::labels(&self.reference);
+        labels["openbao.org/service-account-role"] = json!("upgrade");
+        let owners = self.last_read().into_iter().map(|cluster| {
+            let mut owner = names::owner(&cluster);
+            // To block its deletion takes a right on the resource's finalizers.
+            owner["blockOwnerDeletion"] = json!(false);
+            owner
+        });
+        json!({
+            "apiVersion": "v1",
+            "kind": "ServiceAccount",
+            "metadata": {
+                "name": name,
+                "namespace": self.reference.namespace,
+                "labels": labels,
+                "ownerReferences": owners.collect::<Vec<_>>(),
+            },
+        })
+    }
+
+    /// Deletes an account that baoctl created without the operator's ownership annotation,
+    /// because it would block a migration between API groups (P44).
+    pub(crate) async fn remove_unmarked_account(&self) {
+        if !self.maintenance_override || !self.operator_profile().marks_owned_objects() {
+            return;
+        }
+        let name = names::upgrade_account(&self.reference);
+        let what = format!("serviceaccount {name}");
+        let path = core_path(&self.reference.namespace, "serviceaccounts", &name);
+        let removal = async {
+            let found = wire::get::<ServiceAccount>(&self.own, &what, &path).await?;
+            let is_unmarked = |account: &ServiceAccount| {
+                let has = |key| account.annotations().contains_key(key);
+                has(MAINTENANCE_OURS) && !has(OWNER_UID)
+            };
+            let Some(uid) = found.filter(is_unmarked).and_then(|it| it.uid()) else {
+                return Ok(());
+            };
+            self.may_create_account.set(false);
+            wire::delete(&self.locked, &what, &path, &uid, WriteMode::Real).await
+        };
+        if let Err(error) = removal.await {
+            tracing::warn!(
+                "cannot delete {what}, which baoctl created: {error}. Delete it before you \
+                 migrate to operator 0.7"
+            );
+        }
+    }
+}

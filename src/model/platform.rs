@@ -1,0 +1,210 @@
+//! What manages a cluster: the operator or the Helm chart.
+//!
+//! Everything that differs between operator releases is a method of [`OperatorProfile`]. To
+//! support another release, add an [`OperatorGeneration`] or an [`ApiGroup`], its evidence in
+//! `k8s::operator::profile`, and its fixtures.
+
+use std::{fmt, str::FromStr};
+
+use serde::{Deserialize, Serialize};
+
+use super::version::Version;
+
+/// What manages a cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Platform {
+    /// The openbao-operator, through an OpenBaoCluster.
+    Operator(OperatorProfile),
+    /// The Helm chart, which installs only a StatefulSet.
+    Chart,
+}
+
+impl Platform {
+    /// The qualified kind of the object that represents the cluster, as kubectl prints it.
+    pub(crate) fn resource(self) -> String {
+        match self {
+            Self::Operator(profile) => profile.group.resource(),
+            Self::Chart => "statefulset.apps".to_owned(),
+        }
+    }
+}
+
+/// An API group in which an operator serves OpenBaoClusters. Labels and annotations keep the
+/// prefix `openbao.org/` in every group.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize)]
+pub enum ApiGroup {
+    /// Operators up to 0.6.
+    #[default]
+    #[serde(rename = "openbao.org")]
+    OpenBao,
+    /// Operators from 0.7.
+    #[serde(rename = "kubebao.org")]
+    KubeBao,
+}
+
+impl ApiGroup {
+    /// All groups, oldest first.
+    pub(crate) const ALL: [Self; 2] = [Self::OpenBao, Self::KubeBao];
+
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::OpenBao => "openbao.org",
+            Self::KubeBao => "kubebao.org",
+        }
+    }
+
+    pub(crate) fn api_version(self) -> String {
+        format!("{self}/v1alpha1")
+    }
+
+    /// The group of an object's `apiVersion`.
+    pub(crate) fn of(api_version: &str) -> Option<Self> {
+        api_version.split_once('/')?.0.parse().ok()
+    }
+
+    /// The qualified kind. The bare kind is ambiguous if both groups are served.
+    pub(crate) fn resource(self) -> String {
+        format!("openbaocluster.{self}")
+    }
+
+    /// The repository of the executor image, unless the operator's Deployment names another.
+    pub(crate) const fn executor_repository(self) -> &'static str {
+        match self {
+            Self::OpenBao => "ghcr.io/dc-tec/openbao-upgrade",
+            Self::KubeBao => "ghcr.io/kubebao/openbao-upgrade",
+        }
+    }
+
+    /// The oldest generation that serves this group.
+    pub(crate) const fn first_generation(self) -> OperatorGeneration {
+        match self {
+            Self::OpenBao => OperatorGeneration::Initial,
+            Self::KubeBao => OperatorGeneration::GuardsTemplate,
+        }
+    }
+}
+
+impl fmt::Display for ApiGroup {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+impl FromStr for ApiGroup {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let found = Self::ALL.into_iter().find(|group| group.name() == text);
+        found.ok_or_else(|| format!("use {}", Self::ALL.map(Self::name).join(" or ")))
+    }
+}
+
+/// A range of operator releases, named after the evidence that it leaves on a cluster. Each
+/// generation has the features of the earlier ones.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum OperatorGeneration {
+    /// None of the evidence below.
+    #[default]
+    Initial,
+    /// Writes `status.observedGeneration`.
+    ObservesGeneration,
+    /// Writes `status.acceptedUpgradeStrategy`, from 0.4.
+    AcceptsStrategy,
+    /// Records the rendered image on each StatefulSet, from 0.6.
+    RecordsTemplate,
+    /// Records a hash of the voters' template, from 0.6.3.
+    GuardsTemplate,
+}
+
+/// Why a cluster must not be changed while it moves between API groups.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Migration {
+    /// The OpenBaoCluster exists in both groups.
+    UnderWay,
+    /// It may also exist in this group, which the user cannot read.
+    NotRuledOut(ApiGroup),
+}
+
+/// The operator that manages a cluster, discovered from the cluster's objects.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct OperatorProfile {
+    /// The API group of the cluster's OpenBaoCluster.
+    pub group: ApiGroup,
+    /// Which behaviour to expect.
+    pub generation: OperatorGeneration,
+    /// Set while the cluster must not be changed.
+    pub migration: Option<Migration>,
+}
+
+/// The P numbers refer to `docs/facts/operator.md`.
+impl OperatorProfile {
+    /// The field manager of everything that the operator creates.
+    pub(crate) const MANAGER: &'static str = "openbao-operator";
+    /// The field manager of the upgrade progress.
+    pub(crate) const ADMIN_OPS_MANAGER: &'static str = "openbao-adminops-controller";
+    /// The field manager of the operation lock, if it has its own.
+    pub(crate) const LOCK_MANAGER: &'static str = "openbao-operationlock-controller";
+    /// The field manager of the phase, the current version and the conditions.
+    pub(crate) const STATUS_MANAGER: &'static str = "openbao-status-controller";
+
+    fn is_since(self, generation: OperatorGeneration) -> bool {
+        self.generation >= generation
+    }
+
+    /// The operation lock has its own field manager (P16).
+    pub(crate) fn has_lock_manager(self) -> bool {
+        self.is_since(OperatorGeneration::ObservesGeneration)
+    }
+
+    /// It finishes its own rolling upgrades (P28), and waits for a retry after a failure (P27).
+    pub(crate) fn finishes_rolling_upgrades(self) -> bool {
+        self.is_since(OperatorGeneration::AcceptsStrategy)
+    }
+
+    /// `status.upgrade` has no `lastErrorReason` (P43).
+    pub(crate) fn has_only_failure_field(self) -> bool {
+        self.is_since(OperatorGeneration::RecordsTemplate)
+    }
+
+    /// It renders the template of a failed upgrade without replacing pods, and records what it
+    /// rendered (P45).
+    pub(crate) fn renders_held_templates(self) -> bool {
+        self.is_since(OperatorGeneration::RecordsTemplate)
+    }
+
+    /// It does not continue an upgrade whose template it did not render (P45).
+    pub(crate) fn guards_template(self) -> bool {
+        self.is_since(OperatorGeneration::GuardsTemplate)
+    }
+
+    /// It renders another TLS listener for one of these versions than for the other (P46).
+    pub(crate) fn changes_listener(self, one: &Version, other: &Version) -> bool {
+        let reloads = |version: &Version| version.line() >= (2, 7);
+        self.is_since(OperatorGeneration::RecordsTemplate) && reloads(one) != reloads(other)
+    }
+
+    /// It refuses to run this upgrade itself (P47).
+    pub(crate) fn refuses_upgrade(self, from: &Version, to: &Version) -> bool {
+        self.is_since(OperatorGeneration::RecordsTemplate)
+            && from.line() < (2, 6)
+            && to.line() >= (2, 6)
+    }
+
+    /// Every update of the OpenBaoCluster needs permissions on what its spec names (P48).
+    pub(crate) fn authorizes_references(self) -> bool {
+        self.is_since(OperatorGeneration::RecordsTemplate)
+    }
+
+    /// It marks its objects with an annotation that nobody else may set (P49).
+    pub(crate) fn marks_owned_objects(self) -> bool {
+        self.is_since(OperatorGeneration::RecordsTemplate)
+    }
+
+    /// Green's configuration has a longer election timeout (P34).
+    pub(crate) fn delays_green_elections(self) -> bool {
+        !self.is_since(OperatorGeneration::RecordsTemplate)
+    }
+}
