@@ -181,6 +181,10 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
 }
 
 impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
+    async fn connect(&self, pod: &Pod) {
+        self.caller.transport.prepare(pod).await;
+    }
+
     async fn probe(&self, pod: &Pod) -> NodeView {
         let mut health = match self.health(pod).await {
             // Nobody there: asking again would cost another dial.

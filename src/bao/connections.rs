@@ -114,6 +114,15 @@ impl Connections {
         })
     }
 
+    /// Whether this incarnation has no connection, none on its way, and no failed attempt.
+    pub(super) fn is_unconnected(&self, pod: &PodRef) -> bool {
+        self.with(pod, |slot| {
+            slot.idle.as_ref().is_none_or(Connection::is_closed)
+                && slot.dialling.is_none()
+                && slot.failed.is_none()
+        })
+    }
+
     /// Takes the connection that is on its way to this incarnation, if one is.
     pub(super) fn take_dialling(&self, pod: &PodRef) -> Option<Dialling> {
         self.with(pod, |slot| slot.dialling.take())
@@ -150,9 +159,12 @@ impl Connections {
     }
 }
 
-/// How long a connection may take: five or six round trips through the API
-/// server (TCP, TLS, port-forward, the pod's TLS) and whatever holds them up.
-pub(super) const LONGEST: Duration = Duration::from_secs(10);
+/// How long a connection may take. This is twice what a single observation allows, because during
+/// a run a connection makes progress only while a pass waits for it.
+pub(super) const LONGEST: Duration = Duration::from_secs(20);
+
+/// A connection that takes longer than this to open is reported as slow.
+pub(super) const SLOW: Duration = Duration::from_secs(2);
 
 /// How long a later caller waits for a connection that an earlier one did not
 /// see done. Every pass of the engine asks every pod, and a node that hangs
@@ -176,6 +188,14 @@ impl Dialling {
             began,
             connected: connect.boxed_local(),
         }
+    }
+
+    /// Waits for the result and keeps it for the next caller. Returns whether it is a connection.
+    pub(super) async fn finish(&mut self) -> bool {
+        let result = (&mut self.connected).await;
+        let is_open = result.is_ok();
+        self.connected = std::future::ready(result).boxed_local();
+        is_open
     }
 
     /// How long it has been on its way.

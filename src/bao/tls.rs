@@ -142,7 +142,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
                 self.connected(attempt, Err(PortError::NoAnswer(why)))
             }
             None => Err(PortError::NoAnswer(format!(
-                "still connecting after {:.1} s",
+                "the connection is slow, or the server hangs: still connecting after {:.1} s",
                 age.as_secs_f32()
             ))),
         }
@@ -206,6 +206,28 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
 }
 
 impl<D: Dial + 'static, C: Clock> Transport for TlsTransport<D, C> {
+    async fn prepare(&self, pod: &Pod) {
+        let turn = self.connections.turn(&pod.pod);
+        let _asking = turn.lock().await;
+        if !self.connections.is_unconnected(&pod.pod) {
+            return;
+        }
+        let mut attempt = Attempt {
+            connections: &self.connections,
+            pod: &pod.pod,
+            dialling: self.begin(pod, self.clock.monotonic()).ok(),
+        };
+        if let Some(dialling) = &mut attempt.dialling
+            && dialling.finish().await
+        {
+            let took = dialling.age(self.clock.monotonic());
+            if took > connections::SLOW {
+                let (name, seconds) = (&pod.pod.name, took.as_secs_f32());
+                tracing::warn!("the connection to {name} is slow: it took {seconds:.1} s to open");
+            }
+        }
+    }
+
     async fn send(&self, pod: &Pod, request: Request<Bytes>) -> Result<Response<Bytes>, PortError> {
         let turn = self.connections.turn(&pod.pod);
         let _asking = turn.lock().await;

@@ -25,6 +25,9 @@ pub type Chunks = LocalBoxStream<'static, Result<Bytes, PortError>>;
     reason = "only called on one thread, by generic code"
 )]
 pub trait Transport {
+    /// Opens a connection ahead of the next request, which reports a failure.
+    async fn prepare(&self, _pod: &Pod) {}
+
     /// Sends a request and reads the whole answer, up to a few MiB.
     async fn send(&self, pod: &Pod, request: Request<Bytes>) -> Result<Response<Bytes>, PortError>;
 

@@ -1,11 +1,11 @@
 //! The API server as messages name it, and what to do where it cannot be used.
 
-use std::fmt;
+use std::{fmt, time::Duration};
 
 use crate::{
     cli::target::TargetArgs,
     error::Error,
-    k8s::{self, ConnectError, Connection, RequestDeadline},
+    k8s::{self, ConnectError, Connection, LoginError, RequestDeadline},
     model::{command::Command, exit_code::ExitCode, nearest::nearest},
     ports::PortError,
 };
@@ -76,6 +76,26 @@ pub(super) async fn connection(target: &TargetArgs) -> Result<Connection, Error>
     };
     let opened = Connection::open(&target, deadline).await;
     opened.map_err(unconfigured)
+}
+
+/// Opens the connection and logs in. `timeout` is the command's `--timeout`.
+pub(super) async fn logged_in(
+    target: &TargetArgs,
+    timeout: Option<Duration>,
+) -> Result<Connection, Error> {
+    let connection = connection(target).await?;
+    let limit = timeout.unwrap_or(Duration::MAX);
+    let (code, error) = match tokio::time::timeout(limit, connection.log_in()).await {
+        Ok(Ok(())) => return Ok(connection),
+        Ok(Err(error)) => (ExitCode::Unreachable, error),
+        Err(_) => (ExitCode::TimedOut, LoginError::still_running(limit)),
+    };
+    Err(Error::new(code, error.to_string())
+        .hint("Nothing was changed")
+        .run(
+            "To check your login",
+            Command::new(Command::KUBECTL, "auth whoami"),
+        ))
 }
 
 /// Nothing could be asked of Kubernetes: what was typed or configured leads nowhere.

@@ -12,7 +12,7 @@ use crate::{
 };
 
 use super::{
-    api_server::{ApiServer, connection, unconfigured},
+    api_server::{ApiServer, logged_in, unconfigured},
     clock::SystemClock,
     first_reads::FirstReads,
     shown,
@@ -20,7 +20,7 @@ use super::{
 
 /// Runs it.
 pub(super) async fn run(target: &TargetArgs, screen: Screen) -> Result<ExitCode, Error> {
-    let connection = connection(target).await?;
+    let connection = logged_in(target, None).await?;
     let client = connection.client().map_err(unconfigured)?;
     let clock = SystemClock::start();
     let first_reads = FirstReads::once(target.request_timeout);

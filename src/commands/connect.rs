@@ -22,7 +22,7 @@ use crate::{
 };
 
 use super::{
-    api_server::{ApiServer, connection, unconfigured},
+    api_server::{ApiServer, logged_in, unconfigured},
     clock::SystemClock,
     first_reads::FirstReads,
     only_cluster::only_cluster,
@@ -58,7 +58,7 @@ impl Side<SystemClock> {
         lock: Option<&LockArgs>,
         first_reads: FirstReads,
     ) -> Result<Self, Error> {
-        let connection = connection(target).await?;
+        let connection = logged_in(target, first_reads.login_timeout).await?;
         let client = connection.client().map_err(unconfigured)?;
         let clock = SystemClock::start();
         let server = ApiServer::of(&connection);

@@ -19,6 +19,8 @@ pub(super) struct FirstReads {
     read: Duration,
     /// How long it is tried again.
     patience: Duration,
+    /// How long the login before the reads may take.
+    pub(super) login_timeout: Option<Duration>,
 }
 
 impl FirstReads {
@@ -28,6 +30,7 @@ impl FirstReads {
         Self {
             read: of_requests(request_timeout),
             patience: Duration::ZERO,
+            login_timeout: None,
         }
     }
 
@@ -37,7 +40,14 @@ impl FirstReads {
         Self {
             read: of_requests(request_timeout),
             patience: PATIENCE,
+            login_timeout: None,
         }
+    }
+
+    /// Applies the command's `--timeout` to the login.
+    pub(super) const fn with_login_timeout(mut self, timeout: Option<Duration>) -> Self {
+        self.login_timeout = timeout;
+        self
     }
 
     /// Reads, and says so once if that takes more than one try.

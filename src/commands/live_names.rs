@@ -48,7 +48,7 @@ pub(super) fn contexts() -> Vec<String> {
 }
 
 /// Asks the API server that the line so far means, on a thread that is left behind where
-/// it takes too long: a plugin that logs in does so before anything can be timed.
+/// it takes too long: reading a kubeconfig or resolving a name can block.
 fn asked<A>(ask: A) -> Vec<String>
 where
     A: AsyncFn(k8s::Client, String) -> Result<Vec<String>, PortError> + Send + 'static,

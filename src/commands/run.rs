@@ -39,6 +39,7 @@ pub(super) async fn run(request: Request<'_>) -> Result<ExitCode, Error> {
     } else {
         FirstReads::patient(timeout)
     };
+    let first_reads = first_reads.with_login_timeout(request.change.run.timeout);
     let lock = Some(&request.change.lock);
     let side = Side::open(request.target, request.cluster, lock, first_reads).await?;
     if let Some(code) = end_lone_pause(&side, &request).await? {

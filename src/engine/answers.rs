@@ -45,14 +45,25 @@ pub(super) async fn answers<B: BaoNodes>(
     all
 }
 
+/// Opens the connections to all running servers.
+pub(super) async fn connect<B: BaoNodes>(nodes: &B, pods: &[&Pod]) {
+    let running = pods.iter().filter(|pod| why_not_asked(pod).is_none());
+    join_all(running.map(|pod| nodes.connect(pod))).await;
+}
+
 /// Asks a pod's node, if there is a process to ask. Dialling a pod whose
 /// container does not run would only cost the API server requests.
 async fn answer<B: BaoNodes>(nodes: &B, pod: &Pod) -> NodeView {
-    if pod.terminating {
-        return NodeView::unknown("its pod is terminating");
+    match why_not_asked(pod) {
+        Some(why) => NodeView::unknown(why),
+        None => nodes.probe(pod).await,
     }
-    if !matches!(pod.container, ContainerState::Running { .. }) {
-        return NodeView::unknown("its container is not running");
+}
+
+fn why_not_asked(pod: &Pod) -> Option<&'static str> {
+    match pod.container {
+        _ if pod.terminating => Some("its pod is terminating"),
+        ContainerState::Running { .. } => None,
+        _ => Some("its container is not running"),
     }
-    nodes.probe(pod).await
 }

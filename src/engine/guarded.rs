@@ -19,7 +19,7 @@ use crate::{
 };
 
 use super::{
-    Kube, execute::Act, lease::Ownership, lease_state::Fence, reconcile::Engine,
+    Kube, execute::Act, fence::UNRENEWED, lease::Ownership, lease_state::Fence, reconcile::Engine,
     run_state::RunState, stop::unless,
 };
 
@@ -63,12 +63,14 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         run_state.wrote = true;
         match ownership.fenced(clock) {
             None => {}
-            Some(Fence::Stale { why, .. }) => {
+            Some(Fence::Stale { why, failing }) => {
                 let blocker = Blocker::Unseen {
                     what: "the holder of the Lease".to_owned(),
                     why,
                 };
-                self.tell_wait(run_state, &[blocker], None).await;
+                let left = Some(UNRENEWED.saturating_sub(failing));
+                self.tell_timed_wait(run_state, &[blocker], failing, left)
+                    .await;
                 self.pause(Duration::from_millis(500)).await;
                 return Ok(());
             }

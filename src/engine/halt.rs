@@ -19,8 +19,15 @@ use crate::{
 };
 
 use super::{
-    Kube, fence::Claim, halt_report, lease::Ownership, outcome::End, reconcile::Engine,
+    Kube,
+    fence::Claim,
+    halt_report::{self, HaltedOn},
+    lease::Ownership,
+    lease_state::Fence,
+    outcome::End,
+    reconcile::Engine,
     run_state::RunState,
+    stop::{Stop, unless},
 };
 
 /// How long the operator's status controller takes to answer a write.
@@ -32,6 +39,12 @@ const LOOKS: u32 = 5;
 
 /// Looks in all, and writes.
 const TRIES: u32 = 12;
+
+/// How long a halt waits for an API server that fails only now. A restart took 17 s.
+const API_PATIENCE: Duration = Duration::from_secs(30);
+
+/// How long a halt may still take after a request to stop, or if the API server had failed before.
+const GRACE: Duration = Duration::from_secs(10);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Completes a halt and ends the run with it. A run that finds meanwhile
@@ -55,13 +68,20 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         observed: &Observation,
     ) -> End {
         let halt = self.disowned(ownership).unwrap_or(halt);
-        let mut held = self.leave(run_state, ownership).await;
+        let is_unrenewed = matches!(ownership.fenced(self.ports.clock),
+            Some(Fence::Stale { failing, .. }) if failing >= API_PATIENCE);
+        let is_unreachable = is_unrenewed || observed.cluster.known().is_none();
+        let cutoff = cutoff(self.ports.clock, self.stop.clone(), is_unreachable).shared();
+        let leave = Box::pin(self.leave(run_state, ownership));
+        let mut held = unless(leave, cutoff.clone()).await.flatten();
         if let Some(held) = &mut held {
             // Who could lead is asked before a step-down alone.
             held.candidates.clone_from(&observed.candidates);
         }
         let observed = held.as_ref().unwrap_or(observed);
-        let (halt, halted_on) = halt_report::evidence(self.ports, halt, observed).await;
+        let evidence = Box::pin(halt_report::evidence(self.ports, halt.clone(), observed));
+        let evidence = unless(evidence, cutoff.clone()).await;
+        let (halt, halted_on) = evidence.unwrap_or_else(|| (halt, HaltedOn::new(observed)));
         run_state.halted_on = Some(halted_on);
         let last_word = async {
             // Without a resource there is no status to write it to.
@@ -77,9 +97,15 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             }
             Ok(())
         };
-        match last_word.await {
-            Ok(()) => End::Halted(halt),
-            Err(another) => {
+        let written = unless(Box::pin(last_word), cutoff.clone()).await;
+        run_state.ends_quickly = is_unreachable || cutoff.peek().is_some();
+        match written {
+            None => {
+                tracing::warn!("could not record the halt in the cluster in time");
+                End::Halted(halt)
+            }
+            Some(Ok(())) => End::Halted(halt),
+            Some(Err(another)) => {
                 let (another, _) = halt_report::evidence(self.ports, another, observed).await;
                 End::Halted(another)
             }
@@ -105,17 +131,25 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             at: clock.wall(),
         };
         let mut stayed = 0;
+        let mut last_response = clock.monotonic();
         for _ in 0..TRIES {
             let cluster = match self.claim(ownership).await {
                 Claim::Ours(cluster) => cluster,
                 Claim::Another(halt) => return Err(halt),
                 Claim::Nobodys => return Ok(()),
+                Claim::Unseen(error)
+                    if clock.monotonic().saturating_sub(last_response) >= API_PATIENCE =>
+                {
+                    tracing::warn!(%error, "could not record the halt in the cluster");
+                    return Ok(());
+                }
                 Claim::Unseen(error) => {
                     tracing::debug!(%error, "could not record the halt yet");
                     clock.sleep(SETTLE).await;
                     continue;
                 }
             };
+            last_response = clock.monotonic();
             let said = cluster
                 .status
                 .condition("Degraded")
@@ -187,6 +221,16 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             }
         }
         Ok(())
+    }
+}
+
+/// Resolves when a halting run must stop waiting for the cluster and report.
+async fn cutoff(clock: &impl Clock, stop: Stop, is_unreachable: bool) {
+    if is_unreachable {
+        unless(clock.sleep(GRACE), stop.asked()).await;
+    } else {
+        stop.asked().await;
+        clock.sleep(GRACE).await;
     }
 }
 

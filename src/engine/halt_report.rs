@@ -38,6 +38,16 @@ pub(super) struct HaltedOn {
     image_in_question: bool,
 }
 
+impl HaltedOn {
+    /// For a halt whose evidence could not be collected.
+    pub(super) fn new(observed: &Observation) -> Self {
+        Self {
+            observed: observed.clone(),
+            image_in_question: true,
+        }
+    }
+}
+
 /// Completes a halt with the pod's own evidence.
 pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,

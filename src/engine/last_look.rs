@@ -10,7 +10,7 @@ use crate::{
 
 use super::{
     Kube,
-    observe::{blind, observe},
+    observe::{Known, blind, observe_explained},
     outcome::End,
     reconcile::Engine,
     run_state::RunState,
@@ -66,13 +66,17 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// return.
     async fn last_observation(&mut self, end: &End, run_state: &mut RunState) -> Observation {
         let clock = self.ports.clock;
-        let timeout = end.last_timeout();
+        let timeout = end.last_timeout(run_state.ends_quickly);
         if run_state.halted_on.is_some() {
             let one_way = is_one_way(&self.run.from, &self.run.target.version);
             let last = Box::pin(self.look(run_state, Freshness::Watched, one_way));
             within_or(clock, timeout, last, |why| blind(clock, why)).await
         } else {
-            let last = Box::pin(observe(self.ports, Freshness::Watched));
+            let last = Box::pin(observe_explained(
+                self.ports,
+                Freshness::Watched,
+                Known::default(),
+            ));
             within_or(clock, timeout, last, |why| blind(clock, why)).await
         }
     }

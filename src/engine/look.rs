@@ -57,6 +57,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                     cuts_over || skips_hung_leader
                 })
                 .map(|step_down| &step_down.node.name),
+            waits_for_connections: false,
         };
         let mut observed = Box::pin(observe_but(self.ports, freshness, known)).await;
         let now = clock.monotonic();

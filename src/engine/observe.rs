@@ -18,7 +18,11 @@ use crate::{
     ports::{BaoNodes, Checkpoints, Clock, Freshness, PortError, Workloads},
 };
 
-use super::{Kube, Ports, answers::answers, colours, late_pods};
+use super::{
+    Kube, Ports,
+    answers::{answers, connect},
+    colours, late_pods,
+};
 
 /// How old the pods of a look may be. Only a silent node makes the others' answers wait so
 /// long, and meanwhile their pods can be drained.
@@ -29,7 +33,20 @@ pub async fn observe<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     freshness: Freshness,
 ) -> Observation {
-    let mut observed = observe_but(ports, freshness, Known::default()).await;
+    let known = Known {
+        waits_for_connections: true,
+        ..Known::default()
+    };
+    observe_explained(ports, freshness, known).await
+}
+
+/// Observes everything but what is known, with the warnings about unhealthy pods.
+pub(super) async fn observe_explained<K: Kube, B: BaoNodes, C: Clock>(
+    ports: Ports<'_, K, B, C>,
+    freshness: Freshness,
+    known: Known<'_>,
+) -> Observation {
+    let mut observed = observe_but(ports, freshness, known).await;
     late_pods::explain(&ports.kube, &mut observed).await;
     observed
 }
@@ -41,6 +58,9 @@ pub(super) struct Known<'a> {
     pub parts: Option<Fact<Option<ColourParts>>>,
     /// The node that ends being active: its answer is not waited for.
     pub steps_down: Option<&'a PodName>,
+    /// Connections get time of their own to open. A run does not need this: it finds a slow
+    /// connection open in a later pass, and must not wait for a server that hangs.
+    pub waits_for_connections: bool,
 }
 
 /// Observes everything but what is known.
@@ -75,6 +95,9 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
         .chain(other_colour.known().and_then(Option::as_ref))
         .flat_map(|workload| &workload.pods)
         .collect();
+    if known.waits_for_connections {
+        Box::pin(connect(&nodes, &pods)).await;
+    }
     let answers = answers(&nodes, &pods, known.steps_down).await;
     let names: Vec<PodName> = pods.iter().map(|pod| pod.pod.name.clone()).collect();
     let coloured = cluster.colours().is_some();

@@ -53,9 +53,15 @@ pub enum End {
 impl End {
     /// How long each of the last things of a run may take: whoever wants to
     /// leave at once does not wait for them.
-    pub(super) const fn last_timeout(&self) -> Duration {
+    pub(super) const fn last_timeout(&self, quickly: bool) -> Duration {
         let at_once = matches!(self, Self::Stopped { safe: false, .. });
-        Duration::from_secs(if at_once { 2 } else { 60 })
+        Duration::from_secs(if at_once {
+            2
+        } else if quickly {
+            5
+        } else {
+            60
+        })
     }
 }
 

@@ -80,12 +80,6 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         left: Option<Duration>,
     ) {
         let now = self.ports.clock.monotonic();
-        let same = run_state.told.len() == blockers.len()
-            && run_state
-                .told
-                .iter()
-                .zip(blockers)
-                .all(|(told, now)| told.same_wait(now));
         // Each try of an eviction begins a new wait, and all of them have one limit.
         let is_refused = matches!(blockers, [Blocker::EvictionRefused { .. }]);
         let (waited, left) = match run_state.action_limits.refused_release(now) {
@@ -96,6 +90,25 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 (waits.max().unwrap_or_default(), left)
             }
         };
+        self.tell_timed_wait(run_state, blockers, waited, left)
+            .await;
+    }
+
+    /// Reports a wait that has lasted for `waited`.
+    pub(super) async fn tell_timed_wait(
+        &self,
+        run_state: &mut RunState,
+        blockers: &[Blocker],
+        waited: Duration,
+        left: Option<Duration>,
+    ) {
+        let now = self.ports.clock.monotonic();
+        let same = run_state.told.len() == blockers.len()
+            && run_state
+                .told
+                .iter()
+                .zip(blockers)
+                .all(|(told, now)| told.same_wait(now));
         let (waiting_s, left_s) = (waited.as_secs(), left.map(|left| left.as_secs()));
         if !same {
             run_state.troubles.clear();

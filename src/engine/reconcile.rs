@@ -118,7 +118,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 run_state.cancel_verification();
                 asked = stop.requested();
                 let release = ownership.release(&kube, clock);
-                let release = within_or(clock, end.last_timeout(), release, |_| ());
+                let timeout = end.last_timeout(run_state.ends_quickly);
+                let release = within_or(clock, timeout, release, |_| ());
                 unless(release, stop.other_than(asked)).await;
                 end
             }

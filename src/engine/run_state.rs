@@ -59,6 +59,8 @@ pub(super) struct RunState {
     pub(super) last_wait: Option<(Vec<Blocker>, Duration)>,
     /// What the halt is about, once there is one.
     pub(super) halted_on: Option<HaltedOn>,
+    /// The halt ran out of time, so the steps after it get little.
+    pub(super) ends_quickly: bool,
     /// The `--verify` command, if one was given.
     pub(super) verifier: Option<Verifier>,
 }

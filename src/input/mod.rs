@@ -23,6 +23,11 @@ impl Limit {
     pub(crate) const TOKEN: Self = Self(1);
     /// The bundle of all public certificate authorities has about 200 KiB.
     pub(crate) const PEM: Self = Self(4);
+    pub(crate) const KUBECONFIG: Self = Self(16);
+    /// The output of a login plugin, or a response from an identity provider.
+    pub(crate) const LOGIN_RESPONSE: Self = Self(1);
+    /// etcd stores at most 1.5 MiB per object, and a pod usually has 10 KiB.
+    pub(crate) const API_RESPONSE: Self = Self(64);
     pub(crate) const SCENARIO: Self = Self(1);
     pub(crate) const RECORDING: Self = Self(32);
     pub(crate) const RECORDING_LINE: Self = Self(4);

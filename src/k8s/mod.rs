@@ -23,6 +23,7 @@ pub use client::connect::{ConnectError, Connection, Target};
 pub use client::count::RequestCounts;
 pub use client::direct::Direct;
 pub use client::forward::PortForward;
+pub(crate) use client::login::LoginError;
 pub use client::request_deadline::RequestDeadline;
 pub use clusters::{all_clusters, chart_clusters, clusters};
 pub(crate) use clusters::{all_clusters_in, by_statefulset, clusters_in};

@@ -22,6 +22,9 @@ use crate::model::{
     reason = "only called on one thread, by generic code"
 )]
 pub trait BaoNodes {
+    /// Opens a connection ahead of the next request, which reports a failure.
+    async fn connect(&self, _pod: &Pod) {}
+
     /// `sys/health` and `sys/leader` of one node. Never an error: what could
     /// not be learned is a [`Fact::Unknown`].
     async fn probe(&self, pod: &Pod) -> NodeView;

@@ -217,9 +217,15 @@ async fn a_dial_on_its_way_is_waited_for_a_little_and_not_for_ever() {
     client.clock.advance(Duration::from_secs(2));
     drop(first);
     for (age, said) in [
-        (2, "still connecting after 2.0 s"),
-        (6, "still connecting after 6.0 s"),
-        (10, "the connection timed out after 10 s"),
+        (
+            2,
+            "the connection is slow, or the server hangs: still connecting after 2.0 s",
+        ),
+        (
+            16,
+            "the connection is slow, or the server hangs: still connecting after 16.0 s",
+        ),
+        (20, "the connection timed out after 20 s"),
     ] {
         let now = client.clock.monotonic();
         client
@@ -235,7 +241,7 @@ async fn a_dial_on_its_way_is_waited_for_a_little_and_not_for_ever() {
     let error = client.get().await.expect_err("too early").to_string();
     assert_eq!(
         error,
-        "no response: waiting to reconnect: no response: the connection timed out after 10 s"
+        "no response: waiting to reconnect: no response: the connection timed out after 20 s"
     );
 }
 

@@ -33,9 +33,13 @@ mod green; // the recorded green from the recorded blue
 mod halts; // all that a person reads when a run halts
 mod hangup; // a closed terminal, and one that a run is to outlive
 mod input_files; // encodings and size limits of the files that users provide
+mod kube_login; // credentials for the API server are renewed
+mod kube_responses; // Retry-After and endless responses
 mod kube_wire; // each request to Kubernetes, to the letter
+mod kubeconfigs; // kubeconfigs are read as kubectl reads them
 mod layering; // the import arrows
 mod live; // the view of a run on a terminal
+mod mock_api; // a scripted API server with TLS
 mod packaging; // what packagers start from
 mod program; // the program as a test runs it
 mod proxies; // what stands between this machine and the API server
@@ -46,5 +50,6 @@ mod rehearse_verdict; // what a rehearsal says about itself
 mod reports; // the files that a command leaves for a pipeline
 mod schemas; // what machines read is what its schema says
 mod served; // an embedded cluster that the program finds by its kubeconfig
+mod slow_forward; // a port-forward that is slow to open
 mod support_bundle; // the archive, with planted credentials
 mod wrong_rules; // each that must be caught still stands for a right one

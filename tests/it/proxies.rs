@@ -8,6 +8,8 @@ use std::{
     thread::{self, JoinHandle},
 };
 
+use crate::mock_api::{MockApi, Reply};
+
 /// A kubeconfig for this server, in a folder of this test's own.
 fn kubeconfig(name: &str, server: &str) -> String {
     let folder = format!("{}/{name}", env!("CARGO_TARGET_TMPDIR"));
@@ -69,18 +71,41 @@ fn the_proxy_of_the_environment_is_used_and_so_is_the_kubeconfigs() {
     assert_eq!(asked.join().expect("asked"), asked_for);
 }
 
+/// `0.0.0.0` leads to the mock, but unlike a loopback address it is not exempt from the proxy.
+fn behind_proxy(api: &MockApi, cluster: &str) -> String {
+    api.kubeconfig("{}");
+    let text = api.read("config").replace("127.0.0.1", "0.0.0.0");
+    let text = text.replace("    tls-server", &format!("    {cluster}\n    tls-server"));
+    api.write("config", text)
+}
+
 #[test]
-fn no_proxy_is_asked_for_what_is_excepted() {
-    let (api, asked) = proxy();
-    let server = format!("{{server: 'https://{api}'}}");
-    let unreachable = "http://127.0.0.1:1".to_owned();
-    let variables = [
-        ("HTTPS_PROXY", unreachable),
-        ("NO_PROXY", "127.0.0.1".to_owned()),
-    ];
-    status(&kubeconfig("no-proxy", &server), &variables);
-    let first = asked.join().expect("asked");
-    assert!(!first.starts_with("CONNECT"), "{first}");
+fn no_proxy_exempts_the_api_server_and_not_the_proxy() {
+    let api = MockApi::start("no-proxy", |_| Reply::Status(403));
+    let file = behind_proxy(&api, "");
+    let variables = |proxy: SocketAddr, exempt: &str| {
+        [
+            ("HTTPS_PROXY", proxy.to_string()),
+            ("NO_PROXY", exempt.to_owned()),
+        ]
+    };
+    let (address, asked) = proxy();
+    status(&file, &variables(address, "example.com, 0.0.0.0/32"));
+    let direct = api.requests().len();
+    assert!(direct > 0);
+    status(&file, &variables(address, "127.0.0.1"));
+    assert_eq!(api.requests().len(), direct);
+    assert!(asked.join().expect("asked").starts_with("CONNECT 0.0.0.0:"));
+
+    let (address, asked) = proxy();
+    let file = behind_proxy(&api, &format!("proxy-url: 'http://{address}'"));
+    status(&file, &[("NO_PROXY", "*".to_owned())]);
+    assert_eq!(
+        api.requests().len(),
+        direct,
+        "NO_PROXY does not override proxy-url"
+    );
+    assert!(asked.join().expect("asked").starts_with("CONNECT 0.0.0.0:"));
 }
 
 #[test]

@@ -4,7 +4,7 @@ use std::{
     fmt::Write as _,
     fs,
     io::{BufRead, BufReader, Read, Write as _},
-    net::{TcpListener, TcpStream},
+    net::{SocketAddr, TcpListener, TcpStream},
     process::{Command, Output},
     sync::{Arc, Mutex, MutexGuard},
     thread,
@@ -27,6 +27,7 @@ use crate::{bao_server::authority, program::command};
 pub(crate) struct Server {
     world: Arc<Mutex<World>>,
     kubeconfig: String,
+    pub(crate) address: SocketAddr,
 }
 
 impl Server {
@@ -58,7 +59,11 @@ impl Server {
              users: [{{name: u, user: {{token: none}}}}]\n"
         );
         fs::write(&kubeconfig, text).expect("written");
-        Self { world, kubeconfig }
+        Self {
+            world,
+            kubeconfig,
+            address,
+        }
     }
 
     /// A command on it, not started yet.

@@ -1,5 +1,7 @@
 //! `baoctl rehearse`: the same run on an embedded cluster.
 
+#[cfg(test)]
+mod api_outage;
 mod calls;
 mod command_line;
 #[cfg(test)]

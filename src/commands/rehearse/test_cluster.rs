@@ -2,14 +2,20 @@
 
 use std::{cell::RefCell, ffi::OsString, rc::Rc, sync::Arc, time::Duration};
 
+use futures::{
+    FutureExt as _,
+    future::{pending, select},
+};
 use serde_json::{Value, json};
 
 use crate::{
     cli::{Cli, output::Format},
     commands::{screen::machine, status},
-    engine::Stop,
+    engine::{Stop, StopReason},
     model::{exit_code::ExitCode, finding::Finding},
+    ports::Clock as _,
     sim::{
+        clock::VirtualClock,
         executor::{Ended, Executor, Pace},
         fixture,
         kubernetes::{Key, Kind},
@@ -42,6 +48,8 @@ pub(super) struct Cluster {
     processes: u32,
     /// The error of the last command, if it ended without a result.
     pub(super) refusal: Option<ErrorBody>,
+    /// When each command receives SIGTERM.
+    pub(super) terminate_after: Option<Duration>,
 }
 
 impl Cluster {
@@ -57,6 +65,7 @@ impl Cluster {
             told: Rc::default(),
             processes: 0,
             refusal: None,
+            terminate_after: None,
         }
     }
 
@@ -72,7 +81,7 @@ impl Cluster {
     pub(super) fn run(&mut self, mut words: Vec<String>) -> Ended<ExitCode> {
         words.push("--yes".to_owned());
         self.processes += 1;
-        let (_stopper, stop) = Stop::new();
+        let (stopper, stop) = Stop::new();
         let screen = machine(Format::Json);
         let process = invoke(
             &self.world,
@@ -83,7 +92,17 @@ impl Cluster {
             &self.told,
             &stop,
         );
-        let ended = self.executor.play(process);
+        let signal = async {
+            if let Some(delay) = self.terminate_after {
+                VirtualClock::start(&self.world).sleep(delay).await;
+                stopper.ask(StopReason::Terminated);
+            }
+            pending().await
+        };
+        let signalled = select(Box::pin(process), Box::pin(signal));
+        let ended = self
+            .executor
+            .play(signalled.map(|first| first.factor_first().0));
         self.refusal = match &ended {
             Ended::With(Err(error)) => Some(error.body()),
             _ => None,

@@ -6,6 +6,9 @@ use std::time::Duration;
 /// fraction of it.
 pub(super) const JOB: Duration = Duration::from_secs(120);
 
+/// Opening a port-forward and TLS takes about seven round trips through the API server.
+pub(super) const CONNECT: Duration = Duration::from_secs(10);
+
 /// One node's own answers. A node of 2.6 that steps down hangs for 0.5-0.7 s
 /// (`docs/facts/openbao.md` O13), a wedged one for ever.
 pub(super) const PROBE: Duration = Duration::from_secs(2);

@@ -19,9 +19,13 @@ use crate::{
 };
 
 use super::WithDeadlines;
-use super::durations::{ALL_NAMESPACES, NODE, PROBE};
+use super::durations::{ALL_NAMESPACES, CONNECT, NODE, PROBE};
 
 impl<P: BaoNodes, C: Clock> BaoNodes for WithDeadlines<'_, P, C> {
+    async fn connect(&self, pod: &Pod) {
+        within_or(self.clock, CONNECT, self.port.connect(pod), drop).await;
+    }
+
     async fn probe(&self, pod: &Pod) -> NodeView {
         within_or(self.clock, PROBE, self.port.probe(pod), |why| {
             NodeView::unknown(&why)

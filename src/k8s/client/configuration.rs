@@ -1,105 +1,154 @@
-//! The kubeconfig, or what a pod is given: where the API server is, and as whom.
+//! Selects the API server and the user from a kubeconfig, or from the pod's ServiceAccount.
 
-use std::{env, path::Path};
+use std::path::{Path, PathBuf};
 
 use kube::{
     Config,
-    config::{KubeConfigOptions, Kubeconfig, KubeconfigError},
+    config::{AuthInfo, Cluster, ExecAuthCluster, Kubeconfig},
 };
+use rustls_pki_types::{CertificateDer, pem::PemObject as _};
 
 use super::{
     connect::{ConnectError, Target},
-    errors::chain,
+    kubeconfig::{self, Merged},
+    proxy,
 };
 
 /// A configuration, and where it came from.
-pub(crate) struct Found {
-    pub(crate) config: Config,
-    /// The context of the kubeconfig; none inside a pod.
-    pub(crate) context: Option<String>,
-    /// It is that of the pod this runs in.
-    pub(crate) in_cluster: bool,
+pub(super) struct Found {
+    pub(super) config: Config,
+    /// The context of the kubeconfig; `None` for the pod's own configuration.
+    pub(super) context: Option<String>,
+    pub(super) origin: UserOrigin,
 }
 
-fn read(file: Option<&Path>) -> Result<Kubeconfig, KubeconfigError> {
-    file.map_or_else(Kubeconfig::read, Kubeconfig::read_from)
+/// Where the user is defined, so that refreshed tokens can be stored there.
+#[derive(Default)]
+pub(super) struct UserOrigin {
+    pub(super) name: String,
+    pub(super) files: Vec<PathBuf>,
 }
 
-/// The names of a kubeconfig's contexts; none where it cannot be read.
+/// The names of a kubeconfig's contexts; none if it cannot be read.
 #[must_use]
 pub fn contexts(file: Option<&Path>) -> Vec<String> {
-    let contexts = read(file).map(|kubeconfig| kubeconfig.contexts);
-    let contexts = contexts.unwrap_or_default().into_iter();
-    contexts.map(|context| context.name).collect()
+    kubeconfig::load(file).map_or_else(|_| Vec::new(), |merged| context_names(&merged.kubeconfig))
 }
 
-/// Looks where kubectl looks, in its order.
-pub(crate) async fn find(target: &Target) -> Result<Found, ConnectError> {
-    let read = read(target.kubeconfig.as_deref());
-    // A kubeconfig or a context that was named asks for a kubeconfig; being inside a
-    // pod is no answer: it may be of another Kubernetes.
-    let by_variable = env::var_os("KUBECONFIG").is_some_and(|files| !files.is_empty());
-    let named = by_variable || target.kubeconfig.is_some() || target.context.is_some();
-    let kubeconfig = match read {
-        Ok(kubeconfig) => kubeconfig,
-        Err(error) if named => return Err(unusable(&error)),
-        Err(error) => return in_cluster().ok_or_else(|| unusable(&error)),
-    };
-    if let Some(wanted) = &target.context {
-        let known = || kubeconfig.contexts.iter().map(|context| &context.name);
-        if !known().any(|name| name == wanted) {
-            return Err(ConnectError::NoContext {
-                wanted: wanted.clone(),
-                known: known().cloned().collect(),
-            });
-        }
-    }
-    let context = target.context.clone();
-    let context = context.or_else(|| kubeconfig.current_context.clone());
-    let options = KubeConfigOptions {
-        context: target.context.clone(),
-        ..KubeConfigOptions::default()
-    };
-    match Config::from_custom_kubeconfig(kubeconfig, &options).await {
-        Ok(config) => Ok(Found {
-            config,
-            context,
-            in_cluster: false,
-        }),
-        Err(error) if named => Err(unusable(&error)),
-        Err(error) => in_cluster().ok_or_else(|| unusable(&error)),
+fn context_names(kubeconfig: &Kubeconfig) -> Vec<String> {
+    let contexts = kubeconfig.contexts.iter();
+    contexts.map(|context| context.name.clone()).collect()
+}
+
+/// Looks where kubectl looks, in the same order.
+pub(super) fn find(target: &Target) -> Result<Found, ConnectError> {
+    // If the user named a kubeconfig or a context, the pod's cluster may be the wrong one.
+    let is_named = target.kubeconfig.is_some()
+        || target.context.is_some()
+        || !kubeconfig::listed_files().is_empty();
+    match from_kubeconfig(target) {
+        Err(error) if !is_named => in_cluster().ok_or(error),
+        found => found,
     }
 }
 
-fn unusable(error: &KubeconfigError) -> ConnectError {
-    ConnectError::Configuration(match error {
-        // The client's own text puts the path between two kinds of quotes.
-        KubeconfigError::ReadConfig(cause, file) => {
-            format!("cannot read {}: {cause}", file.display())
-        }
-        error => chain(error),
+fn from_kubeconfig(target: &Target) -> Result<Found, ConnectError> {
+    let merged = kubeconfig::load(target.kubeconfig.as_deref());
+    let merged = merged.map_err(ConnectError::Configuration)?;
+    let known = context_names(&merged.kubeconfig);
+    let context = target.context.as_ref();
+    let Some(context) = context.or(merged.kubeconfig.current_context.as_ref()) else {
+        let message = "the kubeconfig has no current context; pass --context NAME";
+        return Err(ConnectError::Configuration(message.to_owned()));
+    };
+    if !known.contains(context) {
+        let wanted = context.clone();
+        return Err(ConnectError::NoContext { wanted, known });
+    }
+    select(&merged, context).map_err(ConnectError::Configuration)
+}
+
+/// kube's own loader reads files without a limit, and misreads `NO_PROXY`.
+fn select(Merged { kubeconfig, files }: &Merged, name: &str) -> Result<Found, String> {
+    let context = kubeconfig.contexts.iter().find(|it| it.name == name);
+    let context = context.and_then(|named| named.context.clone());
+    let context = context.unwrap_or_default();
+    let mut clusters = kubeconfig.clusters.iter();
+    let cluster = clusters
+        .find(|named| named.name == context.cluster)
+        .and_then(|named| named.cluster.as_ref())
+        .ok_or_else(|| format!("the cluster {:?} is not defined", context.cluster))?;
+    let user_name = context.user.unwrap_or_default();
+    let user = kubeconfig.auth_infos.iter().find(|it| it.name == user_name);
+    let user = user.and_then(|named| named.auth_info.clone());
+
+    let mut config = Config::new(server(cluster, &context.cluster)?);
+    if let Some(namespace) = context.namespace.filter(|it| !it.is_empty()) {
+        config.default_namespace = namespace;
+    }
+    let authority = kubeconfig::pem(
+        "certificate-authority",
+        cluster.certificate_authority_data.as_deref(),
+        cluster.certificate_authority.as_deref(),
+    )?;
+    config.root_cert = authority.as_deref().map(certificates).transpose()?;
+    config.accept_invalid_certs = cluster.insecure_skip_tls_verify.unwrap_or(false);
+    config.tls_server_name = cluster.tls_server_name.clone().filter(|it| !it.is_empty());
+    config.proxy_url = proxy::select(cluster.proxy_url.as_deref(), &config.cluster_url)?;
+    config.auth_info = with_cluster_info(user.unwrap_or_default(), cluster, authority)?;
+    Ok(Found {
+        config,
+        context: Some(name.to_owned()),
+        origin: UserOrigin {
+            name: user_name,
+            files: files.clone(),
+        },
     })
+}
+
+fn server(cluster: &Cluster, name: &str) -> Result<http::Uri, String> {
+    let address = match cluster.server.as_deref().unwrap_or_default() {
+        "" => return Err(format!("the cluster {name:?} has no server")),
+        address if address.contains("://") => address.parse(),
+        address => format!("https://{address}").parse(),
+    };
+    address.map_err(|error| format!("the server of cluster {name:?} is not a valid URL: {error}"))
+}
+
+pub(super) fn certificates(pem: &[u8]) -> Result<Vec<Vec<u8>>, String> {
+    let certificates = CertificateDer::pem_slice_iter(pem).map(|der| der.map(|der| der.to_vec()));
+    match certificates.collect::<Result<Vec<_>, _>>() {
+        Ok(certificates) if !certificates.is_empty() => Ok(certificates),
+        _ => Err("the certificate authority does not contain valid PEM certificates".to_owned()),
+    }
+}
+
+/// Adds the description of the cluster if the user's login plugin asks for it.
+fn with_cluster_info(
+    mut user: AuthInfo,
+    cluster: &Cluster,
+    authority: Option<Vec<u8>>,
+) -> Result<AuthInfo, String> {
+    if let Some(exec) = user.exec.as_mut().filter(|exec| exec.provide_cluster_info) {
+        // The file has been read already, and may be a pipe.
+        let without_authority = Cluster {
+            certificate_authority: None,
+            certificate_authority_data: None,
+            ..cluster.clone()
+        };
+        let info = ExecAuthCluster::try_from(&without_authority);
+        exec.cluster = Some(ExecAuthCluster {
+            certificate_authority_data: authority,
+            ..info.map_err(|error| error.to_string())?
+        });
+    }
+    Ok(user)
 }
 
 fn in_cluster() -> Option<Found> {
     Config::incluster().ok().map(|config| Found {
         config,
         context: None,
-        in_cluster: true,
+        origin: UserOrigin::default(),
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_kubeconfig_that_is_not_there_is_named_as_it_was_typed() {
-        let error = read(Some(Path::new("/no/such/file"))).expect_err("it is not there");
-        assert_eq!(
-            unusable(&error).to_string(),
-            "cannot load the Kubernetes configuration: cannot read /no/such/file: No such file \
-             or directory (os error 2)"
-        );
-    }
 }

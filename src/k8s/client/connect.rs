@@ -1,15 +1,19 @@
 //! Clients from a kubeconfig or from inside a pod.
 
-use std::{net::IpAddr, path::PathBuf};
+use std::{path::PathBuf, sync::Arc};
 
-use kube::{Client, Config, client::ClientBuilder, config::ExecInteractiveMode};
+use kube::{Client, Config};
 
 use super::{
     configuration::{self, Found},
+    connector::Connector,
     count::RequestCounts,
     errors::chain,
-    http_client,
+    http_client::{self, Sender},
+    login::{LoginError, Session, Source},
+    proxy::is_local,
     request_deadline::RequestDeadline,
+    retry_after::RetryAfter,
 };
 use crate::k8s::operator::account::OperatorAccount;
 
@@ -64,9 +68,8 @@ pub enum ConnectError {
 pub struct Connection {
     config: Config,
     context: Option<String>,
-    in_cluster: bool,
     counts: RequestCounts,
-    deadline: RequestDeadline,
+    sender: Arc<Sender>,
 }
 
 impl Connection {
@@ -75,6 +78,7 @@ impl Connection {
     /// # Errors
     ///
     /// No configuration, or one that baoctl refuses.
+    #[expect(clippy::unused_async, reason = "the signature is released")]
     pub async fn open(target: &Target, deadline: RequestDeadline) -> Result<Self, ConnectError> {
         // The process's only provider; a second call finds it installed.
         let _ = rustls::crypto::ring::default_provider().install_default();
@@ -84,17 +88,14 @@ impl Connection {
         let Found {
             mut config,
             context,
-            in_cluster,
-        } = configuration::find(target).await?;
+            origin,
+        } = configuration::find(target)?;
         if config.cluster_url.scheme_str() == Some("http") && !is_local(&config.cluster_url) {
             return Err(ConnectError::Plain(config.cluster_url.to_string()));
         }
         if config.accept_invalid_certs {
             return Err(ConnectError::Insecure(config.cluster_url.to_string()));
         }
-        // It resends any verb up to 15 times, writes included, later than
-        // anyone expects (`docs/facts/kubernetes.md` K19).
-        config.default_retry = false;
         // The audit log says who it was.
         config.headers.push((
             http::header::USER_AGENT,
@@ -104,21 +105,29 @@ impl Connection {
         if let Some(user) = &target.user {
             impersonate(&mut config, user, &target.groups);
         }
+        let connector = Connector::new(&config).map_err(ConnectError::Client)?;
+        let sender = Arc::new(Sender {
+            session: Session::new(Source::new(&config, origin), connector),
+            deadline,
+            retry_after: RetryAfter::default(),
+        });
         Ok(Self {
             config,
             context,
-            in_cluster,
             counts: RequestCounts::default(),
-            deadline,
+            sender,
         })
+    }
+
+    /// Obtains the credentials now. Otherwise the first request does, within its own deadline.
+    pub(crate) async fn log_in(&self) -> Result<(), LoginError> {
+        self.sender.session.login(None).await.map(drop)
     }
 
     /// The same, whose login plugin may neither ask nor write on the terminal.
     #[must_use]
-    pub fn without_asking(mut self) -> Self {
-        if let Some(plugin) = &mut self.config.auth_info.exec {
-            plugin.interactive_mode = Some(ExecInteractiveMode::Never);
-        }
+    pub fn without_asking(self) -> Self {
+        self.sender.session.silence();
         self
     }
 
@@ -126,9 +135,9 @@ impl Connection {
     ///
     /// # Errors
     ///
-    /// Unusable certificates, tokens or proxies.
+    /// The name of a user or group is not valid in an HTTP header.
     pub fn client(&self) -> Result<Client, ConnectError> {
-        self.build(self.config.clone())
+        self.build(&self.config)
     }
 
     /// A client that impersonates the operator, for the locked writes only. It
@@ -137,11 +146,11 @@ impl Connection {
     ///
     /// # Errors
     ///
-    /// Unusable certificates, tokens or proxies.
+    /// The name of a user or group is not valid in an HTTP header.
     pub fn impersonating(&self, account: &OperatorAccount) -> Result<Client, ConnectError> {
         let mut config = self.config.clone();
         impersonate(&mut config, &account.user(), &account.groups());
-        self.build(config)
+        self.build(&config)
     }
 
     /// The namespace of the context.
@@ -154,7 +163,7 @@ impl Connection {
     /// own addresses certain to lead to the same cluster.
     #[must_use]
     pub const fn is_in_cluster(&self) -> bool {
-        self.in_cluster
+        self.context.is_none()
     }
 
     /// The server's address, for messages.
@@ -176,24 +185,10 @@ impl Connection {
         &self.counts
     }
 
-    fn build(&self, config: Config) -> Result<Client, ConnectError> {
-        let client = if config.proxy_url.is_none() {
-            http_client::without_delay(&config, &self.counts, &self.deadline)
-        } else {
-            ClientBuilder::try_from(config).map(|builder| {
-                let builder = builder.with_layer(&self.deadline);
-                builder.with_layer(&self.counts).build()
-            })
-        };
-        client.map_err(|error| ConnectError::Client(chain(&error)))
+    fn build(&self, config: &Config) -> Result<Client, ConnectError> {
+        http_client::client(config, &self.counts, Arc::clone(&self.sender))
+            .map_err(|error| ConnectError::Client(chain(&error)))
     }
-}
-
-/// Whether an address is one of this machine.
-fn is_local(address: &http::Uri) -> bool {
-    let host = address.host().unwrap_or_default();
-    let ip = host.trim_start_matches('[').trim_end_matches(']');
-    host == "localhost" || ip.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
 }
 
 fn impersonate(config: &mut Config, user: &str, groups: &[String]) {

@@ -4,7 +4,7 @@ use std::iter::successors;
 
 use kube::core::Status;
 
-use super::{hidden_credentials, request_deadline::Overdue};
+use super::{hidden_credentials, login::LoginError, request_deadline::Overdue};
 use crate::{model::sanitize::is_hostile, ports::PortError};
 
 /// Longest text taken over from a server: an admission message can quote a
@@ -43,6 +43,11 @@ pub(crate) fn port_error(what: &str, error: kube::Error) -> PortError {
         && let Some(overdue) = cause.downcast_ref::<Overdue>()
     {
         return PortError::NoAnswer(overdue.to_string());
+    }
+    if let kube::Error::Service(cause) = &error
+        && let Some(login) = cause.downcast_ref::<LoginError>()
+    {
+        return PortError::NoAnswer(login.to_string());
     }
     match error {
         kube::Error::Api(status) => refusal(what, &status),

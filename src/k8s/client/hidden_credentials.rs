@@ -6,8 +6,8 @@ use kube::{client::AuthError, config::KubeconfigError};
 
 /// What is said of such an error; `None` for one that quotes nothing.
 ///
-/// That of a login plugin holds its environment, its arguments and what it printed, that of a
-/// kubeconfig the lines around the mistake, and that of a proxy its address with the password.
+/// That of a login plugin holds its environment, its arguments and what it printed, and that of a
+/// kubeconfig the lines around the mistake.
 pub(crate) fn told(error: &(dyn Error + 'static)) -> Option<String> {
     if let Some(error) = error.downcast_ref::<AuthError>() {
         return match error {
@@ -22,19 +22,12 @@ pub(crate) fn told(error: &(dyn Error + 'static)) -> Option<String> {
             _ => None,
         };
     }
-    if let Some(KubeconfigError::Parse(error)) = error.downcast_ref() {
-        let line = error.location().map(|at| format!(", line {}", at.line()));
-        let line = line.unwrap_or_default();
-        return Some(format!("the kubeconfig is not valid YAML{line}"));
-    }
-    match error.downcast_ref::<kube::Error>()? {
-        kube::Error::ProxyProtocolUnsupported { proxy_url }
-        | kube::Error::ProxyProtocolDisabled { proxy_url, .. } => Some(format!(
-            "proxies with the scheme {:?} are not supported",
-            proxy_url.scheme_str().unwrap_or_default()
-        )),
-        _ => None,
-    }
+    let Some(KubeconfigError::Parse(error)) = error.downcast_ref() else {
+        return None;
+    };
+    let line = error.location().map(|at| format!(", line {}", at.line()));
+    let line = line.unwrap_or_default();
+    Some(format!("the kubeconfig is not valid YAML{line}"))
 }
 
 #[cfg(test)]
@@ -74,18 +67,5 @@ mod tests {
         let text = chain(&error);
         assert!(text.contains("not valid YAML, line 5"), "{text}");
         assert!(!text.contains("s3cret"), "{text}");
-    }
-
-    #[test]
-    fn the_password_of_a_proxy_is_not_told() {
-        let proxy_url = "socks5h://joe:s3cret@proxy:1080"
-            .parse()
-            .expect("an address");
-        let proxy_url = Box::new(proxy_url);
-        let text = chain(&kube::Error::ProxyProtocolUnsupported { proxy_url });
-        assert!(
-            text.contains("socks5h") && !text.contains("s3cret"),
-            "{text}"
-        );
     }
 }

@@ -1,40 +1,114 @@
-//! The HTTP client for an API server that is reached without a proxy.
+//! Assembles the HTTP client for the API server.
 
-use hyper_timeout::TimeoutConnector;
-use hyper_util::{
-    client::legacy::{Client as HttpClient, connect::HttpConnector},
-    rt::TokioExecutor,
-};
+use std::{sync::Arc, time::Duration};
+
+use http::{Request, Response, StatusCode, header::AUTHORIZATION, request::Parts};
+use http_body_util::{BodyExt as _, combinators::UnsyncBoxBody};
+use hyper::body::Bytes;
 use kube::{
     Client, Config,
     client::{Body, ConfigExt},
 };
-use tower::ServiceBuilder;
+use tokio::time::{sleep, timeout};
+use tower::{BoxError, Layer as _, Service as _, ServiceBuilder, service_fn};
 
-use super::{count::RequestCounts, request_deadline::RequestDeadline};
+use super::{
+    count::RequestCounts,
+    login::{Login, LoginError, Session},
+    request_deadline::RequestDeadline,
+    response_limit,
+    retry_after::{self, RetryAfter},
+};
 
-/// kube's own client but for its log, and for one setting that it does not offer: no request
-/// waits until the server has acknowledged the one before (`docs/facts/kubernetes.md` K29).
-pub(crate) fn without_delay(
+type Outcome = Result<Response<UnsyncBoxBody<Bytes, BoxError>>, BoxError>;
+
+/// What all clients of a connection share.
+pub(super) struct Sender {
+    pub(super) session: Session,
+    pub(super) deadline: RequestDeadline,
+    pub(super) retry_after: RetryAfter,
+}
+
+/// kube's own client cannot renew credentials after a 401, and cannot set `TCP_NODELAY`.
+pub(super) fn client(
     config: &Config,
     counts: &RequestCounts,
-    deadline: &RequestDeadline,
+    sender: Arc<Sender>,
 ) -> kube::Result<Client> {
-    let mut tcp = HttpConnector::new();
-    tcp.enforce_http(false);
-    tcp.set_nodelay(true);
-    let mut connector = TimeoutConnector::new(config.rustls_https_connector_with_connector(tcp)?);
-    connector.set_connect_timeout(config.connect_timeout);
-    connector.set_read_timeout(config.read_timeout);
-    connector.set_write_timeout(config.write_timeout);
-    connector.set_reset_reader_on_write(config.reset_reader_on_write);
-    let client = HttpClient::builder(TokioExecutor::new()).build::<_, Body>(connector);
+    let send = service_fn(move |request| Arc::clone(&sender).send(request));
     let service = ServiceBuilder::new()
         .layer(counts)
         .layer(config.base_uri_layer())
-        .option_layer(config.auth_layer()?)
         .layer(config.extra_headers_layer()?)
-        .layer(deadline)
-        .service(client);
+        .service(send);
     Ok(Client::new(service, config.default_namespace.clone()))
+}
+
+impl Sender {
+    /// Sends a request, but not earlier than the server asked. Only reads wait and are repeated:
+    /// the engine must decide on a delayed write again (`docs/facts/kubernetes.md` K19).
+    async fn send(self: Arc<Self>, request: Request<Body>) -> Outcome {
+        let (head, body) = request.into_parts();
+        let body = body.collect_bytes().await?;
+        let mut patience = if head.method.is_safe() {
+            self.deadline.limit()
+        } else {
+            Duration::ZERO
+        };
+        if let Some(delay) = self.retry_after.remaining(&head) {
+            if delay.duration > patience {
+                let response = retry_after::refusal(delay);
+                return Ok(response.map(|body| body.map_err(BoxError::from).boxed_unsync()));
+            }
+            patience -= delay.duration;
+            sleep(delay.duration).await;
+        }
+        loop {
+            let response = self.send_authenticated(&head, &body).await?;
+            match self.retry_after.note(&head, &response) {
+                Some(delay) if delay <= patience => {
+                    drop(response);
+                    patience -= delay;
+                    sleep(delay).await;
+                }
+                _ => return Ok(response),
+            }
+        }
+    }
+
+    /// The server has not acted on a request that it rejects with 401, so it is safe to repeat
+    /// even a write with new credentials.
+    async fn send_authenticated(&self, head: &Parts, body: &Bytes) -> Outcome {
+        let login = self.login(None).await?;
+        let response = self.send_once(&login, head, body).await?;
+        if response.status() != StatusCode::UNAUTHORIZED {
+            return Ok(response);
+        }
+        let renewed = self.login(Some(&login)).await?;
+        if renewed.has_credential_of(&login) {
+            return Ok(response);
+        }
+        self.send_once(&renewed, head, body).await
+    }
+
+    /// The login continues in the background if this request stops waiting for it.
+    async fn login(&self, rejected: Option<&Arc<Login>>) -> Result<Arc<Login>, LoginError> {
+        let limit = self.deadline.limit();
+        let login = timeout(limit, self.session.login(rejected)).await;
+        login.unwrap_or_else(|_| Err(LoginError::still_running(limit)))
+    }
+
+    async fn send_once(&self, login: &Login, head: &Parts, body: &Bytes) -> Outcome {
+        let mut request = Request::from_parts(head.clone(), Body::from(body.clone()));
+        if let Some(header) = login.authorization() {
+            request.headers_mut().insert(AUTHORIZATION, header.clone());
+        }
+        // A pool is always ready.
+        let response = self.deadline.layer(login.pool()).call(request);
+        let response = response.await?;
+        if response.status() != StatusCode::UNAUTHORIZED {
+            login.mark_accepted();
+        }
+        Ok(response_limit::apply(head, response))
+    }
 }

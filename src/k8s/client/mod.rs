@@ -2,6 +2,7 @@
 
 pub(super) mod configuration;
 pub(super) mod connect;
+mod connector;
 pub(super) mod count;
 pub(super) mod direct;
 pub(super) mod errors;
@@ -9,8 +10,13 @@ pub(super) mod fields;
 pub(super) mod forward;
 pub(super) mod hidden_credentials;
 pub(super) mod http_client;
+mod kubeconfig;
+pub(super) mod login;
+mod proxy;
 pub(super) mod quantity;
 pub(super) mod request_deadline;
+mod response_limit;
+mod retry_after;
 pub(super) mod watch;
 pub(super) mod watch_cache;
 pub(super) mod wire;
