@@ -56,6 +56,11 @@ impl Error {
         self
     }
 
+    /// A copy, with the causes folded into the message.
+    pub(crate) fn repeated(&self) -> Self {
+        Self::new(self.code, self.body().message).steps(self.hints.clone())
+    }
+
     /// Adds the cause.
     #[must_use]
     pub fn because(mut self, source: impl Into<Box<dyn StdError + Send + Sync>>) -> Self {

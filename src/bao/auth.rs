@@ -2,6 +2,7 @@
 
 use std::{
     cell::{Cell, RefCell},
+    path::PathBuf,
     rc::Rc,
     time::Duration,
 };
@@ -16,9 +17,15 @@ use crate::{
         transport::Transport,
         wire::{LoginBody, LookupBody, clean},
     },
+    input,
     model::workload::Pod,
     ports::{Clock, PortError},
 };
+
+/// A given token is renewed when it has less than this left.
+const RENEWAL_MARGIN: Duration = Duration::from_secs(600);
+/// The lifetime that such a renewal asks for.
+const EXTENSION_S: u64 = 3600;
 
 /// Obtains the JWT a login presents, a fresh one every time it is asked.
 #[expect(
@@ -35,12 +42,19 @@ pub trait Jwt {
 
 /// Where the token comes from.
 pub enum TokenSource<J> {
-    /// It was given. Never replaced or revoked.
+    /// It was given. It is renewed if possible, and never revoked.
     Given {
         /// The token.
         token: SecretString,
         /// Where it came from, for people: `--token-file`.
         source: String,
+    },
+    /// Like `Given`, and the file is read again when the token is denied.
+    File {
+        /// The token that the file held at the start.
+        token: SecretString,
+        /// The file.
+        file: PathBuf,
     },
     /// None is sent, for this reason.
     Withheld(String),
@@ -68,9 +82,21 @@ pub(super) struct Session {
     pub(super) ttl_s: u64,
     /// Whether it may read the raft configuration, once that is known.
     pub(super) reads_configuration: Cell<Option<bool>>,
-    /// Moments of the monotonic clock; `None` for a token without end, or one
-    /// that is not ours to renew.
+    /// The increment for renewals, if the token's own TTL is too short to rely on.
+    increment: Option<u64>,
+    /// Moments of the monotonic clock; `None` for a token without end.
     lease: Option<Lease>,
+}
+
+impl Session {
+    /// The request that renews it.
+    pub(super) fn renewal(&self) -> Result<Call, PortError> {
+        let call = Call::put("auth/token/renew-self");
+        match self.increment {
+            Some(seconds) => call.with(&serde_json::json!({ "increment": seconds })),
+            None => Ok(call),
+        }
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -81,13 +107,25 @@ struct Lease {
 
 /// The tokens of one run.
 pub(super) struct Tokens<J, C> {
-    source: TokenSource<J>,
+    first: TokenSource<J>,
+    /// Replaces `first` if that is refused before it has ever worked.
+    pub(super) spare: Option<TokenSource<J>>,
+    choice: Cell<Choice>,
+    /// The last token that was tried is a root token.
+    pub(super) is_root: Cell<bool>,
     clock: C,
     current: RefCell<Option<Rc<Session>>>,
     /// Own tokens that were replaced and are still to be revoked.
     replaced: RefCell<Vec<Rc<Session>>>,
     /// One login at a time: a second would leave a token nobody revokes.
     turn: tokio::sync::Mutex<()>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Choice {
+    Open,
+    First,
+    Spare,
 }
 
 #[derive(Serialize)]
@@ -100,7 +138,10 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
     /// No token obtained yet.
     pub(super) fn new(source: TokenSource<J>, clock: C) -> Self {
         Self {
-            source,
+            first: source,
+            spare: None,
+            choice: Cell::new(Choice::Open),
+            is_root: Cell::new(false),
             clock,
             current: RefCell::default(),
             replaced: RefCell::default(),
@@ -113,20 +154,42 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         &self.clock
     }
 
+    fn chosen(&self) -> &TokenSource<J> {
+        let spare = self
+            .spare
+            .as_ref()
+            .filter(|_| self.choice.get() == Choice::Spare);
+        spare.unwrap_or(&self.first)
+    }
+
     /// Where the token comes from, for people.
-    pub(super) fn source(&self) -> String {
-        match &self.source {
-            TokenSource::Given { source, .. } => source.clone(),
-            TokenSource::Withheld(_) | TokenSource::None => "none".to_owned(),
+    pub(super) fn source(&self) -> Option<String> {
+        match self.chosen() {
+            TokenSource::Given { source, .. } => Some(source.clone()),
+            TokenSource::File { .. } => Some("--token-file".to_owned()),
+            TokenSource::Withheld(_) | TokenSource::None => None,
             TokenSource::Jwt { jwt, mount, role } => {
-                format!("{}, login at auth/{mount} as {role}", jwt.source())
+                Some(format!("{}, login at auth/{mount} as {role}", jwt.source()))
             }
         }
     }
 
     /// Whether the work is done without any.
     pub(super) const fn are_given_up(&self) -> bool {
-        matches!(self.source, TokenSource::None)
+        matches!(self.first, TokenSource::None)
+    }
+
+    pub(super) fn come_from_logins(&self) -> bool {
+        matches!(self.chosen(), TokenSource::Jwt { .. })
+    }
+
+    /// What the token file holds now. A pipe can be read only once.
+    fn reread(&self) -> Option<SecretString> {
+        let TokenSource::File { file, .. } = self.chosen() else {
+            return None;
+        };
+        let token = file.is_file().then(|| input::read_token(file).ok())??;
+        (!token.expose_secret().is_empty()).then_some(token)
     }
 
     /// The token to use now; logs in when there is none, or when two thirds of
@@ -167,9 +230,14 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         pod: &Pod,
         denied: &Rc<Session>,
     ) -> bool {
-        let lookup = Call::read("auth/token/lookup-self").forwarded();
-        let answer = caller.send(pod, lookup, Some(&denied.token)).await;
-        let gone = answer.is_ok_and(|answer| answer.status() == StatusCode::FORBIDDEN);
+        let is_replaced = self
+            .reread()
+            .is_some_and(|it| it.expose_secret() != denied.token.expose_secret());
+        let gone = is_replaced || {
+            let lookup = Call::read("auth/token/lookup-self").forwarded();
+            let answer = caller.send(pod, lookup, Some(&denied.token)).await;
+            answer.is_ok_and(|answer| answer.status() == StatusCode::FORBIDDEN)
+        };
         if gone {
             let mut current = self.current.borrow_mut();
             if current.as_ref().is_some_and(|now| Rc::ptr_eq(now, denied)) {
@@ -185,7 +253,7 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
     pub(super) async fn revoke<T: Transport>(&self, caller: &Caller<T>, pod: &Pod) {
         let current = self.current.borrow_mut().take();
         let obtained = self.replaced.take().into_iter().chain(current);
-        if !matches!(self.source, TokenSource::Jwt { .. }) {
+        if !self.come_from_logins() {
             return;
         }
         let now = self.clock.monotonic();
@@ -218,16 +286,54 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         caller: &Caller<T>,
         pod: &Pod,
     ) -> Result<Session, PortError> {
-        let session = match &self.source {
-            TokenSource::Given { token, source } => look_up(caller, pod, token.clone())
-                .await
-                .map_err(|error| match error {
+        let is_open = self.choice.get() == Choice::Open;
+        match self.obtain(caller, pod).await {
+            Ok(session) if is_open => {
+                self.choice.set(Choice::First);
+                Ok(session)
+            }
+            Err(refused @ (PortError::Forbidden(_) | PortError::Invalid(_)))
+                if is_open && self.spare.is_some() =>
+            {
+                self.choice.set(Choice::Spare);
+                let source = self.source().unwrap_or_default();
+                match self.obtain(caller, pod).await {
+                    Ok(session) => {
+                        tracing::warn!(
+                            "the login failed ({refused}); using the token from {source}"
+                        );
+                        Ok(session)
+                    }
+                    // The login may work on the next attempt, and its error is the one to fix.
+                    Err(error) => {
+                        tracing::info!("the token from {source} does not work either: {error}");
+                        self.choice.set(Choice::Open);
+                        self.is_root.set(false);
+                        Err(refused)
+                    }
+                }
+            }
+            result => result,
+        }
+    }
+
+    async fn obtain<T: Transport>(
+        &self,
+        caller: &Caller<T>,
+        pod: &Pod,
+    ) -> Result<Session, PortError> {
+        self.is_root.set(false);
+        let session = match self.chosen() {
+            TokenSource::Given { token, .. } | TokenSource::File { token, .. } => {
+                let token = self.reread().unwrap_or_else(|| token.clone());
+                self.look_up(caller, pod, token).await.map_err(|error| match error {
                     PortError::Forbidden(_) => PortError::Forbidden(format!(
-                        "the token ({source}) is invalid, has expired, or lacks permission to \
-                         look itself up"
+                        "the token ({}) is invalid, has expired, or lacks permission to look itself up",
+                        self.source().unwrap_or_default()
                     )),
                     error => error,
-                })?,
+                })?
+            }
             TokenSource::Withheld(why) => return Err(PortError::Forbidden(why.clone())),
             TokenSource::None => {
                 return Err(PortError::Forbidden("no token is used (--no-token)".into()));
@@ -238,6 +344,7 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
             }
         };
         if session.policies.iter().any(|policy| policy == "root") {
+            self.is_root.set(true);
             return Err(PortError::Forbidden(
                 "baoctl does not accept a root token; use a token with the upgrade policy"
                     .to_owned(),
@@ -279,29 +386,50 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
             policies: cleaned(&auth.policies),
             ttl_s: auth.lease_duration,
             reads_configuration: Cell::default(),
+            increment: None,
             lease: (!ttl.is_zero()).then(|| Lease {
                 renew_at: asked_at.saturating_add(ttl / 3 * 2),
                 ends_at: asked_at.saturating_add(ttl),
             }),
         })
     }
-}
 
-async fn look_up<T: Transport>(
-    caller: &Caller<T>,
-    pod: &Pod,
-    token: SecretString,
-) -> Result<Session, PortError> {
-    let lookup = Call::read("auth/token/lookup-self").forwarded();
-    let answer = caller.send(pod, lookup, Some(&token)).await?;
-    let found: LookupBody = data(&answer)?;
-    Ok(Session {
-        token,
-        policies: cleaned(&found.policies),
-        ttl_s: found.ttl,
-        reads_configuration: Cell::default(),
-        lease: None,
-    })
+    /// Looks a given token up, and renews it if it is about to expire.
+    async fn look_up<T: Transport>(
+        &self,
+        caller: &Caller<T>,
+        pod: &Pod,
+        token: SecretString,
+    ) -> Result<Session, PortError> {
+        let asked_at = self.clock.monotonic();
+        let lookup = Call::read("auth/token/lookup-self").forwarded();
+        let found: LookupBody = data(&caller.send(pod, lookup, Some(&token)).await?)?;
+        let is_short = |seconds: u64| (1..=RENEWAL_MARGIN.as_secs()).contains(&seconds);
+        let mut session = Session {
+            token,
+            policies: cleaned(&found.policies),
+            ttl_s: found.ttl,
+            reads_configuration: Cell::default(),
+            // A renewal without an increment resets the TTL to the original one.
+            increment: is_short(found.creation_ttl).then_some(EXTENSION_S),
+            lease: None,
+        };
+        if is_short(found.ttl) && found.renewable && !found.policies.iter().any(|it| it == "root") {
+            let answer = caller
+                .send(pod, session.renewal()?.forwarded(), Some(&session.token))
+                .await?;
+            // If it is refused, the token keeps the time that it has.
+            if let Some(auth) = whole::<LoginBody>(&answer).ok().and_then(|it| it.auth) {
+                session.ttl_s = auth.lease_duration.max(1);
+            }
+        }
+        let ttl = Duration::from_secs(session.ttl_s);
+        session.lease = (!ttl.is_zero()).then(|| Lease {
+            renew_at: asked_at.saturating_add(ttl.saturating_sub(RENEWAL_MARGIN).max(ttl / 2)),
+            ends_at: asked_at.saturating_add(ttl),
+        });
+        Ok(session)
+    }
 }
 
 fn cleaned(texts: &[String]) -> Vec<String> {

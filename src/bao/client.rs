@@ -72,6 +72,16 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         self.overwrites.set(true);
     }
 
+    /// Sets the token to use if the login is refused.
+    pub fn keep_spare(&mut self, spare: Option<TokenSource<J>>) {
+        self.tokens.spare = spare;
+    }
+
+    /// Where the token comes from, if one is used.
+    pub(crate) fn token_source(&self) -> Option<String> {
+        self.tokens.source()
+    }
+
     async fn health(&self, pod: &Pod) -> Result<Health, PortError> {
         let answer = self
             .caller
@@ -319,9 +329,17 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
     }
 
     async fn login(&self, leader: &Pod, paths: &[&str]) -> Result<Login, PortError> {
-        let (mut found, session) = self.capabilities(leader, paths).await?;
+        let source = || self.tokens.source().unwrap_or_default();
+        let (mut found, session) = match self.capabilities(leader, paths).await {
+            // Preflight reports it. No request is sent with it, apart from its lookup.
+            Err(PortError::Forbidden(_)) if self.tokens.is_root.get() => {
+                return Ok(Login::root(source()));
+            }
+            result => result?,
+        };
         Ok(Login {
-            source: self.tokens.source(),
+            source: source(),
+            is_repeated: self.tokens.come_from_logins(),
             policies: session.policies.clone(),
             ttl_s: session.ttl_s,
             capabilities: paths

@@ -14,8 +14,6 @@ use crate::{
     ports::{Clock, PortError},
 };
 
-/// Renewing its lease stores the token anew: one entry.
-const RENEW: &str = "auth/token/renew-self";
 /// Wrapping nothing, for a second: five entries, and seven when that is over.
 const WRAP: &str = "sys/wrapping/wrap";
 
@@ -27,7 +25,9 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
     /// policy grants it, as `default` does. Seen with 2.6.2 and 2.7.2.
     pub(super) async fn commit_entry(&self, leader: &Pod) -> Result<(), PortError> {
         if !self.unrenewable.get() {
-            let (renewed, _) = self.send(leader, Call::put(RENEW)).await?;
+            // A renewal stores the token again, which is one entry.
+            let renewal = self.tokens.session(&self.caller, leader).await?.renewal()?;
+            let (renewed, _) = self.send(leader, renewal).await?;
             if renewed.status().is_success() {
                 return Ok(());
             }
@@ -53,7 +53,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         let call = if self.unrenewable.get() {
             wrap()?
         } else {
-            Call::put(RENEW)
+            session.renewal()?
         };
         let token = Some(&session.token);
         accepted(&self.caller.send(standby, call.forwarded(), token).await?)

@@ -1,7 +1,7 @@
 //! Accepts a server certificate for any of a pod's own DNS names.
 
 use rustls::{
-    CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
+    CertificateError, DigitallySignedStruct, Error, SignatureScheme,
     client::{
         danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
         verify_server_cert_signed_by_trust_anchor, verify_server_name,
@@ -11,11 +11,15 @@ use rustls::{
 };
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 
+use super::{certificate::not_after, trust::Trust};
+
 /// Verifies the chain as usual. For `POD.SERVICE.NAMESPACE.svc`, it also accepts the other
 /// names that cluster DNS resolves to the same pod.
 #[derive(Debug)]
 pub(super) struct PodNameVerifier {
-    pub(super) roots: RootCertStore,
+    pub(super) trust: Trust,
+    /// Accept only the requested name.
+    pub(super) is_exact: bool,
     pub(super) algorithms: WebPkiSupportedAlgorithms,
 }
 
@@ -29,16 +33,30 @@ impl ServerCertVerifier for PodNameVerifier {
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
         let certificate = ParsedCertificate::try_from(end_entity)?;
-        let all = self.algorithms.all;
-        verify_server_cert_signed_by_trust_anchor(
-            &certificate,
-            &self.roots,
-            intermediates,
-            now,
-            all,
-        )?;
+        // Like Go, trust a certificate that is itself in the bundle. `openssl req -x509` marks a
+        // self-signed certificate as a CA, which chain verification rejects for a server.
+        if self.trust.certificates.contains(end_entity) {
+            let seconds = not_after(end_entity).and_then(|it| u64::try_from(it.as_second()).ok());
+            if seconds.is_none_or(|end| end < now.as_secs()) {
+                return Err(CertificateError::Expired.into());
+            }
+        } else {
+            let (roots, all) = (&self.trust.roots, self.algorithms.all);
+            verify_server_cert_signed_by_trust_anchor(
+                &certificate,
+                roots,
+                intermediates,
+                now,
+                all,
+            )?;
+        }
+        let is_accepted = |mismatch: &Error| {
+            let mut other = self.trust.other_name.iter();
+            has_other_name(&certificate, &name.to_str(), mismatch)
+                || other.any(|other| verify_server_name(&certificate, other).is_ok())
+        };
         match verify_server_name(&certificate, name) {
-            Err(error) if !has_other_name(&certificate, &name.to_str(), &error) => Err(error),
+            Err(error) if self.is_exact || !is_accepted(&error) => Err(error),
             _ => Ok(ServerCertVerified::assertion()),
         }
     }
@@ -103,24 +121,76 @@ mod tests {
         CertifiedIssuer::self_signed(params, KeyPair::generate().expect("a key")).expect("a CA")
     }
 
+    fn verifier(bundle: &str) -> PodNameVerifier {
+        PodNameVerifier {
+            trust: Trust::from_pem(bundle.as_bytes()).expect("a bundle"),
+            is_exact: false,
+            algorithms: ring::default_provider().signature_verification_algorithms,
+        }
+    }
+
+    fn verify(verifier: &PodNameVerifier, certificate: &CertificateDer<'_>) -> Result<(), Error> {
+        let pod = ServerName::try_from("bao-0.bao-internal.vault.svc").expect("a name");
+        let result = verifier.verify_server_cert(certificate, &[], &pod, &[], UnixTime::now());
+        result.map(drop)
+    }
+
+    #[test]
+    fn a_self_signed_certificate_must_be_in_the_bundle_valid_and_for_the_pod() {
+        let self_signed = |name: &str, year| {
+            let mut params = CertificateParams::new([name.to_owned()]).expect("a name");
+            params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+            params.not_after = rcgen::date_time_ymd(year, 1, 1);
+            params
+                .self_signed(&KeyPair::generate().expect("a key"))
+                .expect("a certificate")
+        };
+        let good = self_signed("*.bao-internal", 2099);
+        assert_eq!(verify(&verifier(&good.pem()), good.der()), Ok(()));
+        assert!(
+            verify(
+                &verifier(&good.pem()),
+                self_signed("*.bao-internal", 2099).der()
+            )
+            .is_err()
+        );
+        for wrong in [
+            self_signed("*.bao-internal", 2020),
+            self_signed("other", 2099),
+        ] {
+            assert!(verify(&verifier(&wrong.pem()), wrong.der()).is_err());
+        }
+    }
+
+    #[test]
+    fn the_name_of_the_shell_is_accepted_too_unless_a_flag_names_one() {
+        let issuer = authority();
+        let signed = |name: &str| {
+            let params = CertificateParams::new([name.to_owned()]).expect("a name");
+            params
+                .signed_by(&KeyPair::generate().expect("a key"), &issuer)
+                .expect("a certificate")
+        };
+        let mut verifier = verifier(&issuer.pem());
+        assert!(verify(&verifier, signed("bao.example.com").der()).is_err());
+        verifier.trust.accept_name("bao.example.com");
+        for name in ["bao.example.com", "*.bao-internal"] {
+            verifier.is_exact = false;
+            assert_eq!(verify(&verifier, signed(name).der()), Ok(()), "{name}");
+            verifier.is_exact = true;
+            assert!(verify(&verifier, signed(name).der()).is_err(), "{name}");
+        }
+    }
+
     #[test]
     fn only_the_pods_own_names_from_a_trusted_authority_are_accepted() {
         let (trusted, other) = (authority(), authority());
-        let mut roots = RootCertStore::empty();
-        roots.add(trusted.der().clone()).expect("a root");
-        let verifier = PodNameVerifier {
-            roots,
-            algorithms: ring::default_provider().signature_verification_algorithms,
-        };
+        let verifier = verifier(&trusted.pem());
         let accepts = |name: &str, issuer: &CertifiedIssuer<'static, KeyPair>| {
             let params = CertificateParams::new([name.to_owned()]).expect("a name");
             let key = KeyPair::generate().expect("a key");
             let certificate = params.signed_by(&key, issuer).expect("a certificate");
-            let pod = ServerName::try_from("bao-0.bao-internal.vault.svc").expect("a name");
-            let now = UnixTime::now();
-            verifier
-                .verify_server_cert(certificate.der(), &[], &pod, &[], now)
-                .is_ok()
+            verify(&verifier, certificate.der()).is_ok()
         };
         for name in [
             "*.bao-internal",

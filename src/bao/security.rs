@@ -53,6 +53,11 @@ pub enum NoIdentity {
     /// The key is no PEM, or of no kind that is known.
     #[error("cannot parse the key: expected an unencrypted PEM key")]
     Key,
+    /// The TLS library cannot sign with the key.
+    #[error(
+        "the key must be P-256, P-384, Ed25519 or RSA with 2048 to 4096 bits; P-521 is not supported"
+    )]
+    Algorithm,
 }
 
 impl Identity {
@@ -69,6 +74,7 @@ impl Identity {
             return Err(NoIdentity::Certificate);
         }
         let key = PrivateKeyDer::from_pem_slice(key).map_err(|_| NoIdentity::Key)?;
+        ring::sign::any_supported_type(&key).map_err(|_| NoIdentity::Algorithm)?;
         Ok(Self { chain, key })
     }
 }
@@ -97,15 +103,14 @@ impl Security {
         let config = ClientConfig::builder_with_provider(Arc::new(provider))
             .with_protocol_versions(&[&version::TLS13, &version::TLS12])
             .map_err(unusable)?;
-        let roots = trust.roots();
-        let config = if server_name.is_some() {
-            config.with_root_certificates(roots)
-        } else {
-            let verifier = Arc::new(PodNameVerifier { roots, algorithms });
-            config
-                .dangerous()
-                .with_custom_certificate_verifier(verifier)
+        let verifier = PodNameVerifier {
+            trust,
+            is_exact: server_name.is_some(),
+            algorithms,
         };
+        let config = config
+            .dangerous()
+            .with_custom_certificate_verifier(Arc::new(verifier));
         let mut config = match identity {
             None => config.with_no_client_auth(),
             Some(Identity { chain, key }) => {

@@ -383,6 +383,8 @@ async fn over<S: Stream + 'static>(
     Ok(Connection::new(sender, certificate, driver))
 }
 
+const ALGORITHMS: &str = "baoctl supports P-256, P-384, Ed25519 and RSA keys, but not P-521";
+
 /// A handshake that failed. What waiting does not mend is told apart.
 fn no_tls(error: &io::Error) -> PortError {
     if let Some(demanded) = demands_certificate(error) {
@@ -390,20 +392,33 @@ fn no_tls(error: &io::Error) -> PortError {
     }
     match refused(error) {
         Some(rustls::Error::InvalidCertificate(why)) => {
-            let of_another_name = matches!(
-                why,
-                CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. }
-            );
-            let way = if of_another_name {
-                "; if all servers share one certificate, pass its name with --tls-server-name \
-                 NAME"
-            } else {
-                ""
+            let way = match why {
+                CertificateError::NotValidForName
+                | CertificateError::NotValidForNameContext { .. } => {
+                    "; if all servers share one certificate, pass its name with --tls-server-name NAME"
+                }
+                CertificateError::UnsupportedSignatureAlgorithmContext { .. }
+                | CertificateError::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => {
+                    return PortError::Other(format!(
+                        "the server's certificate is signed with an unsupported algorithm; {ALGORITHMS}"
+                    ));
+                }
+                CertificateError::Other(other)
+                    if other.to_string().contains("CaUsedAsEndEntity") =>
+                {
+                    "; if it is self-signed, pass the certificate itself with --ca-cert FILE"
+                }
+                _ => "",
             };
             let seen = clean(&format!(
                 "the server's certificate failed verification: {error}"
             ));
             PortError::Other(format!("{seen}{way}"))
+        }
+        Some(rustls::Error::AlertReceived(AlertDescription::HandshakeFailure)) => {
+            PortError::Other(format!(
+                "the server refused the TLS handshake, probably because of its key or cipher suites; {ALGORITHMS}"
+            ))
         }
         Some(rustls::Error::InvalidMessage(_)) => {
             PortError::Other(clean(&format!("the server does not use TLS: {error}")))
@@ -435,4 +450,32 @@ fn demands_certificate(error: &(dyn Error + 'static)) -> Option<PortError> {
 
 fn refused(error: &io::Error) -> Option<&rustls::Error> {
     error.get_ref()?.downcast_ref()
+}
+
+#[cfg(test)]
+mod tests {
+    use rustls::{client::danger::ServerCertVerifier as _, crypto::ring};
+    use rustls_pki_types::{UnixTime, pem::PemObject as _};
+
+    use super::*;
+    use crate::bao::{pod_names::PodNameVerifier, trust::Trust};
+
+    #[test]
+    fn a_p521_authority_is_named_as_the_cause() {
+        let pem = include_str!("../../tests/it/fixtures/p521-ca-and-server.pem");
+        let (authority, server) = pem.split_at(pem.rfind("-----BEGIN").expect("two certificates"));
+        let verifier = PodNameVerifier {
+            trust: Trust::from_pem(authority.as_bytes()).expect("a CA"),
+            is_exact: true,
+            algorithms: ring::default_provider().signature_verification_algorithms,
+        };
+        let server = CertificateDer::from_pem_slice(server.as_bytes()).expect("a certificate");
+        let name = ServerName::try_from("bao").expect("a name");
+        let in_2030 = UnixTime::since_unix_epoch(Duration::from_secs(1_900_000_000));
+        let error = verifier
+            .verify_server_cert(&server, &[], &name, &[], in_2030)
+            .expect_err("P-521");
+        let message = no_tls(&io::Error::other(error)).to_string();
+        assert!(message.contains("not P-521"), "{message}");
+    }
 }

@@ -1,14 +1,20 @@
 //! Whom a cluster's servers are verified against.
 
 use rustls::RootCertStore;
-use rustls_pki_types::{CertificateDer, pem::PemObject};
+use rustls_pki_types::{CertificateDer, ServerName, pem::PemObject};
 
 use crate::input::normalize_pem;
 
 /// The certificates a cluster's servers are verified against: these and no
 /// others, the system's roots included.
 #[derive(Debug, Clone)]
-pub struct Trust(RootCertStore);
+pub struct Trust {
+    pub(super) roots: RootCertStore,
+    /// A server that presents one of these needs no issuer.
+    pub(super) certificates: Vec<CertificateDer<'static>>,
+    /// A name that is accepted in addition to a pod's own.
+    pub(super) other_name: Option<ServerName<'static>>,
+}
 
 /// A CA bundle that cannot be used.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -28,28 +34,34 @@ impl Trust {
     ///
     /// When it has none, or one that cannot be read.
     pub fn from_pem(bundle: &[u8]) -> Result<Self, NoTrust> {
-        let mut roots = RootCertStore::empty();
+        let mut trust = Self::nobody();
         for certificate in CertificateDer::pem_slice_iter(&normalize_pem(bundle)) {
             let certificate =
                 certificate.map_err(|error| NoTrust::Unreadable(error.to_string()))?;
-            roots
+            trust.certificates.push(certificate.clone());
+            trust
+                .roots
                 .add(certificate)
                 .map_err(|error| NoTrust::Unreadable(error.to_string()))?;
         }
-        if roots.is_empty() {
+        if trust.roots.is_empty() {
             return Err(NoTrust::Empty);
         }
-        Ok(Self(roots))
+        Ok(trust)
     }
 
     /// Trusts nobody: for where the bundle is missing, and no node is dialled.
     #[must_use]
     pub fn nobody() -> Self {
-        Self(RootCertStore::empty())
+        Self {
+            roots: RootCertStore::empty(),
+            certificates: Vec::new(),
+            other_name: None,
+        }
     }
 
-    /// The certificates.
-    pub(super) fn roots(self) -> RootCertStore {
-        self.0
+    /// Also accepts a certificate for this name, if it is a valid one.
+    pub(crate) fn accept_name(&mut self, name: &str) {
+        self.other_name = ServerName::try_from(name.to_owned()).ok();
     }
 }

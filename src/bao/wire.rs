@@ -198,6 +198,11 @@ pub(super) struct LookupBody {
     /// Seconds left; 0 without end.
     #[serde(default)]
     pub(super) ttl: u64,
+    /// The seconds that it had when it was created.
+    #[serde(default)]
+    pub(super) creation_ttl: u64,
+    #[serde(default)]
+    pub(super) renewable: bool,
 }
 
 fn present(text: Option<String>) -> Option<String> {

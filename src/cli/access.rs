@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use clap::{Args, ValueEnum};
+use clap::{ArgMatches, Args, ValueEnum, parser::ValueSource};
 
 /// The operator's own auth mount, and the audience it asks for.
 const MOUNT: &str = "jwt-operator";
@@ -14,8 +14,8 @@ const AUDIENCE: &str = "openbao-internal";
 pub struct AccessArgs {
     /// File that contains an OpenBao token
     ///
-    /// Defaults to $BAO_TOKEN, then to a login with a short-lived ServiceAccount token. A root
-    /// token is refused.
+    /// Defaults to $BAO_TOKEN, then to the operator's ServiceAccount login, then to $VAULT_TOKEN
+    /// or the token of `bao login`. A root token is refused.
     #[arg(
         long,
         value_name = "FILE",
@@ -23,7 +23,7 @@ pub struct AccessArgs {
         hide_env_values = true
     )]
     pub token_file: Option<PathBuf>,
-    /// Mount path of the JWT auth method to log in with
+    /// Mount path of the JWT or Kubernetes auth method. For the Helm chart, defaults to kubernetes
     #[arg(
         long,
         value_name = "PATH",
@@ -32,7 +32,35 @@ pub struct AccessArgs {
         hide_env_values = true
     )]
     pub auth_mount: String,
-    /// Audience of the ServiceAccount token
+    /// Role to log in with. For the operator, defaults to its upgrade role
+    #[arg(
+        long,
+        value_name = "ROLE",
+        env = "BAOCTL_AUTH_ROLE",
+        hide_env_values = true
+    )]
+    pub auth_role: Option<String>,
+    /// ServiceAccount in the cluster's namespace to log in as
+    ///
+    /// Defaults to the operator's upgrade ServiceAccount. For the Helm chart, defaults to that of
+    /// the pod that baoctl runs in.
+    #[arg(
+        long,
+        value_name = "NAME",
+        env = "BAOCTL_SERVICE_ACCOUNT",
+        hide_env_values = true
+    )]
+    pub service_account: Option<String>,
+    /// File with a JWT to log in with, such as the ID token of a CI job
+    #[arg(
+        long,
+        value_name = "FILE",
+        env = "BAOCTL_JWT_FILE",
+        hide_env_values = true,
+        conflicts_with = "service_account"
+    )]
+    pub jwt_file: Option<PathBuf>,
+    /// Audience of the ServiceAccount token. For the Helm chart, defaults to the API server's
     #[arg(
         long,
         value_name = "AUDIENCE",
@@ -41,8 +69,8 @@ pub struct AccessArgs {
         hide_env_values = true
     )]
     pub jwt_audience: String,
-    /// CA certificates for verifying the servers. Defaults to the Secret CLUSTER-tls-ca, or to
-    /// $BAO_CACERT for the Helm chart
+    /// CA certificates for verifying the servers. Defaults to the Secret CLUSTER-tls-ca. For the
+    /// Helm chart, defaults to $BAO_CACERT, then to the Secret that the listener mounts
     #[arg(
         long,
         value_name = "FILE",
@@ -91,6 +119,66 @@ pub struct AccessArgs {
         hide_env_values = true
     )]
     pub connect: ConnectChoice,
+    /// Ignore the environment and the token of `bao login`, which belong to one cluster.
+    #[arg(skip)]
+    pub flags_only: bool,
+    /// Which of the flags that have a default were given.
+    #[arg(skip)]
+    pub given: Given,
+}
+
+/// Which of the flags that have a default were given, on the command line or in a variable.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Given {
+    pub(crate) auth_mount: bool,
+    pub(crate) jwt_audience: bool,
+}
+
+impl Given {
+    pub(super) fn of(mut matches: &ArgMatches) -> Self {
+        while let Some((_, inner)) = matches.subcommand() {
+            matches = inner;
+        }
+        let is_given = |id| {
+            matches.try_contains_id(id).unwrap_or(false)
+                && matches.value_source(id) != Some(ValueSource::DefaultValue)
+        };
+        Self {
+            auth_mount: is_given("auth_mount"),
+            jwt_audience: is_given("jwt_audience"),
+        }
+    }
+}
+
+impl AccessArgs {
+    /// The given flags that describe a login.
+    pub(crate) fn login_flags(&self) -> impl Iterator<Item = &'static str> + use<> {
+        given([
+            ("--auth-mount", self.given.auth_mount),
+            ("--auth-role", self.auth_role.is_some()),
+            ("--service-account", self.service_account.is_some()),
+            ("--jwt-file", self.jwt_file.is_some()),
+            ("--jwt-audience", self.given.jwt_audience),
+        ])
+    }
+
+    /// The given flags that describe a connection to the servers.
+    pub(crate) fn server_flags(&self) -> impl Iterator<Item = &'static str> + use<> {
+        self.login_flags().chain(given([
+            ("--token-file", self.token_file.is_some()),
+            ("--ca-cert", self.ca_cert.is_some()),
+            ("--tls-server-name", self.tls_server_name.is_some()),
+            ("--client-cert", self.client_cert.is_some()),
+            ("--connect", self.connect != ConnectChoice::Auto),
+        ]))
+    }
+}
+
+fn given<const N: usize>(flags: [(&'static str, bool); N]) -> impl Iterator<Item = &'static str> {
+    flags
+        .into_iter()
+        .filter(|(_, is_given)| *is_given)
+        .map(|(flag, _)| flag)
 }
 
 impl Default for AccessArgs {
@@ -98,6 +186,9 @@ impl Default for AccessArgs {
         Self {
             token_file: None,
             auth_mount: MOUNT.to_owned(),
+            auth_role: None,
+            service_account: None,
+            jwt_file: None,
             jwt_audience: AUDIENCE.to_owned(),
             ca_cert: None,
             tls_server_name: None,
@@ -105,6 +196,8 @@ impl Default for AccessArgs {
             client_key: None,
             allow_plain_http: false,
             connect: ConnectChoice::Auto,
+            flags_only: false,
+            given: Given::default(),
         }
     }
 }

@@ -69,7 +69,11 @@ impl Command {
             Self::SupportBundle(typed) => typed.cluster.as_mut(),
             Self::Rbac(typed) => typed.cluster.as_mut(),
             Self::Rehearse(typed) => typed.arguments_mut().from_cluster.as_mut(),
-            Self::Replay(_) | Self::Report(_) | Self::Completions(_) | Self::Version => None,
+            Self::Fleet(_)
+            | Self::Replay(_)
+            | Self::Report(_)
+            | Self::Completions(_)
+            | Self::Version => None,
         }
     }
 }

@@ -7,12 +7,15 @@ use crate::model::exit_code::ExitCode;
 /// The flags that `-h` lists, in every command that has them. `--help` lists all flags.
 pub(super) const COMMON_FLAGS: &[&str] = &[
     "accept-one-way",
+    "all-contexts",
     "all-namespaces",
     "as-operator",
     "chart",
     "context",
+    "contexts",
     "cr-only",
     "dry-run",
+    "fail",
     "fail-on",
     "faults",
     "file",
@@ -22,6 +25,7 @@ pub(super) const COMMON_FLAGS: &[&str] = &[
     "hand-over",
     "ignore-check",
     "image",
+    "index",
     "leader",
     "list-checks",
     "list-targets",
@@ -35,10 +39,14 @@ pub(super) const COMMON_FLAGS: &[&str] = &[
     "replicas",
     "restart",
     "scenario",
+    "secret",
     "seed",
     "seeds",
+    "selector",
     "set-image",
     "snapshot",
+    "snapshot-claim",
+    "snapshot-dir",
     "soak",
     "strategy",
     "subject",
@@ -51,6 +59,7 @@ pub(super) const COMMON_FLAGS: &[&str] = &[
     "verify",
     "wait",
     "watch",
+    "wave",
     "yes",
 ];
 
@@ -85,6 +94,14 @@ Examples:
   Show the status, then finish an interrupted upgrade:
     baoctl status prod -n vault
     baoctl resume prod -n vault";
+
+/// Of `baoctl fleet`.
+pub(super) const FLEET_EXAMPLES: &str = "\
+Examples:
+  baoctl rehearse fleet fleet.yaml
+  baoctl fleet plan fleet.yaml
+  baoctl fleet upgrade fleet.yaml --snapshot-dir snapshots
+  baoctl fleet manifests fleet.yaml --image registry.example.com/baoctl --snapshot-claim snapshots";
 
 /// Of `baoctl preflight`.
 pub(super) const PREFLIGHT_EXAMPLES: &str = "\

@@ -6,7 +6,7 @@ use crate::model::image::is_reference;
 ///
 /// # Errors
 /// Says what is no reference, and what would be one.
-pub(super) fn parse(text: &str) -> Result<String, String> {
+pub(crate) fn parse(text: &str) -> Result<String, String> {
     if is_reference(text) {
         Ok(text.to_owned())
     } else {

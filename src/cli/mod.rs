@@ -5,8 +5,9 @@ pub mod change;
 mod cluster;
 pub mod colours;
 pub mod duration;
+pub mod fleet;
 pub mod help;
-mod image;
+pub(crate) mod image;
 pub mod kind;
 mod misspelt;
 pub mod output;
@@ -23,17 +24,21 @@ pub mod target;
 pub mod upgrade;
 pub(crate) mod verify;
 
-use std::{env, ffi::OsString, time::Duration};
+use std::{
+    env,
+    ffi::{OsStr, OsString},
+    time::Duration,
+};
 
 use clap::{
-    Args, CommandFactory, FromArgMatches, Parser, Subcommand, builder::Resettable,
+    ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand, builder::Resettable,
     error::ErrorKind, parser::ValueSource,
 };
 
 use self::{
-    output::OutputArgs, preflight::PreflightArgs, rbac::RbacArgs, rehearse::RehearseCommand,
-    replay::ReplayArgs, resume::ResumeArgs, status::StatusArgs, support_bundle::SupportBundleArgs,
-    target::TargetArgs, upgrade::UpgradeCommand,
+    fleet::FleetCommand, output::OutputArgs, preflight::PreflightArgs, rbac::RbacArgs,
+    rehearse::RehearseCommand, replay::ReplayArgs, resume::ResumeArgs, status::StatusArgs,
+    support_bundle::SupportBundleArgs, target::TargetArgs, upgrade::UpgradeCommand,
 };
 
 /// Upgrade OpenBao Raft clusters on Kubernetes from your terminal or CI pipeline.
@@ -74,35 +79,53 @@ impl Cli {
     /// # Errors
     /// Help that was asked for, or what is wrong with the line.
     pub fn of(arguments: &[OsString]) -> Result<Self, clap::Error> {
-        let mut command = help::shorten(without_empty_variables(Self::command()));
+        let is_empty = |name: &OsStr| env::var_os(name).is_some_and(|set| set.is_empty());
+        let mut command = help::shorten(without_variables(Self::command(), is_empty));
         let plugin = arguments.first().and_then(|name| program::as_plugin(name));
         if let Some(program) = &plugin {
             command = program::called(command, program).bin_name(program);
         }
-        let mut matches = command
+        let matches = command
             .try_get_matches_from_mut(arguments)
             .map_err(|error| misspelt::corrected(error, arguments))?;
         let typed = matches.value_source("namespace") == Some(ValueSource::CommandLine);
-        let mut cli =
-            Self::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut command))?;
+        let mut cli = Self::of_matches(matches).map_err(|error| error.format(&mut command))?;
         cli.target.plugin = plugin;
         cli.settle_cluster(typed)
             .map_err(|why| command.error(ErrorKind::ValueValidation, why))?;
         Ok(cli)
     }
+
+    /// Reads a command line that takes nothing from the environment.
+    pub(crate) fn without_environment(arguments: &[OsString]) -> Result<Self, clap::Error> {
+        let command = without_variables(Self::command(), |_| true);
+        let mut cli = Self::of_matches(command.try_get_matches_from(arguments)?)?;
+        if let Some(access) = cli.command.access_mut() {
+            access.flags_only = true;
+        }
+        Ok(cli)
+    }
+
+    fn of_matches(mut matches: ArgMatches) -> Result<Self, clap::Error> {
+        let given = access::Given::of(&matches);
+        let mut cli = Self::from_arg_matches_mut(&mut matches)?;
+        if let Some(access) = cli.command.access_mut() {
+            access.given = given;
+        }
+        Ok(cli)
+    }
 }
 
-fn without_empty_variables(command: clap::Command) -> clap::Command {
-    let is_empty = |name: &std::ffi::OsStr| env::var_os(name).is_some_and(|set| set.is_empty());
+fn without_variables(command: clap::Command, is_ignored: fn(&OsStr) -> bool) -> clap::Command {
     command
         .mut_args(|argument| {
-            if argument.get_env().is_some_and(is_empty) {
+            if argument.get_env().is_some_and(is_ignored) {
                 argument.env(Resettable::Reset)
             } else {
                 argument
             }
         })
-        .mut_subcommands(without_empty_variables)
+        .mut_subcommands(|command| without_variables(command, is_ignored))
 }
 
 /// The commands.
@@ -133,6 +156,9 @@ pub enum Command {
         after_long_help = help::with_exit_codes(help::RESUME_EXAMPLES)
     )]
     Resume(Box<ResumeArgs>),
+    /// Upgrade many clusters in waves
+    #[command(subcommand, subcommand_required = true, arg_required_else_help = true, after_help = help::FLEET_EXAMPLES)]
+    Fleet(FleetCommand),
     /// Run an upgrade against a simulated cluster
     #[command(subcommand, subcommand_required = true, arg_required_else_help = true)]
     Rehearse(RehearseCommand),
@@ -186,6 +212,29 @@ pub struct CompletionsArgs {
 }
 
 impl Command {
+    fn access_mut(&mut self) -> Option<&mut access::AccessArgs> {
+        Some(match self {
+            Self::Preflight(it) => &mut it.access,
+            Self::Status(it) => &mut it.access,
+            Self::SupportBundle(it) => &mut it.access,
+            Self::Resume(it) => &mut it.change.access,
+            Self::Upgrade(UpgradeCommand::Rolling(it)) => &mut it.change.access,
+            Self::Upgrade(UpgradeCommand::BlueGreen(it)) => &mut it.change.access,
+            Self::Upgrade(UpgradeCommand::Promote(it)) => &mut it.change.access,
+            Self::Upgrade(UpgradeCommand::Abort(it) | UpgradeCommand::Rollback(it)) => {
+                &mut it.change.access
+            }
+            Self::Pause(_)
+            | Self::Fleet(_)
+            | Self::Rehearse(_)
+            | Self::Replay(_)
+            | Self::Report(_)
+            | Self::Rbac(_)
+            | Self::Completions(_)
+            | Self::Version => return None,
+        })
+    }
+
     /// The command as it is typed, for messages.
     #[must_use]
     pub const fn name(&self) -> &'static str {
@@ -199,6 +248,11 @@ impl Command {
             Self::Status(_) => "status",
             Self::Pause(_) => "pause",
             Self::Resume(_) => "resume",
+            Self::Fleet(FleetCommand::Plan(_)) => "fleet plan",
+            Self::Fleet(FleetCommand::Upgrade(_)) => "fleet upgrade",
+            Self::Fleet(FleetCommand::Manifests(_)) => "fleet manifests",
+            Self::Fleet(FleetCommand::Job(_)) => "fleet job",
+            Self::Rehearse(RehearseCommand::Fleet(_)) => "rehearse fleet",
             Self::Rehearse(RehearseCommand::Rolling(_)) => "rehearse rolling",
             Self::Rehearse(RehearseCommand::BlueGreen(_)) => "rehearse bluegreen",
             Self::Replay(_) => "replay",

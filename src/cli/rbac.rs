@@ -42,6 +42,9 @@ pub struct RbacArgs {
     /// Allow writing the Helm chart's StatefulSet, for --set-image
     #[arg(long, conflicts_with_all = ["openbao_policy", "as_operator"])]
     pub set_image: bool,
+    /// Allow requesting tokens for this ServiceAccount, for a login with --service-account
+    #[arg(long, value_name = "NAME", conflicts_with = "openbao_policy")]
+    pub service_account: Option<String>,
     /// Print an OpenBao policy instead of a Role
     ///
     /// Use it if baoctl logs in with your own role or token. Pipe the output to

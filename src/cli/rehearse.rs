@@ -9,7 +9,9 @@ use crate::model::version::Version;
 use super::{
     change::{OrderArg, WaiverArgs},
     colours::UntilArg,
-    duration, help,
+    duration,
+    fleet::RehearseFleetArgs,
+    help,
 };
 
 /// The strategies.
@@ -21,6 +23,8 @@ pub enum RehearseCommand {
     /// Simulate a blue/green upgrade
     #[command(name = "bluegreen", after_help = help::REHEARSE_BLUE_GREEN_EXAMPLES)]
     BlueGreen(Box<RehearseBlueGreenArgs>),
+    /// Simulate the upgrade of a fleet file
+    Fleet(Box<RehearseFleetArgs>),
 }
 
 impl RehearseCommand {
@@ -30,6 +34,7 @@ impl RehearseCommand {
         match self {
             Self::Rolling(arguments) => arguments,
             Self::BlueGreen(arguments) => &arguments.common,
+            Self::Fleet(arguments) => &arguments.single,
         }
     }
 
@@ -37,6 +42,7 @@ impl RehearseCommand {
         match self {
             Self::Rolling(arguments) => arguments,
             Self::BlueGreen(arguments) => &mut arguments.common,
+            Self::Fleet(arguments) => &mut arguments.single,
         }
     }
 
@@ -44,7 +50,7 @@ impl RehearseCommand {
     #[must_use]
     pub fn with_strategy(&self) -> RehearseArgs {
         let coloured = match self {
-            Self::Rolling(_) => None,
+            Self::Rolling(_) | Self::Fleet(_) => None,
             Self::BlueGreen(arguments) => Some(ColouredArgs {
                 until: arguments.until,
                 soak: arguments.soak,
@@ -87,7 +93,7 @@ pub struct RehearseBlueGreenArgs {
     clippy::struct_excessive_bools,
     reason = "independent switches of the command line"
 )]
-#[derive(Debug, Clone, Args)]
+#[derive(Debug, Clone, Default, Args)]
 pub struct RehearseArgs {
     /// Target version
     #[arg(long, value_name = "VERSION", required_unless_present_any = ["scenario", "restart"])]
@@ -228,9 +234,10 @@ impl FromStr for Writes {
 }
 
 /// `--faults`.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub enum Chance {
     /// Nothing goes wrong by chance.
+    #[default]
     None,
     /// One or two things.
     Some,

@@ -8,6 +8,7 @@ use super::{access::AccessArgs, duration};
 
 /// Its flags.
 #[derive(Debug, Clone, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct StatusArgs {
     /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
     pub cluster: Option<String>,
@@ -16,6 +17,25 @@ pub struct StatusArgs {
     /// Shows only the status that their Kubernetes resources report.
     #[arg(short = 'A', long, conflicts_with_all = ["cluster", "watch", "wait"])]
     pub all_namespaces: bool,
+    /// With -A, list only the clusters with these labels, such as tier=production
+    #[arg(
+        short = 'l',
+        long,
+        value_name = "SELECTOR",
+        requires = "all_namespaces"
+    )]
+    pub selector: Option<String>,
+    /// With -A, list the clusters of these kubeconfig contexts, separated by commas
+    #[arg(
+        long,
+        value_name = "NAMES",
+        value_delimiter = ',',
+        requires = "all_namespaces"
+    )]
+    pub contexts: Vec<String>,
+    /// With -A, list the clusters of every kubeconfig context
+    #[arg(long, requires = "all_namespaces", conflicts_with = "contexts")]
+    pub all_contexts: bool,
     /// Keep watching and print each change
     #[arg(short, long)]
     pub watch: bool,

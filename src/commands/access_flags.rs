@@ -18,16 +18,31 @@ pub(super) fn of_access(access: &AccessArgs) -> Vec<Flag> {
         file.map(|file| file.to_string_lossy().into_owned())
     };
     let defaults = AccessArgs::default();
-    let other = |typed: &'_ str, default: &str| (typed != default).then(|| typed.to_owned());
+    let other = |typed: &'_ str, default: &str, is_given: bool| {
+        (is_given || typed != default).then(|| typed.to_owned())
+    };
     flag("--token-file", path(&access.token_file).as_deref());
     flag(
         "--auth-mount",
-        other(&access.auth_mount, &defaults.auth_mount).as_deref(),
+        other(
+            &access.auth_mount,
+            &defaults.auth_mount,
+            access.given.auth_mount,
+        )
+        .as_deref(),
     );
     flag(
         "--jwt-audience",
-        other(&access.jwt_audience, &defaults.jwt_audience).as_deref(),
+        other(
+            &access.jwt_audience,
+            &defaults.jwt_audience,
+            access.given.jwt_audience,
+        )
+        .as_deref(),
     );
+    flag("--auth-role", access.auth_role.as_deref());
+    flag("--service-account", access.service_account.as_deref());
+    flag("--jwt-file", path(&access.jwt_file).as_deref());
     flag("--ca-cert", path(&access.ca_cert).as_deref());
     flag("--tls-server-name", access.tls_server_name.as_deref());
     flag("--client-cert", path(&access.client_cert).as_deref());

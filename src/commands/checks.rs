@@ -31,6 +31,7 @@ pub(super) fn typed(command: &Command) -> Result<(), Error> {
         Command::Resume(typed) => (Some(&typed.change.waivers), &[]),
         Command::Rehearse(typed) => (Some(&typed.arguments().waivers), &[]),
         Command::Status(_)
+        | Command::Fleet(_)
         | Command::Pause(_)
         | Command::SupportBundle(_)
         | Command::Rbac(_)
@@ -46,6 +47,14 @@ pub(super) fn typed(command: &Command) -> Result<(), Error> {
     let is_category = |id: &str| all().any(|(check, _)| category(check) == id);
     let wrong = only.iter().find(|id| !is_id(id) && !is_category(id));
     wrong.map_or(Ok(()), |id| Err(unknown("--only", id)))
+}
+
+/// What is wrong with a check id in a file, if anything.
+pub(super) fn why_unknown(id: &str) -> Option<String> {
+    let ids = || all().map(|(check, _)| *check);
+    let guess = nearest(id, ids()).map(|check| format!("; did you mean {check}?"));
+    let why = format!("there is no check {id:?}{}", guess.unwrap_or_default());
+    ids().all(|check| check != id).then_some(why)
 }
 
 /// Whether a report shows this check, where only some were asked for.

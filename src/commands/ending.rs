@@ -6,12 +6,12 @@ use std::ffi::OsString;
 use clap::{CommandFactory, error::ErrorKind};
 
 use crate::{
-    cli::{Cli, Command},
+    cli::{Cli, Command, rehearse::RehearseCommand},
     error::Error,
     model::{command::Command as ShellCommand, exit_code::ExitCode, next_step::NextStep},
     ui::document::{
-        Document, PreflightReport, RehearsalReport, SupportBundle, UpgradePlan, UpgradeResult,
-        UpgradeStatus, VersionInfo,
+        Document, FleetReport, PreflightReport, RehearsalReport, SupportBundle, UpgradePlan,
+        UpgradeResult, UpgradeStatus, VersionInfo,
     },
 };
 
@@ -23,6 +23,7 @@ pub(super) enum Kind {
     Status,
     Result,
     Rehearsals,
+    Fleet,
     SupportBundle,
     Version,
 }
@@ -34,6 +35,7 @@ impl Kind {
             Command::Preflight(_) => Self::Preflight,
             Command::Upgrade(upgrade) if upgrade.is_dry_run() => Self::Plan,
             Command::Status(_) => Self::Status,
+            Command::Fleet(_) | Command::Rehearse(RehearseCommand::Fleet(_)) => Self::Fleet,
             Command::Rehearse(rehearsed) if rehearsed.arguments().seeds.is_some() => {
                 Self::Rehearsals
             }
@@ -63,6 +65,12 @@ impl Kind {
         match matches.subcommand_name() {
             Some("preflight") => Self::Preflight,
             Some("status") => Self::Status,
+            Some("fleet") => Self::Fleet,
+            Some("rehearse")
+                if matches.subcommand().and_then(|it| it.1.subcommand_name()) == Some("fleet") =>
+            {
+                Self::Fleet
+            }
             Some("support-bundle") => Self::SupportBundle,
             Some("version") => Self::Version,
             Some("upgrade") if says("--dry-run") => Self::Plan,
@@ -82,6 +90,7 @@ impl Kind {
             Self::Result => Document::UpgradeResult(Box::new(UpgradeResult::new(code))),
             Self::SupportBundle => Document::SupportBundle(Box::new(SupportBundle::new(code))),
             Self::Version => Document::VersionInfo(Box::new(VersionInfo::new(code))),
+            Self::Fleet => Document::FleetReport(Box::new(FleetReport::new(code))),
             Self::Rehearsals => {
                 let mut report = RehearsalReport::new(String::new());
                 report.ended(code);

@@ -16,6 +16,7 @@ mod ending;
 mod first_look;
 mod first_reads;
 mod flags;
+mod fleet;
 mod live_names;
 mod only_cluster;
 mod outdated_config;
@@ -50,7 +51,7 @@ mod watch;
 use std::{ffi::OsString, future::Future, io};
 
 use crate::{
-    cli::{Cli, Command, output::Format, reports::ReportArgs},
+    cli::{Cli, Command, output::Format, rehearse::RehearseCommand, reports::ReportArgs},
     error::Error,
     logging,
     model::exit_code::ExitCode,
@@ -86,6 +87,7 @@ pub fn run(cli: &Cli) -> ExitCode {
     logging::start(cli.output.verbose, screen.err.color, log);
     process_memory::keep_private();
     let files = reports::of(&cli.command);
+    let files = files.as_ref();
     let typed = checks::typed(&cli.command);
     let ready = opened
         .and(typed)
@@ -115,6 +117,10 @@ fn dispatch(cli: &Cli, screen: Screen) -> Result<ExitCode, Error> {
         Command::Pause(arguments) => wait_for(pause::run(target, screen, arguments)),
         Command::Upgrade(upgrade) => {
             wait_for(run::run(request::of_upgrade(target, screen, upgrade)))
+        }
+        Command::Fleet(command) => wait_for(Box::pin(fleet::run(target, screen, command))),
+        Command::Rehearse(RehearseCommand::Fleet(arguments)) => {
+            rehearse::fleet::run(screen, arguments)
         }
         Command::Rehearse(rehearsed) => rehearse::run(target, screen, &rehearsed.with_strategy()),
         Command::Resume(arguments) => {

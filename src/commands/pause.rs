@@ -45,7 +45,7 @@ pub(super) async fn run(
         target,
         arguments.cluster.as_deref(),
         None,
-        FirstReads::patient(target.request_timeout),
+        FirstReads::patient(target.request_timeout).with_login_timeout(arguments.timeout),
     )
     .await?;
     let mut result = UpgradeResult::new(ExitCode::Ok);

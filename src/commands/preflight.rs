@@ -67,9 +67,8 @@ pub(super) async fn run(
         return targets::list(screen, cluster);
     }
     let access = (&arguments.access, Some(&arguments.waivers));
-    let reach = side
-        .reach_if_possible(cluster, access, StepDownVia::Direct)
-        .await?;
+    let reach = side.reach(cluster, access, StepDownVia::Direct).await?;
+    reach.announce_credentials(screen);
     let work = Box::pin(judged(target, screen, arguments, &reach));
     reach.leaving_no_token(signals::unless_stopped(work)).await
 }

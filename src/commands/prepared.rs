@@ -1,5 +1,7 @@
 //! Everything before the first write: look, judge, plan, ask.
 
+use std::time::Duration;
+
 use crate::{
     bao::Transport,
     decide::{
@@ -39,7 +41,7 @@ use super::{
     outdated_config::OutdatedConfig,
     preflight_evaluation::{caught_up, evaluated},
     reach::{Reach, refuse_migration},
-    refusal::refusal,
+    refusal::{completed, refusal, refusal_with, without_trust},
     request::Request,
     run_id::run_id,
     show::Show,
@@ -95,8 +97,7 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
         now,
         id: &run_id(now, nonce),
     };
-    let (mut record, resumed) = match choose_with(&request.goal, request.driver_change, &beginning)?
-    {
+    let (mut record, resumed) = match choice(request, reach, &beginning)? {
         RunChoice::Run { run, resumed } => (*run, resumed),
         RunChoice::Nothing(why) => {
             let outdated = Box::pin(OutdatedConfig::find(&reach.side, &observed)).await;
@@ -126,7 +127,7 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
     };
     let mut order_reason = "chosen when the run started".to_owned();
     let evaluation = evaluated(
-        (reach, PATIENCE),
+        (reach, patience(reach)),
         observed,
         &mut record,
         |record, survey| {
@@ -140,19 +141,13 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
         },
     );
     let (mut survey, findings) = Box::pin(evaluation).await;
-    let plan = outline(&record, &survey, &order_reason);
-    let mut plan = hand_over::plan(plan, request.driver_change);
-    if request.driver_change == DriverChange::ToOperator {
-        hand_over::add_rendering(&mut plan, &record, &survey.observed);
-    }
-    if request.change.verify.verify.is_some() {
-        verification::add_to_plan(&mut plan, &record);
-    }
+    let plan = plan(request, &record, &survey, &order_reason);
+    let refused = refused(request, reach, &plan, &findings)?;
     if request.dry_run {
-        return Ok(planned(request, plan, findings));
+        return Ok(planned(request, plan, findings, refused));
     }
     tell(events, reach, &findings, &plan).await;
-    if let Some(error) = refusal(&findings) {
+    if let Some(error) = refused {
         show.result.error = Some(error.body());
         return Ok(Prepared::Over(ExitCode::PreflightFailed));
     }
@@ -179,6 +174,61 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
         resumed,
         answers: answers.filter(|request| request.is_for(&user, intent.end_pause)),
     })))
+}
+
+/// Without a CA, only a run continues, so that preflight can list what else is missing.
+fn choice<T, C>(
+    request: &Request<'_>,
+    reach: &Reach<T, C>,
+    beginning: &Beginning<'_>,
+) -> Result<RunChoice, Error> {
+    match (
+        choose_with(&request.goal, request.driver_change, beginning),
+        &reach.no_trust,
+    ) {
+        (Ok(run @ RunChoice::Run { .. }), _) => Ok(run),
+        (_, Some(error)) => Err(error.repeated()),
+        (choice, None) => Ok(choice?),
+    }
+}
+
+/// Waiting does not supply a missing flag.
+fn patience<T, C>(reach: &Reach<T, C>) -> Duration {
+    if reach.missing_flags.is_empty() {
+        PATIENCE
+    } else {
+        Duration::ZERO
+    }
+}
+
+fn plan(request: &Request<'_>, record: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
+    let mut plan = hand_over::plan(outline(record, survey, order_reason), request.driver_change);
+    if request.driver_change == DriverChange::ToOperator {
+        hand_over::add_rendering(&mut plan, record, &survey.observed);
+    }
+    if request.change.verify.verify.is_some() {
+        verification::add_to_plan(&mut plan, record);
+    }
+    plan
+}
+
+/// The refusal of preflight, if any. A missing CA is an error that no waiver removes.
+fn refused<T, C>(
+    request: &Request<'_>,
+    reach: &Reach<T, C>,
+    plan: &Plan,
+    findings: &[Finding],
+) -> Result<Option<Error>, Error> {
+    let complete = if request.goal.may_begin() && request.driver_change != DriverChange::ToOperator
+    {
+        completed(again(plan, request), &reach.missing_flags, findings)
+    } else {
+        Vec::new()
+    };
+    match &reach.no_trust {
+        Some(error) => Err(without_trust(error.repeated(), findings, complete)),
+        None => Ok(refusal_with(findings, complete)),
+    }
 }
 
 fn report_no_change(show: &mut Show, why: String, outdated: Option<OutdatedConfig>) {
@@ -255,8 +305,12 @@ async fn tell<T, C: Clock>(
         .await;
 }
 
-fn planned(request: &Request<'_>, plan: Plan, findings: Vec<Finding>) -> Prepared {
-    let refused = refusal(&findings);
+fn planned(
+    request: &Request<'_>,
+    plan: Plan,
+    findings: Vec<Finding>,
+    refused: Option<Error>,
+) -> Prepared {
     let code = refused.as_ref().map_or(ExitCode::Ok, Error::exit_code);
     let next = again(&plan, request);
     let plan = Some(plan).filter(|_| refused.is_none());

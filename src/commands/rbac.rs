@@ -10,7 +10,7 @@ use crate::{
         exit_code::ExitCode,
         names::{ClusterRef, is_name},
         platform::{ApiGroup, Platform},
-        rights::{ClusterKind, Grants, Purpose, ReferenceKind},
+        rights::{ClusterKind, Grants, Purpose, ReferenceKind, Subject},
     },
     ui::{Format, Screen, manifests, policy},
 };
@@ -46,7 +46,9 @@ pub(super) async fn run(
             return Err(usage(message).hint("Pass -o yaml or -o json"));
         }
         let operator = match &arguments.as_operator {
-            Some(OperatorAccount::Named { namespace, name }) => Some((&**namespace, &**name)),
+            Some(OperatorAccount::Named { namespace, name }) => {
+                Some((namespace.clone(), name.clone()))
+            }
             Some(OperatorAccount::Find) | None => None,
         };
         let typed = target.kind.map(ClusterKind::from);
@@ -60,39 +62,43 @@ pub(super) async fn run(
                 .hint("Omit --kind and --set-image"));
         }
         let (reference, live) = cluster(target, screen, arguments, is_typed_chart).await?;
-        let platform = live.as_ref().map(Cluster::platform);
-        let (kind, groups) = match platform {
-            Some(Platform::Chart) if purpose == Purpose::BlueGreen => {
-                let message = format!(
-                    "a blue/green upgrade requires an OpenBaoCluster, but {reference} uses the Helm chart"
-                );
-                return Err(usage(&message));
-            }
-            Some(Platform::Chart) => (ClusterKind::StatefulSet, ApiGroup::ALL.to_vec()),
-            Some(Platform::Operator(profile)) => (ClusterKind::OpenBaoCluster, vec![profile.group]),
-            None => (
-                typed.unwrap_or_default(),
-                target
-                    .api_group
-                    .map_or(ApiGroup::ALL.to_vec(), |it| vec![it]),
-            ),
+        let is_chart = live
+            .as_ref()
+            .map_or(is_typed_chart, |it| it.platform() == Platform::Chart);
+        if is_chart && purpose == Purpose::BlueGreen {
+            let message = format!(
+                "a blue/green upgrade requires an OpenBaoCluster, but {reference} uses the Helm chart"
+            );
+            return Err(usage(&message));
+        }
+        if is_chart && arguments.maintenance_override {
+            return Err(usage(
+                "--maintenance-override applies only to an OpenBaoCluster",
+            ));
+        }
+        if let Some(name) = arguments.service_account.as_ref().filter(|it| !is_name(it)) {
+            return Err(usage(&format!(
+                "--service-account: {name:?} is not a valid name"
+            )));
+        }
+        let account = Account {
+            operator,
+            maintenance: arguments.maintenance_override,
+            sets_image: arguments.set_image,
+            logs_in_as: arguments.service_account.clone(),
         };
-        let subjects = &arguments.subject;
-        let mut grants = Grants::least_in(&groups, purpose, (kind, &reference), operator, subjects);
-        if arguments.maintenance_override {
-            if kind != ClusterKind::OpenBaoCluster {
-                return Err(usage(
-                    "--maintenance-override applies only to an OpenBaoCluster",
-                ));
+        let grants = if let Some(live) = &live {
+            if purpose != Purpose::Status {
+                announce_secrets(screen, live);
             }
-            grants.allow_maintenance(&reference, &groups);
-        }
-        if let Some(live) =
-            live.filter(|it| it.operator.authorizes_references() && purpose != Purpose::Status)
-        {
-            grants.allow_references(&reference, live.operator.group, &live.spec.references);
-            announce_secrets(screen, &live);
-        }
+            for_cluster(live, purpose, &account, &arguments.subject)
+        } else {
+            let groups = target
+                .api_group
+                .map_or(ApiGroup::ALL.to_vec(), |it| vec![it]);
+            let cluster = (typed.unwrap_or_default(), &reference);
+            account.grants(purpose, cluster, &groups, &arguments.subject)
+        };
         match screen.format {
             Format::Json => manifests::json(&mut text, &grants)?,
             _ => manifests::yaml(&mut text, &grants)?,
@@ -107,6 +113,69 @@ pub(super) async fn run(
     let mut out = io::stdout().lock();
     let written = out.write_all(&text).and_then(|()| out.flush());
     shown(written, ExitCode::Ok)
+}
+
+/// How an account gets past the locks of a cluster.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Account {
+    /// The operator's ServiceAccount to impersonate, as namespace and name.
+    pub(super) operator: Option<(String, String)>,
+    pub(super) maintenance: bool,
+    pub(super) sets_image: bool,
+    /// The ServiceAccount of `--service-account`.
+    pub(super) logs_in_as: Option<String>,
+}
+
+/// The Roles for a cluster that could be read.
+pub(super) fn for_cluster(
+    cluster: &Cluster,
+    purpose: Purpose,
+    account: &Account,
+    subjects: &[Subject],
+) -> Grants {
+    let (kind, groups) = match cluster.platform() {
+        Platform::Chart if account.sets_image => {
+            (ClusterKind::WrittenStatefulSet, ApiGroup::ALL.to_vec())
+        }
+        Platform::Chart => (ClusterKind::StatefulSet, ApiGroup::ALL.to_vec()),
+        Platform::Operator(profile) => (ClusterKind::OpenBaoCluster, vec![profile.group]),
+    };
+    let mut grants = account.grants(purpose, (kind, &cluster.reference), &groups, subjects);
+    if cluster.operator.authorizes_references() && purpose != Purpose::Status {
+        grants.allow_references(
+            &cluster.reference,
+            cluster.operator.group,
+            &cluster.spec.references,
+        );
+    }
+    grants
+}
+
+impl Account {
+    fn grants(
+        &self,
+        purpose: Purpose,
+        cluster: (ClusterKind, &ClusterRef),
+        groups: &[ApiGroup],
+        subjects: &[Subject],
+    ) -> Grants {
+        let operator = self
+            .operator
+            .as_ref()
+            .map(|(namespace, name)| (&**namespace, &**name));
+        let mut grants = Grants::least_in(groups, purpose, cluster, operator, subjects);
+        if let Some(name) = self
+            .logs_in_as
+            .as_ref()
+            .filter(|_| purpose != Purpose::Pause)
+        {
+            grants.allow_login_as(name);
+        }
+        if self.maintenance && purpose != Purpose::Status {
+            grants.allow_maintenance(cluster.1, groups);
+        }
+        grants
+    }
 }
 
 /// The cluster meant, and its live state if the Role depends on it and it can be read. A Role
@@ -149,11 +218,11 @@ async fn cluster(
 }
 
 /// Reading these Secrets is far more than an upgrade needs, so it must not go unnoticed.
-fn announce_secrets(screen: Screen, cluster: &Cluster) {
+pub(super) fn announce_secrets(screen: Screen, cluster: &Cluster) {
     let references = cluster.spec.references.iter();
     let secrets = references.filter(|it| it.kind == ReferenceKind::ReadSecret);
     let secrets: Vec<&str> = secrets.map(|it| it.name.as_str()).collect();
-    if !secrets.is_empty() {
+    if !secrets.is_empty() && cluster.operator.authorizes_references() {
         let _ = screen.announce(&format!(
             "this Role can read the Secrets {}. baoctl does not read them, but the operator's \
              admission policy requires it for any update of the OpenBaoCluster",

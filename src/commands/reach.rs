@@ -1,7 +1,7 @@
 //! The ports of one cluster, wherever it is, with what every command asks of
 //! them first.
 
-use std::{env, future::Future, rc::Rc, time::Duration};
+use std::{env, future::Future, path::PathBuf, rc::Rc, time::Duration};
 
 use secrecy::SecretString;
 
@@ -10,6 +10,7 @@ use crate::{
     decide::{migration, permissions::Access},
     engine::{self, WithDeadlines},
     error::Error,
+    input,
     k8s::{self, Kube, OperatorAccount, RequestCounts},
     model::{
         cluster::Cluster, command::Command, exit_code::ExitCode, intent::StepDownVia, names::Pool,
@@ -19,26 +20,51 @@ use crate::{
         BaoNodes as _, Checkpoints, Clock, Freshness, PortError, Workloads as _, of_requests,
         within,
     },
+    ui::Screen,
 };
 
 use super::{api_server::ApiServer, first_reads::FirstReads};
 
-/// JWTs of the cluster's upgrade ServiceAccount.
+/// The JWTs that a login presents.
 pub(super) struct AccountJwt<C> {
     pub(super) kube: Rc<Kube<C>>,
-    pub(super) audience: String,
+    pub(super) origin: JwtOrigin,
+    /// `None` is the audience of the API server.
+    pub(super) audience: Option<String>,
+}
+
+pub(super) enum JwtOrigin {
+    /// The operator's ServiceAccount for upgrades, which a run creates if necessary.
+    UpgradeAccount,
+    /// A ServiceAccount in the cluster's namespace.
+    Account(String),
+    /// A file, which is read for each login.
+    File(PathBuf),
 }
 
 impl<C: Clock + 'static> Jwt for AccountJwt<C> {
     async fn jwt(&self) -> Result<SecretString, PortError> {
-        self.kube.login_token(&self.audience).await
+        let audience = self.audience.as_deref();
+        match &self.origin {
+            JwtOrigin::UpgradeAccount => self.kube.login_token(audience.unwrap_or_default()).await,
+            JwtOrigin::Account(name) => self.kube.account_token(name, audience).await,
+            JwtOrigin::File(file) => input::read_token(file).map_err(|error| {
+                PortError::Invalid(format!("cannot read {}: {error}", file.display()))
+            }),
+        }
     }
 
     fn source(&self) -> String {
-        format!(
-            "TokenRequest for {}-upgrade-serviceaccount",
-            self.kube.reference().name
-        )
+        match &self.origin {
+            JwtOrigin::UpgradeAccount => {
+                format!(
+                    "TokenRequest for {}-upgrade-serviceaccount",
+                    self.kube.reference().name
+                )
+            }
+            JwtOrigin::Account(name) => format!("TokenRequest for {name}"),
+            JwtOrigin::File(file) => format!("the JWT in {}", file.display()),
+        }
     }
 }
 
@@ -70,6 +96,12 @@ pub(super) struct Reach<T, C> {
     pub(super) access: Access,
     /// The resource when it was first read.
     pub(super) cluster: Cluster,
+    /// Where the CA certificates came from.
+    pub(super) ca_source: Option<String>,
+    /// Why the nodes cannot be verified.
+    pub(super) no_trust: Option<Error>,
+    /// The flags that are needed to reach the nodes, or to send them a token.
+    pub(super) missing_flags: Vec<&'static str>,
 }
 
 /// What a way to the nodes has to be told apart by.
@@ -212,7 +244,7 @@ impl<C: Clock + Clone + 'static> Side<C> {
         source: TokenSource<AccountJwt<C>>,
         way: Way,
     ) -> Reach<T, C> {
-        let jwt = matches!(source, TokenSource::Jwt { .. });
+        let jwt = matches!(&source, TokenSource::Jwt { jwt, .. } if matches!(jwt.origin, JwtOrigin::UpgradeAccount));
         Reach {
             nodes: BaoClient::new(transport, self.clock.clone(), source),
             access: Access {
@@ -226,9 +258,13 @@ impl<C: Clock + Clone + 'static> Side<C> {
                 step_down_job: way.step_down == StepDownVia::Job,
                 keeps_files: way.keeps_files,
                 no_trust: None,
+                has_spare_token: false,
             },
             cluster,
             side: self,
+            ca_source: None,
+            no_trust: None,
+            missing_flags: Vec::new(),
         }
     }
 
@@ -242,7 +278,8 @@ impl<C: Clock + Clone + 'static> Side<C> {
         TokenSource::Jwt {
             jwt: AccountJwt {
                 kube: Rc::clone(&self.kube),
-                audience: audience.to_owned(),
+                origin: JwtOrigin::UpgradeAccount,
+                audience: Some(audience.to_owned()),
             },
             mount: mount.to_owned(),
             role: role.to_owned(),
@@ -251,6 +288,23 @@ impl<C: Clock + Clone + 'static> Side<C> {
 }
 
 impl<T: Transport, C: Clock + 'static> Reach<T, C> {
+    /// Says which token and CA are used.
+    pub(super) fn announce_credentials(&self, screen: Screen) {
+        let token = self
+            .nodes
+            .token_source()
+            .map(|source| format!("token: {source}"));
+        let ca = self
+            .ca_source
+            .as_ref()
+            .map(|source| format!("CA: {source}"));
+        let parts: Vec<String> = token.into_iter().chain(ca).collect();
+        if !parts.is_empty() && self.no_trust.is_none() {
+            // Where stderr is gone there is nobody to tell.
+            let _ = screen.note(&parts.join("; "));
+        }
+    }
+
     /// Revokes the tokens of its logins. Whoever needs one after that logs in again.
     pub(super) async fn forget_token(&self) {
         self.ports().nodes.revoke().await;

@@ -3,8 +3,10 @@
 use crate::{
     error::Error,
     model::{
+        command::Command,
         exit_code::ExitCode,
         finding::{Finding, Verdict, reported},
+        next_step::NextStep,
     },
 };
 
@@ -12,24 +14,66 @@ use crate::{
 ///
 /// It is complete on its own, because a dry run and `--quiet` print no findings.
 pub(super) fn refusal(findings: &[Finding]) -> Option<Error> {
+    refusal_with(findings, Vec::new())
+}
+
+/// The same, with steps to take after the remedies.
+pub(super) fn refusal_with(findings: &[Finding], last: Vec<NextStep>) -> Option<Error> {
+    let causes = causes(findings);
+    let ((first, blocked), others) = causes.split_first()?;
+    let message = first.message_blocking(*blocked);
+    let message = format!("preflight failed: {}: {message}", first.id);
+    let error = Error::new(ExitCode::PreflightFailed, message).steps(first.next_steps.clone());
+    Some(with_causes(error, others, last))
+}
+
+/// Adds what else preflight found to the error about a missing CA.
+pub(super) fn without_trust(error: Error, findings: &[Finding], last: Vec<NextStep>) -> Error {
+    let mut others = causes(findings);
+    others.retain(|(finding, _)| finding.verdict == Verdict::Fail && finding.id != "bao.tls");
+    with_causes(error, &others, last)
+}
+
+fn causes(findings: &[Finding]) -> Vec<(&Finding, usize)> {
     let mut causes = reported(findings);
     causes.retain(|(finding, _)| finding.verdict.stops());
     // A failure says more than a check that could not be evaluated.
     causes.sort_by_key(|(finding, _)| finding.verdict != Verdict::Fail);
-    let ((first, blocked), others) = causes.split_first()?;
-    let message = first.message_blocking(*blocked);
-    let mut error = Error::new(
-        ExitCode::PreflightFailed,
-        format!("preflight failed: {}: {message}", first.id),
-    )
-    .steps(first.next_steps.clone());
-    for (finding, blocked) in others {
+    causes
+}
+
+fn with_causes(mut error: Error, causes: &[(&Finding, usize)], last: Vec<NextStep>) -> Error {
+    for (finding, blocked) in causes {
         let message = finding.message_blocking(*blocked);
         error = error
             .hint(format!("Also fix {}: {message}", finding.id))
             .steps(finding.next_steps.clone());
     }
-    Some(error.hint("This command changed nothing"))
+    error.steps(last).hint("This command changed nothing")
+}
+
+/// The command with every flag that it lacks, if it lacks any.
+pub(super) fn completed(
+    command: Command,
+    for_access: &[&str],
+    findings: &[Finding],
+) -> Vec<NextStep> {
+    let stopping = findings.iter().filter(|it| it.verdict.stops());
+    let mut flags = for_access.to_vec();
+    for flag in stopping.flat_map(|it| &it.missing_flags) {
+        if !flags.contains(&flag.as_str()) {
+            flags.push(flag);
+        }
+    }
+    if flags.is_empty() {
+        return Vec::new();
+    }
+    let names: Vec<&str> = flags.iter().filter_map(|it| it.split(' ').next()).collect();
+    let command = command.args(flags.iter().flat_map(|it| it.split(' ')));
+    vec![NextStep::run(
+        format!("The complete command, with {}", names.join(", ")),
+        command,
+    )]
 }
 
 /// Whether any check warns.

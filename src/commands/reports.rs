@@ -9,7 +9,10 @@ use std::{
 };
 
 use crate::{
-    cli::{Command, output::OutputArgs, reports::ReportArgs},
+    cli::{
+        Command, fleet::FleetReportArgs, output::OutputArgs, rehearse::RehearseCommand,
+        reports::ReportArgs,
+    },
     error::Error,
     event::Event,
     model::exit_code::ExitCode,
@@ -24,11 +27,13 @@ use super::{
 };
 
 /// The files a command was asked for.
-pub(super) fn of(command: &Command) -> Option<&ReportArgs> {
+pub(super) fn of(command: &Command) -> Option<ReportArgs> {
     match command {
-        Command::Preflight(typed) => Some(&typed.reports),
-        Command::Upgrade(typed) => Some(&typed.change().reports),
-        Command::Resume(typed) => Some(&typed.change.reports),
+        Command::Preflight(typed) => Some(typed.reports.clone()),
+        Command::Upgrade(typed) => Some(typed.change().reports.clone()),
+        Command::Resume(typed) => Some(typed.change.reports.clone()),
+        Command::Fleet(typed) => typed.reports().map(FleetReportArgs::files),
+        Command::Rehearse(RehearseCommand::Fleet(typed)) => Some(typed.reports.files()),
         Command::Status(_)
         | Command::Pause(_)
         | Command::Rehearse(_)

@@ -12,12 +12,13 @@ use crate::{
     error::Error,
     model::exit_code::ExitCode,
     ports::Clock,
-    ui::background::Background,
+    ui::{Renderer, background::Background},
 };
 
 use super::{
     after_stop::{next_of, unadvised},
     carried_flags::CarriedFlags,
+    clock::SystemClock,
     consent::stopped,
     first_reads::FirstReads,
     pause::{end_lone_pause, end_pause, pause_ended},
@@ -33,6 +34,36 @@ use super::{
 
 /// Carries it out.
 pub(super) async fn run(request: Request<'_>) -> Result<ExitCode, Error> {
+    let side = open(&request).await?;
+    if let Some(code) = end_lone_pause(&side, &request).await? {
+        return Ok(code);
+    }
+    let reach = reach(&request, side).await?;
+    let begun = Arc::new(Notify::new());
+    let screen = reports::beside(request.screen, &request.change.reports);
+    let (screen, read) = Background::new(screen)?;
+    let stop = signals::listen_from(Arc::clone(&begun), request.change.run.timeout)?;
+    let invocation = Invocation::new(&request, &reach, Box::new(screen), stop.clone(), begun);
+    let ended = Box::pin(carry_out(request, &reach, invocation)).await;
+    match read_out(read, &stop, &reach.side.clock).await {
+        Some(written) => ended.and_then(|code| shown(written, code)),
+        // An error would be told to nobody either, and wait for them as well.
+        None => Ok(ended.unwrap_or_else(|error| error.exit_code())),
+    }
+}
+
+/// Like [`run`], for one cluster of several: the caller owns the screen and the signals.
+pub(super) async fn run_among_others(
+    request: Request<'_>,
+    renderer: Box<dyn Renderer>,
+    stop: Stop,
+) -> Result<ExitCode, Error> {
+    let reach = reach(&request, open(&request).await?).await?;
+    let invocation = Invocation::new(&request, &reach, renderer, stop, Arc::default());
+    Box::pin(carry_out(request, &reach, invocation)).await
+}
+
+async fn open(request: &Request<'_>) -> Result<Side<SystemClock>, Error> {
     let timeout = request.target.request_timeout;
     let first_reads = if request.dry_run {
         FirstReads::once(timeout)
@@ -41,43 +72,21 @@ pub(super) async fn run(request: Request<'_>) -> Result<ExitCode, Error> {
     };
     let first_reads = first_reads.with_login_timeout(request.change.run.timeout);
     let lock = Some(&request.change.lock);
-    let side = Side::open(request.target, request.cluster, lock, first_reads).await?;
-    if let Some(code) = end_lone_pause(&side, &request).await? {
-        return Ok(code);
-    }
+    Side::open(request.target, request.cluster, lock, first_reads).await
+}
+
+async fn reach(
+    request: &Request<'_>,
+    side: Side<SystemClock>,
+) -> Result<Reach<impl Transport + use<>, SystemClock>, Error> {
     let step_down = request.change.run.step_down_via.into();
     let waivers = Some(&request.change.waivers);
+    let cluster = side.cluster().await?;
     let reach = side
-        .reach(&request.change.access, waivers, step_down)
+        .reach(cluster, (&request.change.access, waivers), step_down)
         .await?;
-    let (events, receiver) = Events::channel();
-    let begun = Arc::new(Notify::new());
-    let screen = reports::beside(request.screen, &request.change.reports);
-    let (screen, read) = Background::new(screen)?;
-    let stop = signals::listen_from(Arc::clone(&begun), request.change.run.timeout)?;
-    let invocation = Invocation {
-        events,
-        show: Show::new(
-            Box::new(screen),
-            receiver,
-            CarriedFlags::of_change(request.target, request.change)
-                .on(reach.cluster.platform())
-                .running(
-                    &reach.cluster.reference.namespace,
-                    reach.side.operator.as_ref(),
-                ),
-        ),
-        nonce: nonce(),
-        stop: stop.clone(),
-        begun,
-        verifier: verify::verifier(&request.change.verify, &reach.cluster.reference),
-    };
-    let ended = Box::pin(carry_out(request, &reach, invocation)).await;
-    match read_out(read, &stop, &reach.side.clock).await {
-        Some(written) => ended.and_then(|code| shown(written, code)),
-        // An error would be told to nobody either, and wait for them as well.
-        None => Ok(ended.unwrap_or_else(|error| error.exit_code())),
-    }
+    reach.announce_credentials(request.screen);
+    Ok(reach)
 }
 
 /// What belongs to one process alone.
@@ -92,6 +101,30 @@ pub(super) struct Invocation {
     pub(super) begun: Arc<Notify>,
     /// The `--verify` command.
     pub(super) verifier: Option<Verifier>,
+}
+
+impl Invocation {
+    fn new<T: Transport>(
+        request: &Request<'_>,
+        reach: &Reach<T, SystemClock>,
+        renderer: Box<dyn Renderer>,
+        stop: Stop,
+        begun: Arc<Notify>,
+    ) -> Self {
+        let (events, receiver) = Events::channel();
+        let cluster = &reach.cluster;
+        let flags = CarriedFlags::of_change(request.target, request.change)
+            .on(cluster.platform())
+            .running(&cluster.reference.namespace, reach.side.operator.as_ref());
+        Self {
+            events,
+            show: Show::new(renderer, receiver, flags),
+            nonce: nonce(),
+            stop,
+            begun,
+            verifier: verify::verifier(&request.change.verify, &cluster.reference),
+        }
+    }
 }
 
 /// Carries it out on a cluster that is reached, a real one or an embedded one.
@@ -197,6 +230,8 @@ fn ended<T: Transport, C: Clock + 'static>(
         let pending = rendering::consequence_of_waiver(&outcome.run, &reach.cluster);
         show.result.warnings.extend(pending);
     }
+    // A resumed run took its snapshot in an earlier invocation.
+    show.result.snapshot = show.result.snapshot.take().or(outcome.run.snapshot);
     show.result.leader_moves = outcome.leader_moves;
     show.result.health = Some(outcome.health);
     show.close(Some(reach), code)

@@ -139,7 +139,7 @@ pub(super) fn requests<T: Transport, C: Clock + 'static>(reach: &Reach<T, C>) ->
 }
 
 /// The process's largest resident set, where the system tells.
-fn peak_rss_kib() -> Option<u64> {
+pub(super) fn peak_rss_kib() -> Option<u64> {
     let status: io::Result<String> = fs::read_to_string("/proc/self/status");
     status
         .ok()?

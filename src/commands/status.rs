@@ -26,6 +26,7 @@ use crate::{
 use super::{
     carried_flags::CarriedFlags,
     clusters,
+    connect::report_unused,
     driver::driver,
     first_reads::FirstReads,
     outdated_config::OutdatedConfig,
@@ -47,7 +48,11 @@ pub(super) async fn run(
     arguments: &StatusArgs,
 ) -> Result<ExitCode, Error> {
     if arguments.all_namespaces {
-        return clusters::run(target, screen).await;
+        report_unused(
+            arguments.access.server_flags(),
+            "--all-namespaces contacts no server",
+        );
+        return clusters::run(target, screen, arguments).await;
     }
     if arguments.watch && screen.format.is_one_document() {
         let message =
@@ -58,7 +63,7 @@ pub(super) async fn run(
         target,
         arguments.cluster.as_deref(),
         None,
-        FirstReads::once(target.request_timeout),
+        FirstReads::once(target.request_timeout).with_login_timeout(arguments.timeout),
     )
     .await?;
     let has_resource = target.kind != Some(KindArg::StatefulSet);
@@ -74,8 +79,9 @@ pub(super) async fn run(
         },
     };
     let reach = side
-        .reach_if_possible(cluster, (&arguments.access, None), StepDownVia::Direct)
+        .reach(cluster, (&arguments.access, None), StepDownVia::Direct)
         .await?;
+    reach.announce_credentials(screen);
     let carried_flags =
         CarriedFlags::of(target, None, Some(&arguments.access)).on(reach.cluster.platform());
     let look = || Box::pin(look(&reach, unread.as_deref()));
@@ -97,7 +103,8 @@ pub(super) async fn run(
         return reach.leaving_no_token(watched).await;
     }
     let once = async {
-        let (status, _) = look().await;
+        let (mut status, _) = look().await;
+        status.require_a_response();
         let code = status.exit_code;
         let document = Document::UpgradeStatus(Box::new(status));
         shown(screen.present(&carried_flags.document(document)), code)

@@ -2,6 +2,7 @@
 
 pub mod blue_green;
 mod diagnosis;
+pub(crate) mod fleet;
 mod observed;
 mod operator;
 mod planning;

@@ -50,6 +50,7 @@ pub(super) struct Act<'a, K, B, C> {
 impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
     /// Performs an action that was decided on `observed`. Returns the record as
     /// it is afterwards when the action changed it.
+    #[expect(clippy::too_many_lines, reason = "one arm for each action")]
     pub(super) async fn perform(
         &self,
         action: &Action,

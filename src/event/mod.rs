@@ -1,6 +1,7 @@
 //! What happened, for whoever looks: the only link from the engine to a screen
 //! or a script.
 
+pub(crate) mod fleet;
 pub mod timings;
 
 use jiff::Timestamp;

@@ -29,6 +29,8 @@ impl Limit {
     /// etcd stores at most 1.5 MiB per object, and a pod usually has 10 KiB.
     pub(crate) const API_RESPONSE: Self = Self(64);
     pub(crate) const SCENARIO: Self = Self(1);
+    /// Kubernetes allows no larger ConfigMap, which is where the Jobs of a fleet read it.
+    pub(crate) const FLEET: Self = Self(1);
     pub(crate) const RECORDING: Self = Self(32);
     pub(crate) const RECORDING_LINE: Self = Self(4);
 

@@ -190,6 +190,17 @@ impl<C: Clock + 'static> Kube<C> {
     ///
     /// What the API server says; no token is ever part of it.
     pub async fn login_token(&self, audience: &str) -> Result<SecretString, PortError> {
+        self.ensure_upgrade_account().await?;
+        self.account_token(&names::upgrade_account(&self.reference), Some(audience))
+            .await
+    }
+
+    /// A token of an existing ServiceAccount, by default for the API server's audience.
+    pub(crate) async fn account_token(
+        &self,
+        account: &str,
+        audience: Option<&str>,
+    ) -> Result<SecretString, PortError> {
         #[derive(Deserialize)]
         struct Answer<'a> {
             #[serde(borrow)]
@@ -199,15 +210,13 @@ impl<C: Clock + 'static> Kube<C> {
         struct Status<'a> {
             token: &'a str,
         }
-        self.ensure_upgrade_account().await?;
-        let account = names::upgrade_account(&self.reference);
         let what = format!("token for serviceaccount {account}");
         let body = json!({
             "apiVersion": "authentication.k8s.io/v1",
             "kind": "TokenRequest",
-            "spec": { "audiences": [audience], "expirationSeconds": TOKEN_SECONDS },
+            "spec": { "audiences": Vec::from_iter(audience), "expirationSeconds": TOKEN_SECONDS },
         });
-        let path = core_path(&self.reference.namespace, "serviceaccounts", &account);
+        let path = core_path(&self.reference.namespace, "serviceaccounts", account);
         let request = Request::post(format!("{path}/token"))
             .header(http::header::ACCEPT, "application/json")
             .header(http::header::CONTENT_TYPE, "application/json")

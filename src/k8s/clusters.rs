@@ -12,7 +12,7 @@ use crate::{
     ports::PortError,
 };
 
-use super::names;
+use super::listing::{ClusterFilter, each_resource, reference};
 use crate::k8s::{
     chart::cluster as chart,
     client::errors::port_error,
@@ -37,8 +37,11 @@ pub(crate) async fn clusters_in(
     namespace: &str,
     group: Option<ApiGroup>,
 ) -> Result<Vec<String>, PortError> {
-    let objects = list(client, Some(namespace), group).await?;
-    let names: BTreeSet<String> = objects.iter().map(name).collect();
+    let mut names = BTreeSet::new();
+    list(client, Some(namespace), group, |object| {
+        names.extend([reference(object).name]);
+    })
+    .await?;
     Ok(names.into_iter().collect())
 }
 
@@ -85,26 +88,15 @@ pub async fn chart_clusters(client: &Client, namespace: &str) -> Result<Vec<Stri
 ///
 /// No answer, no permission, or no such kind.
 pub async fn all_clusters(client: &Client) -> Result<Vec<(ClusterRef, Fact<Cluster>)>, PortError> {
-    all_clusters_in(client, None).await
-}
-
-/// The same, in one group or in all. A cluster that is migrating appears once for each group.
-pub(crate) async fn all_clusters_in(
-    client: &Client,
-    group: Option<ApiGroup>,
-) -> Result<Vec<(ClusterRef, Fact<Cluster>)>, PortError> {
-    let found = list(client, None, group).await?;
-    let mut found: Vec<_> = found
-        .iter()
-        .map(|object| {
-            let reference = ClusterRef {
-                namespace: sanitized(&object.namespace().unwrap_or_default(), LONGEST),
-                name: name(object),
-            };
-            (reference, parse(object, profile::of_object(object)).into())
-        })
-        .collect();
-    found.sort_by(|(a, _), (b, _)| (&a.namespace, &a.name).cmp(&(&b.namespace, &b.name)));
+    let mut found: Vec<(ClusterRef, Fact<Cluster>)> = Vec::new();
+    let keep = |object: &DynamicObject| {
+        found.push((
+            reference(object),
+            parse(object, profile::of_object(object)).into(),
+        ));
+    };
+    list(client, None, None, keep).await?;
+    found.sort_by(|(a, _), (b, _)| a.cmp(b));
     Ok(found)
 }
 
@@ -113,7 +105,8 @@ async fn list(
     client: &Client,
     namespace: Option<&str>,
     group: Option<ApiGroup>,
-) -> Result<Vec<DynamicObject>, PortError> {
+    mut found: impl FnMut(&DynamicObject),
+) -> Result<(), PortError> {
     let groups = match group {
         Some(group) => vec![group],
         None => profile::served_groups(client).await?,
@@ -121,19 +114,12 @@ async fn list(
     if groups.is_empty() {
         return Err(PortError::NotFound("openbaoclusters".to_owned()));
     }
-    let mut objects = Vec::new();
+    let filter = ClusterFilter {
+        namespace,
+        ..ClusterFilter::default()
+    };
     for group in groups {
-        let resource = names::resource(group);
-        let api: Api<DynamicObject> = match namespace {
-            Some(namespace) => Api::namespaced_with(client.clone(), namespace, &resource),
-            None => Api::all_with(client.clone(), &resource),
-        };
-        let list = api.list(&ListParams::default()).await;
-        objects.extend(list.map_err(|error| port_error("openbaoclusters", error))?);
+        each_resource(client, &filter, group, &mut found).await?;
     }
-    Ok(objects)
-}
-
-fn name(object: &DynamicObject) -> String {
-    sanitized(&object.name_any(), LONGEST)
+    Ok(())
 }

@@ -40,9 +40,13 @@ fn read(stored: &Stored) -> Result<Lease, PortError> {
     })
 }
 
+pub(super) fn lease_name(cluster: &str) -> String {
+    format!("baoctl-{cluster}")
+}
+
 impl<C: Clock + 'static> Kube<C> {
     pub(super) fn lease_name(&self) -> String {
-        format!("baoctl-{}", self.reference.name)
+        lease_name(&self.reference.name)
     }
 
     /// What it is called in messages.

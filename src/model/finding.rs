@@ -27,6 +27,9 @@ pub struct Finding {
     /// If this check could not be evaluated, the id of the check that reports the cause.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub blocked_by: Option<String>,
+    /// The flags, each with its value, that resolve this finding.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub missing_flags: Vec<String>,
 }
 
 /// What a check came to.
@@ -91,6 +94,7 @@ impl Finding {
             remedy: None,
             next_steps: Vec::new(),
             blocked_by: None,
+            missing_flags: Vec::new(),
         }
     }
 
@@ -107,6 +111,13 @@ impl Finding {
     #[must_use]
     pub fn remedy(self, text: impl Into<String>) -> Self {
         self.steps(text.into().lines().map(NextStep::note))
+    }
+
+    /// Names the flag that resolves it, with its value.
+    #[must_use]
+    pub(crate) fn needs(mut self, flag: &str) -> Self {
+        self.missing_flags.push(flag.to_owned());
+        self
     }
 
     /// Adds a command to the remedy.

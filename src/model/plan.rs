@@ -53,6 +53,11 @@ pub struct Plan {
     pub step_down_fallback: Option<String>,
 }
 
+/// See [`Plan::expected_minutes`].
+pub(crate) const fn expected_seconds(is_blue_green: bool, pods: u64) -> u64 {
+    if is_blue_green { 100 } else { 10 + 15 * pods }
+}
+
 impl Plan {
     /// Minutes it takes where pods start within seconds and nothing is in the way. With
     /// three pods 45 to 60 s were measured, and 67 to 103 s for two colours
@@ -60,12 +65,7 @@ impl Plan {
     #[must_use]
     pub fn expected_minutes(&self) -> u64 {
         let pods = self.steps.iter().filter(|step| step.pod.is_some()).count() as u64;
-        let seconds = if self.colours.is_some() {
-            100
-        } else {
-            10 + 15 * pods
-        };
-        seconds.div_ceil(60)
+        expected_seconds(self.colours.is_some(), pods).div_ceil(60)
     }
 }
 

@@ -32,6 +32,7 @@ impl Platform {
 /// An API group in which an operator serves OpenBaoClusters. Labels and annotations keep the
 /// prefix `openbao.org/` in every group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum ApiGroup {
     /// Operators up to 0.6.
     #[default]

@@ -137,11 +137,24 @@ pub struct Login {
     pub policies: Vec<String>,
     /// Seconds it lives; 0 for one that never expires.
     pub ttl_s: u64,
+    /// Whether baoctl logs in again before it expires.
+    #[serde(default)]
+    pub is_repeated: bool,
     /// Capabilities by path.
     pub capabilities: Vec<(String, Vec<String>)>,
 }
 
 impl Login {
+    pub(crate) fn root(source: String) -> Self {
+        Self {
+            source,
+            policies: vec!["root".to_owned()],
+            ttl_s: 0,
+            is_repeated: false,
+            capabilities: Vec::new(),
+        }
+    }
+
     /// Whether it is a root token, which baoctl never uses.
     #[must_use]
     pub fn is_root(&self) -> bool {

@@ -53,6 +53,9 @@ pub struct Scenario {
     /// nothing is said of it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waivers: Option<Vec<Waiver>>,
+    /// Waive nothing but `waivers`, as a real upgrade would.
+    #[serde(skip)]
+    pub exact_waivers: bool,
     /// Where to stop, until somebody goes on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<Gate>,
@@ -283,6 +286,7 @@ impl Scenario {
             hand_over: false,
             cr_only: false,
             waivers: None,
+            exact_waivers: false,
             snapshot: None,
             until: None,
             soak: None,

@@ -1,8 +1,6 @@
 //! Why a scenario file is of no use, in words for whoever wrote it.
 
-use serde_yaml::{Error as Yaml, Options};
-
-use crate::model::nearest::nearest;
+use crate::model::yaml::{self, YamlError, place};
 
 use super::scenario::Scenario;
 
@@ -24,123 +22,12 @@ pub enum ScenarioError {
     },
 }
 
-/// The line as the error says it.
-fn place(line: usize) -> String {
-    if line == 0 {
-        String::new()
-    } else {
-        format!("line {line}, ")
-    }
-}
-
 /// Reads one, unchecked.
 pub(super) fn read(text: &str) -> Result<Scenario, ScenarioError> {
-    if text.trim().is_empty() {
-        return Err(ScenarioError::Syntax("the file is empty".to_owned()));
-    }
-    let mut field = String::new();
-    let mut options = Options::default();
-    // It would draw the place below the text.
-    options.with_snippet = false;
-    let read = serde_yaml::with_deserializer_from_str_with_options(text, options, |yaml| {
-        serde_path_to_error::deserialize(yaml).map_err(|error| {
-            field = error.path().to_string();
-            error.into_inner()
-        })
-    });
-    read.map_err(|error: Yaml| {
-        let at = error.location();
-        let line = at.map_or(0, |at| usize::try_from(at.line()).unwrap_or(0));
-        let column = at.map_or(0, |at| usize::try_from(at.column()).unwrap_or(0));
-        let why = why(&error, value(text, line, column));
-        // A dot stands for the file itself.
-        let field = field.trim_start_matches('.');
-        match field {
-            "" | "?" => ScenarioError::Syntax(format!("{}{why}", place(line))),
-            field => ScenarioError::Value {
-                line,
-                field: field.to_owned(),
-                why,
-            },
-        }
+    yaml::read(text).map_err(|error| match error {
+        error if error.field.is_empty() => ScenarioError::Syntax(error.to_string()),
+        YamlError { line, field, why } => ScenarioError::Value { line, field, why },
     })
-}
-
-/// What stands there, up to the end of its line or of what encloses it.
-fn value(text: &str, line: usize, column: usize) -> &str {
-    let line = line
-        .checked_sub(1)
-        .and_then(|line| text.lines().nth(line))
-        .unwrap_or_default();
-    let start = line
-        .char_indices()
-        .nth(column.saturating_sub(1))
-        .map_or(line.len(), |(at, _)| at);
-    let rest = &line[start..];
-    let end = rest.find([',', '}', ']', '#']).unwrap_or(rest.len());
-    rest[..end].trim()
-}
-
-/// What is wrong, without the words of whoever parsed it.
-fn why(error: &Yaml, value: &str) -> String {
-    match error {
-        Yaml::SerdeUnknownField {
-            field, expected, ..
-        } => unknown("field", field, expected),
-        Yaml::SerdeUnknownVariant {
-            variant, expected, ..
-        } => unknown("value", variant, expected),
-        Yaml::SerdeMissingField { field, .. } => format!("the field {field:?} is missing"),
-        Yaml::DuplicateMappingKey { key: Some(key), .. } => format!("{key:?} is specified twice"),
-        Yaml::InvalidScalar { ty, .. } => format!("{value:?} is not {}", kind(ty)),
-        Yaml::SerdeInvalidValue { expected, .. } | Yaml::SerdeInvalidType { expected, .. } => {
-            format!("{value:?} is not {expected}")
-        }
-        Yaml::ExternallyTaggedEnumExpectedScalarOrMapping { .. }
-        | Yaml::UnexpectedValueForUnitEnumVariant { .. } => {
-            "expected a name and its fields, such as { apiDown: { for: 10s } }".to_owned()
-        }
-        Yaml::Unexpected { expected, .. } if expected.contains("mapping") => {
-            "expected a mapping, such as { name: value }".to_owned()
-        }
-        Yaml::Unexpected { expected, .. } if expected.contains("sequence") => {
-            "expected a list, such as [ value ]".to_owned()
-        }
-        Yaml::Unexpected { .. } => "expected a single value".to_owned(),
-        Yaml::Eof { .. } => "the file ends unexpectedly".to_owned(),
-        Yaml::MultipleDocuments { .. } => {
-            "the file contains more than one YAML document; use one file per scenario".to_owned()
-        }
-        // Ours, as they were made where the value was read.
-        Yaml::Message { msg, .. } => msg.clone(),
-        other => {
-            let text = other.to_string();
-            let first = text.trim().lines().next().unwrap_or_default();
-            format!("invalid YAML: {}", first.trim_start_matches("error: "))
-        }
-    }
-}
-
-/// A word nobody knows, with the nearest that is known, or with all of them.
-fn unknown(what: &str, word: &str, known: &[&str]) -> String {
-    match nearest(word, known.iter().copied()) {
-        Some(nearest) => format!("unknown {what} {word:?}; did you mean {nearest:?}?"),
-        None => format!(
-            "unknown {what} {word:?}; expected one of {}",
-            known.join(", ")
-        ),
-    }
-}
-
-/// A type in words.
-fn kind(rust: &str) -> String {
-    match rust {
-        "bool" => "true or false".to_owned(),
-        "u8" => "a whole number from 0 to 255".to_owned(),
-        "u16" => "a whole number from 0 to 65535".to_owned(),
-        "u32" | "u64" => "a whole number".to_owned(),
-        other => format!("a {other}"),
-    }
 }
 
 impl ScenarioError {

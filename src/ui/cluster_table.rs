@@ -1,4 +1,4 @@
-//! The clusters of a whole Kubernetes, in columns.
+//! The clusters of one or more Kubernetes clusters, in columns.
 
 use std::io::{self, Write};
 
@@ -7,52 +7,94 @@ use super::{
     style::{Look, Tone},
     table::{self, or_dash},
 };
+use crate::model::platform::Platform;
 
 /// A row for each, then what could not be understood.
 ///
 /// # Errors
 /// When the output cannot be written to.
 pub fn write(out: &mut dyn Write, look: Look, list: &ClusterList) -> io::Result<()> {
-    if list.clusters.is_empty() {
-        return writeln!(out, "no OpenBaoCluster found in any namespace");
+    if list.clusters.is_empty() && list.unreachable.is_empty() {
+        return writeln!(out, "no cluster found in any namespace");
     }
     let head = [
+        "CONTEXT",
         "NAMESPACE",
         "CLUSTER",
+        "PLATFORM",
         "VERSION",
         "PHASE",
         "UPGRADE",
         "OPERATOR",
+        "VULNERABILITIES",
     ];
     let mut rows = vec![head.map(str::to_owned)];
     rows.extend(list.clusters.iter().map(row));
-    table::write(out, look, &rows, &[3])?;
-    let pairs = list.clusters.windows(2);
-    for pair in pairs.filter(|pair| pair[0].cluster == pair[1].cluster) {
-        let front = format!("{}: ", pair[0].cluster);
-        let why = "exists in two API groups, so its migration is not finished";
-        writeln!(out, "{}", look.line(&front, Tone::Bad, why))?;
+    rows.extend(
+        list.unreachable.iter().map(|it| {
+            [&it.context, "-", "-", "-", "unreachable", "", "", "", ""].map(str::to_owned)
+        }),
+    );
+    table::write(out, look, &rows, &[5, 3])?;
+    let mut problem = |subject: &str, why: &str| {
+        writeln!(
+            out,
+            "{}",
+            look.line(&format!("{subject}: "), Tone::Bad, why)
+        )
+    };
+    for pair in list.clusters.windows(2) {
+        if name(&pair[0]) == name(&pair[1]) {
+            problem(
+                &name(&pair[0]),
+                "exists in two API groups, so its migration is not finished",
+            )?;
+        }
     }
     for one in &list.clusters {
         if let Some(why) = &one.unreadable {
-            let front = format!("{}: ", one.cluster);
-            writeln!(out, "{}", look.line(&front, Tone::Bad, why))?;
+            problem(&name(one), why)?;
         }
     }
-    Ok(())
+    let mut unreachable = list.unreachable.iter();
+    unreachable.try_for_each(|it| problem(&it.context, &it.error.message))
 }
 
-fn row(one: &ClusterSummary) -> [String; 6] {
-    let begun = one.unfinished.as_ref();
-    let upgrade =
-        begun.map(|begun| format!("to {}, unfinished, started by {}", begun.to, begun.by));
+fn name(one: &ClusterSummary) -> String {
+    match &one.context {
+        Some(context) => format!("{context}:{}", one.cluster),
+        None => one.cluster.to_string(),
+    }
+}
+
+fn row(one: &ClusterSummary) -> [String; 9] {
+    let upgrade = match (&one.unfinished, &one.spec_version, &one.current_version) {
+        (Some(begun), ..) => Some(format!(
+            "to {}, unfinished, started by {}",
+            begun.to, begun.by
+        )),
+        (None, Some(wanted), Some(current)) if wanted != current => {
+            Some(format!("to {wanted}, pending"))
+        }
+        _ => None,
+    };
+    let platform = one
+        .resource
+        .as_deref()
+        .map(|resource| match resource.split_once('.') {
+            Some((_, group)) if resource != Platform::Chart.resource() => group.to_owned(),
+            _ => "chart".to_owned(),
+        });
     let operator = if one.paused { "paused" } else { "-" };
     [
+        one.context.clone().unwrap_or_default(),
         one.cluster.namespace.clone(),
         one.cluster.name.clone(),
+        or_dash(platform),
         or_dash(one.current_version.clone()),
         or_dash(one.phase.clone()),
         or_dash(upgrade),
         operator.to_owned(),
+        one.vulnerabilities.join(","),
     ]
 }

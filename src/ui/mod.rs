@@ -10,6 +10,7 @@ pub mod cluster_table;
 pub mod columns;
 mod disagreement;
 pub mod document;
+pub(crate) mod fleet;
 pub mod invariant_list;
 pub mod junit;
 pub mod live;
@@ -26,7 +27,7 @@ pub mod prompt;
 pub mod rehearsal_table;
 pub mod report;
 #[cfg(test)]
-mod schema;
+pub(crate) mod schema;
 pub mod status_line;
 pub mod status_table;
 pub mod style;
@@ -167,6 +168,18 @@ impl Screen {
             Some(_) => writeln!(io::stderr(), "{}", self.err.paint(Tone::Notice, text)),
             None => Ok(()),
         }
+    }
+
+    /// Like [`Self::announce`], for something that needs no attention.
+    pub(crate) fn note(self, text: &str) -> io::Result<()> {
+        match self.progress() {
+            Some(_) => writeln!(io::stderr(), "{}", self.err.paint(Tone::Faint, text)),
+            None => Ok(()),
+        }
+    }
+
+    pub(crate) fn shows_progress(self) -> bool {
+        self.progress().is_some()
     }
 
     /// Whether a status line is kept moving on the terminal, which log lines

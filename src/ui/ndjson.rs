@@ -15,6 +15,7 @@ use super::{Renderer, document::Document};
 #[derive(Debug)]
 pub struct Ndjson<W> {
     out: W,
+    schema: &'static str,
     opened: bool,
 }
 
@@ -46,10 +47,39 @@ pub(super) enum Line {
     Closing(Closing<'static>),
 }
 
+/// Any line of a fleet's stream, for the schema.
+#[cfg(test)]
+#[derive(schemars::JsonSchema)]
+#[schemars(untagged)]
+#[expect(dead_code, reason = "nothing but its schema is wanted")]
+pub(super) enum FleetLine {
+    Opening {
+        #[schemars(extend("const" = crate::event::fleet::SCHEMA))]
+        schema: String,
+        baoctl: String,
+    },
+    Event(Box<crate::event::fleet::FleetEvent>),
+    Closing(Closing<'static>),
+}
+
 impl<W: Write> Ndjson<W> {
     /// A stream that begins with its first line.
     pub const fn new(out: W) -> Self {
-        Self { out, opened: false }
+        Self::with_schema(out, SCHEMA)
+    }
+
+    /// A stream of another kind of events.
+    pub(crate) const fn with_schema(out: W, schema: &'static str) -> Self {
+        Self {
+            out,
+            schema,
+            opened: false,
+        }
+    }
+
+    pub(crate) fn write(&mut self, event: &impl Serialize) -> io::Result<()> {
+        self.open()?;
+        self.line(event)
     }
 
     fn open(&mut self) -> io::Result<()> {
@@ -58,7 +88,7 @@ impl<W: Write> Ndjson<W> {
         }
         self.opened = true;
         self.line(&Opening {
-            schema: SCHEMA,
+            schema: self.schema,
             baoctl: env!("CARGO_PKG_VERSION"),
         })
     }

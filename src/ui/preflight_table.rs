@@ -87,8 +87,11 @@ pub fn without_repetition(result: &Document) -> Option<Document> {
         "preflight failed, so this command changed nothing; see {} above",
         ids.join(", ")
     );
-    error.hint = None;
-    error.next_steps.clear();
+    let shown: Vec<_> = run.findings.iter().flat_map(|it| &it.next_steps).collect();
+    error
+        .next_steps
+        .retain(|step| step.command.is_some() && !shown.contains(&step));
+    error.hint = crate::model::next_step::paragraph(&error.next_steps);
     Some(Document::UpgradeResult(run))
 }
 

@@ -6,11 +6,15 @@ use crate::{
     model::{
         exit_code::ExitCode,
         finding::{Finding, Verdict},
+        fleet::{MemberReport, MemberState},
         names::PodName,
     },
 };
 
-use super::document::{Document, UpgradeResult};
+use super::document::{Document, FleetReport, UpgradeResult};
+
+/// The prefix of the suite of a wave.
+pub(super) const WAVE: &str = "wave ";
 
 /// What only events tell: the checks that passed, the pods that were to come.
 #[derive(Debug, Clone, Default)]
@@ -89,6 +93,9 @@ impl Report {
         if let Document::UpgradeResult(result) = document {
             cases.extend(self.pods(result));
         }
+        if let Document::FleetReport(report) = document {
+            cases.extend(report.clusters.iter().map(|it| cluster(report, it)));
+        }
         let told = cases.iter().any(|case| case.end.is_bad());
         cases.push(command(document, told));
         cases
@@ -160,6 +167,33 @@ fn check(finding: &Finding, warnings_fail: bool) -> Case {
     }
 }
 
+fn cluster(report: &FleetReport, member: &MemberReport) -> Case {
+    let findings = member
+        .findings
+        .iter()
+        .filter(|it| matches!(it.verdict, Verdict::Fail | Verdict::Unknown));
+    let advice: Vec<String> = findings
+        .map(|it| format!("{}: {}", it.id, it.message))
+        .collect();
+    Case {
+        end: match member.state {
+            MemberState::Pending if report.started => End::Skipped,
+            MemberState::Pending | MemberState::UpToDate | MemberState::Upgraded => End::Passed,
+            _ => End::Failed(member.exit_code.outcome().to_owned()),
+        },
+        message: member
+            .message
+            .clone()
+            .unwrap_or_else(|| report.words(member.state).to_owned()),
+        advice: advice.join("\n"),
+        ms: member.seconds.map(|seconds| seconds * 1000),
+        ..Case::new(
+            &format!("{WAVE}{}", member.wave),
+            &member.cluster.to_string(),
+        )
+    }
+}
+
 /// How the command ended. Where a check or a pod says why, it is told once.
 fn command(document: &Document, told: bool) -> Case {
     let code = document.exit_code();
@@ -177,6 +211,9 @@ fn command(document: &Document, told: bool) -> Case {
         Document::UpgradeStatus(_) | Document::ClusterList(_) => ("status", None, None),
         Document::RehearsalReport(_) => ("rehearse", None, None),
         Document::SupportBundle(_) => ("support-bundle", None, None),
+        Document::FleetReport(report) => {
+            ("fleet", Some(report.summary()), Some(report.seconds * 1000))
+        }
         Document::VersionInfo(_) => ("version", None, None),
     };
     Case {

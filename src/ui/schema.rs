@@ -15,7 +15,7 @@ use crate::model::exit_code::ExitCode;
 
 use super::{
     document::{API_VERSION, Document},
-    ndjson::Line,
+    ndjson::{FleetLine, Line},
 };
 
 /// The schema of what is written, not of what could be read: a field that is always
@@ -24,7 +24,18 @@ fn text<T: JsonSchema>() -> String {
     let generator = SchemaSettings::draft2020_12()
         .for_serialize()
         .into_generator();
-    let mut schema = generator.into_root_schema_for::<T>();
+    pretty(generator.into_root_schema_for::<T>())
+}
+
+/// Checks the published schema of an input file, and returns it.
+pub(crate) fn of_input<T: JsonSchema>(name: &str) -> Value {
+    let generator = SchemaSettings::draft2020_12().into_generator();
+    let schema = pretty(generator.into_root_schema_for::<T>());
+    check(name, &schema);
+    serde_json::from_str(&schema).expect("JSON")
+}
+
+fn pretty(mut schema: Schema) -> String {
     for_readers.transform(&mut schema);
     let mut text = serde_json::to_string_pretty(&schema).expect("JSON");
     text.push('\n');
@@ -59,23 +70,24 @@ fn first_sentence(comment: &str) -> String {
     text
 }
 
+fn check(name: &str, schema: &str) {
+    assert!(!schema.contains("[`"), "{name}: a link into the code");
+    let file = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("docs/schema")
+        .join(name);
+    if env::var_os("BLESS").is_some() {
+        fs::write(file, schema).expect("written");
+    } else {
+        assert!(
+            fs::read_to_string(file).is_ok_and(|kept| kept == schema),
+            "docs/schema/{name} is outdated: BLESS=1 cargo test --lib schema"
+        );
+    }
+}
+
 #[test]
 fn the_schemas_are_those_of_the_types() {
-    for (name, schema) in [
-        ("document.json", text::<Document>()),
-        ("event.json", text::<Line>()),
-    ] {
-        assert!(!schema.contains("[`"), "{name}: a link into the code");
-        let file = Path::new(env!("CARGO_MANIFEST_DIR"))
-            .join("docs/schema")
-            .join(name);
-        if env::var_os("BLESS").is_some() {
-            fs::write(file, schema).expect("written");
-        } else {
-            assert!(
-                fs::read_to_string(file).is_ok_and(|kept| kept == schema),
-                "docs/schema/{name} is outdated: BLESS=1 cargo test --lib schema"
-            );
-        }
-    }
+    check("document.json", &text::<Document>());
+    check("event.json", &text::<Line>());
+    check("fleet-event.json", &text::<FleetLine>());
 }

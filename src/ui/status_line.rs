@@ -56,6 +56,18 @@ impl StatusLine {
         self.bar.set_message(lines.join("\n"));
     }
 
+    /// Shows a line for each item, as many as fit.
+    pub(crate) fn rows(&self, items: &[String]) {
+        let (columns, rows) = Self::room();
+        let room = rows.saturating_sub(2).max(1);
+        let shown = items.iter().take(room);
+        let mut lines: Vec<String> = shown.map(|it| fit(&printable(it), columns)).collect();
+        if items.len() > room {
+            lines.push(format!("and {} more", items.len() - room));
+        }
+        self.bar.set_message(lines.join("\n  "));
+    }
+
     /// Columns beside the spinner, and rows.
     fn room() -> (usize, usize) {
         let columns = Columns::OfStderr.now().unwrap_or(USUAL.0);

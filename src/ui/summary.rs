@@ -6,7 +6,7 @@ use crate::model::next_step::NextStep;
 
 use super::{
     document::Document,
-    report::{Case, End},
+    report::{Case, End, WAVE},
     style::printable,
     wording::count,
 };
@@ -16,7 +16,7 @@ use super::{
 pub fn text(cases: &[Case], document: &Document) -> String {
     let (checks, rest): (Vec<&Case>, Vec<&Case>) = cases
         .iter()
-        .partition(|case| !["pods", "baoctl"].contains(&case.suite.as_str()));
+        .partition(|case| !is_step(case) && case.suite != "baoctl");
     let mut text = format!("### baoctl: {}\n", title(document));
     // Writing to a String cannot fail.
     if let Some(command) = rest.iter().find(|case| case.suite == "baoctl") {
@@ -27,20 +27,24 @@ pub fn text(cases: &[Case], document: &Document) -> String {
         let checked = count(checks.len() as u64, "check");
         let _ = writeln!(text, "\n{checked}, {bad} not passed.");
     }
-    let pods = rest.into_iter().filter(|case| case.suite == "pods");
+    let pods = rest.into_iter().filter(|case| is_step(case));
     let rows: Vec<&Case> = checks
         .into_iter()
         .filter(|case| case.end.is_bad())
         .chain(pods)
         .collect();
     if !rows.is_empty() {
+        let subject = match document {
+            Document::FleetReport(_) => "Cluster",
+            _ => "Check or pod",
+        };
         let _ = writeln!(
             text,
-            "\n| Check or pod | Result | Details |\n| --- | --- | --- |"
+            "\n| {subject} | Result | Details |\n| --- | --- | --- |"
         );
     }
     for case in rows {
-        let seen = match case.ms {
+        let seen = match case.ms.filter(|_| !case.end.is_bad()) {
             Some(ms) => format!("{} s", ms.div_ceil(1000)),
             None => case.message.clone(),
         };
@@ -61,6 +65,11 @@ pub fn text(cases: &[Case], document: &Document) -> String {
         let _ = writeln!(text, "    {}", printable(&line));
     }
     text
+}
+
+/// A pod or a cluster, which has a row whatever its result.
+fn is_step(case: &Case) -> bool {
+    case.suite == "pods" || case.suite.starts_with(WAVE)
 }
 
 fn title(document: &Document) -> String {
@@ -85,6 +94,7 @@ fn title(document: &Document) -> String {
         | Document::CheckList(_)
         | Document::ClusterList(_)
         | Document::SupportBundle(_)
+        | Document::FleetReport(_)
         | Document::TargetList(_) => (None, None, None),
     };
     let mut title = document.exit_code().outcome().to_owned();

@@ -27,7 +27,7 @@ fn exits(server: &Server, line: &str, code: i32) -> Output {
 }
 
 fn bind(server: &Server, rules: &[(&'static str, &'static str)]) {
-    let rule = |(group, resource): &(&'static str, &'static str)| Rule {
+    let grant = |(group, resource): &(&'static str, &'static str)| Rule {
         group,
         resource,
         objects: Vec::new(),
@@ -37,7 +37,7 @@ fn bind(server: &Server, rules: &[(&'static str, &'static str)]) {
     let role = Role {
         name: "test".to_owned(),
         namespace: Some("vault".to_owned()),
-        rules: rules.iter().map(rule).collect(),
+        rules: rules.iter().map(grant).collect(),
     };
     server.world().kubernetes.bind_role("least", role);
 }

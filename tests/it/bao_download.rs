@@ -117,7 +117,6 @@ async fn a_download_that_stands_still_is_given_up() {
     let content = recorded_snapshot("2.7.2");
     let script = Script::default();
     let client = by_token(&script);
-    script.then([recorded("2.7.2", "jwt-lookup-self")]);
     for (reply, expected) in [
         (Reply::Silence, "no response: timed out after 600 s"),
         (
@@ -125,7 +124,8 @@ async fn a_download_that_stands_still_is_given_up() {
             "no response: the download stalled: timed out after 30 s",
         ),
     ] {
-        script.then([reply]);
+        // After the first wait, the token is due for renewal.
+        script.then([recorded("2.7.2", "jwt-lookup-self"), reply]);
         let error = client.snapshot(&pod(0), &file, 90, &|_| {}).await;
         assert_eq!(error.expect_err(expected).to_string(), expected);
         assert!(scratch.names().is_empty(), "{expected}");

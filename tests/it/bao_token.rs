@@ -2,11 +2,14 @@
 
 use std::time::Duration;
 
-use baoctl::ports::{BaoNodes, PortError};
+use baoctl::{
+    bao::TokenSource,
+    ports::{BaoNodes, PortError},
+};
 
 use crate::bao_world::{
-    CANARY_JWT, CANARY_TOKEN, Client, Reply, Script, StoppedClock, answer, by_login, by_token,
-    errors, pod, recorded,
+    CANARY_JWT, CANARY_TOKEN, Client, Reply, Scratch, Script, StoppedClock, answer, by_login,
+    by_token, errors, pod, recorded,
 };
 
 const TOKEN: &str = "x-vault-request=true x-vault-token=s.canary-token-4711";
@@ -274,7 +277,7 @@ async fn no_error_shows_a_token() {
 #[tokio::test]
 async fn a_token_that_is_no_header_is_not_quoted() {
     let script = Script::default();
-    let source = baoctl::bao::TokenSource::Given {
+    let source = TokenSource::Given {
         token: format!("{CANARY_TOKEN}\n").into(),
         source: "--token-file".to_owned(),
     };
@@ -284,4 +287,99 @@ async fn a_token_that_is_no_header_is_not_quoted() {
         error.to_string(),
         "rejected: the token contains characters that are not valid in an HTTP header"
     );
+}
+
+fn lookup(ttl: u64, renewable: bool) -> Reply {
+    let data = serde_json::json!({ "policies": ["a"], "ttl": ttl, "creation_ttl": ttl, "renewable": renewable });
+    answer(200, &serde_json::json!({ "data": data }).to_string())
+}
+
+#[tokio::test]
+async fn a_token_that_is_about_to_expire_is_renewed_if_it_can_be() {
+    let renewed = r#"{"auth":{"client_token":"t","policies":["a"],"lease_duration":3600}}"#;
+    for (renewable, ttl) in [(true, 3600), (false, 20)] {
+        let script = Script::default();
+        script.then([lookup(20, renewable)]);
+        if renewable {
+            script.then([answer(200, renewed)]);
+        }
+        script.then([recorded("2.6.2", "capabilities-self")]);
+        let login = by_token(&script)
+            .login(&pod(0), &[])
+            .await
+            .expect("a login");
+        assert_eq!((login.ttl_s, login.is_repeated), (ttl, false));
+        assert_eq!(
+            script
+                .seen()
+                .iter()
+                .any(|it| it.contains(r#"{"increment":3600}"#)),
+            renewable
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_token_file_is_read_again_after_a_denial() {
+    let (script, scratch) = (Script::default(), Scratch::new("token-file"));
+    let file = scratch.0.join("token");
+    std::fs::write(&file, "old").expect("written");
+    let source = TokenSource::File {
+        token: "old".into(),
+        file: file.clone(),
+    };
+    let client = Client::new(script.clone(), StoppedClock::default(), source);
+    script.then([lookup(0, false), answer(204, "")]);
+    client.step_down(&pod(0)).await.expect("queued");
+    std::fs::write(&file, "new\n").expect("written");
+    script.then([
+        errors(403, "permission denied"),
+        lookup(0, false),
+        answer(204, ""),
+    ]);
+    client.step_down(&pod(0)).await.expect("queued");
+    assert!(
+        script
+            .seen()
+            .last()
+            .is_some_and(|it| it.ends_with("x-vault-token=new"))
+    );
+}
+
+#[tokio::test]
+async fn the_users_token_replaces_a_refused_login_and_is_not_revoked() {
+    let script = Script::default();
+    let mut client = by_login(&script, &StoppedClock::default());
+    client.keep_spare(Some(TokenSource::Given {
+        token: "own".into(),
+        source: "VAULT_TOKEN".to_owned(),
+    }));
+    script.then([
+        errors(403, "permission denied"),
+        lookup(0, false),
+        recorded("2.6.2", "capabilities-self"),
+    ]);
+    assert_eq!(
+        client.login(&pod(0), &[]).await.expect("a login").source,
+        "VAULT_TOKEN"
+    );
+    client.revoke().await;
+    assert_eq!(script.seen().len(), 3);
+}
+
+#[tokio::test]
+async fn preflight_learns_of_a_root_token_from_its_lookup_alone() {
+    let script = Script::default();
+    script.then([answer(
+        200,
+        r#"{"data":{"policies":["root"],"ttl":20,"renewable":true}}"#,
+    )]);
+    assert!(
+        by_token(&script)
+            .login(&pod(0), &[])
+            .await
+            .expect("a login")
+            .is_root()
+    );
+    assert_eq!(script.seen().len(), 1);
 }

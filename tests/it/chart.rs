@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// The chart's StatefulSet in a namespace, with a pod for each of these revisions.
-fn install(server: &Server, namespace: &str, revisions: [&str; 3]) {
+pub(crate) fn install(server: &Server, namespace: &str, revisions: [&str; 3]) {
     let file = concat!(
         env!("CARGO_MANIFEST_DIR"),
         "/tests/it/fixtures/chart/statefulset.yaml"

@@ -77,7 +77,7 @@ fn a_script_gets_the_name_or_the_one_value_it_asks_for() {
         ),
         (
             "status prod -n vault -o jsonpath={.outcome}/{.exitCode}",
-            "ok/0\n",
+            "unreachable/10\n",
         ),
         ("status gone -n vault -o jsonpath={.error.code}", "usage\n"),
     ] {

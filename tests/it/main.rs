@@ -7,6 +7,7 @@ mod at_rest; // what commands say of a cluster that nobody upgrades
 mod bao_archive; // recorded snapshots pass, and nothing cut or changed does
 mod bao_backends; // the mounts of every namespace, and the storage type
 mod bao_changes; // each change of the raft membership, to the letter
+mod bao_credentials; // which token and CA a command chooses
 mod bao_download; // a download becomes a file, and no other file is touched
 mod bao_server; // a TLS server on the loopback to test sockets against
 mod bao_tls; // real sockets: certificates, keep-alive, dropped requests
@@ -17,11 +18,13 @@ mod chart; // clusters of the plain Helm chart, which have no resource
 mod ci_logs; // text from a cluster cannot control a CI system or break a report
 mod circles; // no files of a room that lead back to themselves
 mod cli; // the binary as it is typed
+mod cluster_list; // status --all-namespaces
 mod compatibility; // released interfaces and stored data still work
 mod completion; // what a shell offers on Tab, and one value for a script
 mod documents; // pipelines and documents say only what the program accepts
 mod downtime;
 mod exit_codes; // every exit code of the table is one a process ends with
+mod fleet; // waves on simulated clusters, and the Job manifests
 mod fuzz; // how input is spoilt, and what has to hold all the same
 mod fuzz_bao; // every answer of OpenBao's, spoilt, and snapshots that are none
 mod fuzz_colours; // every object of a blue/green cluster, spoilt

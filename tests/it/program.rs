@@ -16,7 +16,11 @@ pub(crate) fn command(line: &str) -> Command {
     let program = optimised().unwrap_or_else(|| env!("CARGO_BIN_EXE_baoctl").into());
     let mut command = Command::new(program);
     for (name, _) in std::env::vars_os() {
-        if name.to_string_lossy().starts_with("BAOCTL_") {
+        let text = name.to_string_lossy();
+        if ["BAOCTL_", "BAO_", "VAULT_"]
+            .iter()
+            .any(|it| text.starts_with(it))
+        {
             command.env_remove(name);
         }
     }
@@ -27,7 +31,8 @@ pub(crate) fn command(line: &str) -> Command {
     command
         .args(line.split_whitespace())
         .current_dir(env!("CARGO_MANIFEST_DIR"))
-        .env_remove("BAO_TOKEN")
+        .env("BAO_TOKEN_PATH", "/nonexistent")
+        .env("BAO_CONFIG_PATH", "/nonexistent")
         .env("LC_ALL", "C.UTF-8")
         .stdin(Stdio::null());
     command

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use crate::program::baoctl;
 
-fn schema(name: &str) -> Validator {
+pub(crate) fn schema(name: &str) -> Validator {
     let file = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("docs/schema")
         .join(name);
@@ -22,7 +22,7 @@ fn schema(name: &str) -> Validator {
 }
 
 #[track_caller]
-fn fits(schema: &Validator, value: &Value, what: &str) {
+pub(crate) fn fits(schema: &Validator, value: &Value, what: &str) {
     let wrong: Vec<String> = schema
         .iter_errors(value)
         .map(|error| format!("{}: {error}", error.instance_path()))

@@ -145,7 +145,7 @@ fn waivers(scenario: &Scenario) -> Vec<Waiver> {
     let said = waivers
         .iter()
         .any(|one| matches!(one, Waiver::AcceptOneWay | Waiver::AllowNoSnapshot));
-    if !said && is_one_way(&scenario.cluster.version, &scenario.to) {
+    if !said && !scenario.exact_waivers && is_one_way(&scenario.cluster.version, &scenario.to) {
         waivers.push(Waiver::AcceptOneWay);
         if scenario.snapshot.is_none() {
             waivers.push(Waiver::AllowNoSnapshot);

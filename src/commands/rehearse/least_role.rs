@@ -202,7 +202,7 @@ fn an_upgrade_of_the_helm_chart_needs_exactly_its_role() {
         ];
         assert_eq!(
             unused(Purpose::Rolling, &upgrades),
-            REAL.map(str::to_owned).into(),
+            REAL[..2].iter().map(ToString::to_string).collect(),
             "{chart}"
         );
     }

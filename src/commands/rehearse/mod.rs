@@ -11,6 +11,8 @@ mod configurations;
 mod crashes;
 mod event_tap;
 mod file;
+pub(super) mod fleet;
+pub(super) mod fleet_clock;
 #[cfg(test)]
 mod least_role;
 #[cfg(test)]

@@ -177,7 +177,7 @@ pub(super) async fn reach(
     };
     let way = Way {
         forward: true,
-        ca_from_secret: true,
+        ca_from_secret: found.chart.is_none(),
         keeps_files: false,
         step_down: StepDownVia::Direct,
     };

@@ -53,9 +53,9 @@ impl Cluster {
     }
 
     #[track_caller]
-    fn ends(&mut self, line: &str, expected: &Ended<ExitCode>) {
+    fn ends(&mut self, line: &str, expected: Ended<ExitCode>) {
         let ended = self.paste(line);
-        assert_eq!(ended, *expected, "{line}: {}", self.report());
+        assert_eq!(ended, expected, "{line}: {}", self.report());
     }
 
     /// Whether the operator replaces a pod if it runs for ten minutes.
@@ -97,7 +97,7 @@ fn an_upgrade_to_2_7_leaves_no_rollout_pending() {
         for operator in OPERATORS {
             for shape in ["", "readReplicas: 2", "imageVerification: enforced"] {
                 let mut cluster = crossing(operator, shape);
-                cluster.ends(TO_2_7, &DONE);
+                cluster.ends(TO_2_7, DONE);
                 let replaced = cluster.result().pods.len();
                 assert_eq!(replaced, cluster.pods().len(), "each pod once: {shape}");
                 cluster.assert_at_rest("2.7.2");
@@ -110,7 +110,7 @@ fn an_upgrade_to_2_7_leaves_no_rollout_pending() {
 fn the_upgrade_account_does_not_block_the_migration() {
     on_a_thread(|| {
         let mut cluster = crossing("0.6", "");
-        cluster.ends(TO_2_7, &DONE);
+        cluster.ends(TO_2_7, DONE);
         let account = cluster.stored(Kind::ServiceAccount, "prod-upgrade-serviceaccount");
         assert_eq!(
             account["metadata"]["annotations"]["openbao.org/owner-uid"],
@@ -125,7 +125,7 @@ fn without_the_operator_the_run_halts_until_the_second_rollout_is_accepted() {
         let mut cluster = crossing("0.7", "");
         cluster.world.lock().operator.kill();
         let pods = cluster.pods();
-        cluster.ends(TO_2_7, &HALTED);
+        cluster.ends(TO_2_7, HALTED);
         let halt = cluster.result().halt.expect("a halt");
         assert_eq!(halt.reason, HaltReason::TemplateNotRendered);
         assert_eq!(cluster.pods(), pods);
@@ -133,7 +133,7 @@ fn without_the_operator_the_run_halts_until_the_second_rollout_is_accepted() {
         let command = halt.next_steps.iter().filter_map(|it| it.command.as_ref());
         let mut commands = command.map(ToString::to_string);
         let waived = commands.find(|it| it.contains(WAIVER)).expect("advice");
-        cluster.ends(&format!("{waived} --as-operator"), &DONE);
+        cluster.ends(&format!("{waived} --as-operator"), DONE);
         let warnings = cluster.result().warnings;
         assert!(warnings.iter().any(|it| it.contains("operator.template")));
         assert!(cluster.has_pending_rollout());
@@ -145,12 +145,12 @@ fn a_run_whose_image_an_earlier_release_set_gets_a_second_rollout() {
     on_a_thread(|| {
         let mut cluster = crossing("0.6", "");
         let line = format!("{TO_2_7} {WAIVER} --until-point-of-no-return");
-        cluster.ends(&line, &STOPPED);
+        cluster.ends(&line, STOPPED);
         let mut record = cluster.record().expect("a record");
         let waivers = record["waivers"].as_array_mut().expect("waivers");
         waivers.retain(|waiver| !waiver.to_string().contains("operator.template"));
         cluster.set_record(&record);
-        cluster.ends("baoctl resume prod -n vault --as-operator", &DONE);
+        cluster.ends("baoctl resume prod -n vault --as-operator", DONE);
         cluster.assert_at_rest("2.7.2");
     });
 }
@@ -160,11 +160,11 @@ fn the_rollback_at_the_point_of_no_return_is_admitted() {
     on_a_thread(|| {
         for (operator, shape) in [("0.6", ""), ("0.7", "imageVerification: enforced")] {
             let mut cluster = crossing(operator, shape);
-            cluster.ends(&format!("{TO_2_7} --until-point-of-no-return"), &STOPPED);
+            cluster.ends(&format!("{TO_2_7} --until-point-of-no-return"), STOPPED);
             let progress = cluster.resource()["status"]["upgrade"]["completedPods"].clone();
             assert!(progress.as_array().is_some_and(|it| !it.is_empty()));
             cluster.expect_way_back();
-            cluster.ends("baoctl upgrade rollback prod -n vault --as-operator", &DONE);
+            cluster.ends("baoctl upgrade rollback prod -n vault --as-operator", DONE);
             cluster.assert_at_rest("2.6.2");
         }
     });
@@ -180,11 +180,11 @@ fn the_operator_finishes_a_patch_upgrade_that_was_handed_over() {
                  faults: [{{ when: {{ event: podDone }}, what: {{ crash: {{}} }} }}]\n"
             ));
             let line = "baoctl upgrade rolling prod -n vault --to 2.6.2 --as-operator";
-            cluster.ends(line, &super::test_cluster::KILLED);
+            cluster.ends(line, super::test_cluster::KILLED);
             assert!(cluster.resource()["status"]["upgrade"].is_object());
             cluster.ends(
                 "baoctl resume prod -n vault --hand-over --as-operator",
-                &DONE,
+                DONE,
             );
             cluster.wait(Duration::from_secs(300));
             let status = &cluster.resource()["status"];
@@ -210,7 +210,7 @@ fn a_failed_upgrade_of_the_operator_is_rolled_back_without_its_holds() {
         assert!(cluster.resource()["status"]["upgrade"]["failure"].is_object());
         cluster.expect_way_back();
         let line = "baoctl upgrade rollback prod -n vault --take-over --as-operator";
-        cluster.ends(line, &DONE);
+        cluster.ends(line, DONE);
         cluster.assert_at_rest("2.6.2");
     });
 }
@@ -221,11 +221,11 @@ fn blue_green_needs_a_waiver_and_a_digest_if_images_are_verified() {
         let shape = "strategy: blueGreen, imageVerification: enabled";
         let mut cluster = cluster("0.7", ("2.6.1", "2.6.2"), shape);
         let line = "baoctl upgrade bluegreen prod -n vault --to 2.6.2 --as-operator";
-        cluster.ends(line, &REFUSED);
+        cluster.ends(line, REFUSED);
         assert!(cluster.finding("image.verification").verdict.stops());
         cluster.ends(
             &format!("{line} --ignore-check image.verification"),
-            &REFUSED,
+            REFUSED,
         );
         assert!(cluster.finding("image.pinned").verdict.stops());
         assert_eq!(cluster.record(), None);
@@ -237,7 +237,7 @@ fn blue_green_leaves_no_rollout_pending() {
     on_a_thread(|| {
         for operator in OPERATORS {
             let mut cluster = crossing(operator, "strategy: blueGreen");
-            cluster.ends(&TO_2_7.replace("rolling", "bluegreen"), &DONE);
+            cluster.ends(&TO_2_7.replace("rolling", "bluegreen"), DONE);
             cluster.assert_at_rest("2.7.2");
         }
     });
@@ -250,11 +250,11 @@ fn nothing_is_written_during_a_migration() {
         let before = cluster.resource();
         cluster.ends(
             &format!("{TO_2_7} --ignore-check cluster.migration"),
-            &REFUSED,
+            REFUSED,
         );
         assert_eq!(cluster.resource(), before);
         assert!(cluster.status().problems[0].contains("two API groups"));
         let mut cluster = crossing("0.7", "migration: committed");
-        cluster.ends(TO_2_7, &DONE);
+        cluster.ends(TO_2_7, DONE);
     });
 }

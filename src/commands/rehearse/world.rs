@@ -8,7 +8,13 @@ use crate::{
     decide::leadership,
     engine,
     error::Error,
-    model::{exit_code::ExitCode, image::repository, intent::StepDownVia, names::Pool},
+    model::{
+        exit_code::ExitCode,
+        image::repository,
+        intent::StepDownVia,
+        names::Pool,
+        platform::{ApiGroup, OperatorGeneration},
+    },
     ports::Freshness,
     sim::{
         scenario::{OperatorState, Shape},
@@ -31,9 +37,13 @@ pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error
     let Command::Status(status) = &typed.command else {
         return Err(Error::new(ExitCode::Unexpected, "not a status"));
     };
+    let cluster = side.cluster().await?;
     let reach = side
-        .reach(&status.access, None, StepDownVia::Direct)
+        .reach(cluster, (&status.access, None), StepDownVia::Direct)
         .await?;
+    if let Some(error) = &reach.no_trust {
+        return Err(error.repeated());
+    }
     let look = Box::pin(engine::observe(reach.ports(), Freshness::Fresh));
     let observed = reach.leaving_no_token(look).await;
     let voters = observed.workload(Pool::Voters).ok_or_else(|| {
@@ -69,7 +79,14 @@ pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error
         replicas: voters.replicas,
         leader: leader.pod.ordinal,
         read_replicas: cluster.spec.read_replicas,
-        operator: OperatorState::Before0_4,
+        operator: match (cluster.operator.group, cluster.operator.generation) {
+            (ApiGroup::KubeBao, _) => OperatorState::V0_7,
+            (_, OperatorGeneration::RecordsTemplate | OperatorGeneration::GuardsTemplate) => {
+                OperatorState::V0_6
+            }
+            (_, OperatorGeneration::AcceptsStrategy) => OperatorState::Since0_4,
+            _ => OperatorState::Before0_4,
+        },
         grace_period: u32::try_from(voters.grace_seconds).ok(),
         min_ready_seconds: voters.min_ready_seconds,
         retention: voters.retention,

@@ -30,6 +30,8 @@ pub struct Access {
     pub keeps_files: bool,
     /// Why the nodes cannot be verified, and so are not asked.
     pub no_trust: Option<String>,
+    /// Another token is used if the login is refused.
+    pub has_spare_token: bool,
 }
 
 /// The verbs the run uses, each once, with what for.
@@ -52,7 +54,7 @@ pub(crate) fn permissions_with(
     };
     let holds = |condition: &Condition| match condition {
         Condition::PortForward => access.port_forward,
-        Condition::Login => access.jwt,
+        Condition::Login => access.jwt && !access.has_spare_token,
         Condition::CaFromSecret => access.ca_from_secret,
         Condition::OwnWrites => access.as_operator.is_none(),
         Condition::Hook => resource.spec.blue_green_spec.pre_promotion_hook.is_some(),

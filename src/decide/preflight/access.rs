@@ -11,7 +11,7 @@ use crate::{
     },
 };
 
-use super::{Preflight, deferred, judge, print_policy, print_role, services, workload};
+use super::{Preflight, deferred, judge, print_policy, print_role, services, token, workload};
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let survey = preflight.survey;
@@ -41,6 +41,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
         for id in [
             "auth.login",
             "auth.not-root",
+            "auth.lifetime",
             "auth.capabilities",
             "auth.idle-entry",
         ] {
@@ -57,18 +58,18 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
             if login.is_root() {
                 Finding::fail(
                     "auth.not-root",
-                    "the token is a root token, which baoctl never uses",
+                    format!(
+                        "the token from {} is a root token, which baoctl never uses",
+                        login.source
+                    ),
                 )
-                .remedy(
-                    "Use a token that can step down the leader and read the autopilot state, or \
-                     omit the token so that baoctl logs in itself",
-                )
-                .steps([print_policy()])
+                .steps(token::creation(preflight))
             } else {
                 Finding::pass("auth.not-root", login.policies.join(", "))
             }
         },
     ));
+    findings.push(token::lifetime(preflight));
     findings.push(capabilities(preflight));
     findings.push(idle_entry(preflight));
 }
@@ -80,8 +81,18 @@ fn login(preflight: &Preflight<'_>) -> Finding {
         Fact::Unknown(why) => {
             // Without a leader, no login was attempted.
             let was_attempted = leadership::leader(&preflight.survey.observed).is_ok();
-            Finding::unknown(ID, format!("baoctl cannot log in to OpenBao: {why}"))
-                .steps(was_attempted.then(print_policy))
+            let finding = Finding::unknown(ID, format!("baoctl cannot log in to OpenBao: {why}"));
+            if preflight
+                .survey
+                .observed
+                .cluster
+                .known()
+                .is_some_and(|it| it.chart.is_some())
+            {
+                finding.steps(token::creation(preflight))
+            } else {
+                finding.steps(was_attempted.then(print_policy))
+            }
         }
     }
 }
@@ -211,6 +222,9 @@ fn admission(preflight: &Preflight<'_>) -> Finding {
         }
         if !policies.iter().all(is_validation) {
             finding = finding.remedy(ways_through(preflight));
+            if !preflight.as_operator && !preflight.maintenance {
+                finding = finding.needs("--as-operator");
+            }
         }
         return finding;
     }
@@ -259,6 +273,9 @@ fn capabilities(preflight: &Preflight<'_>) -> Finding {
         "the token's capabilities",
         &preflight.survey.login,
         |login| {
+            if login.is_root() {
+                return Finding::unknown(ID, "the token is a root token");
+            }
             let has = |need: &PathNeed| {
                 let found = login.capabilities.iter();
                 let mut found = found.filter(|(path, _)| path == need.path);

@@ -81,10 +81,15 @@ fn snapshot(preflight: &Preflight<'_>) -> Finding {
             Finding::new(ID, Verdict::Skipped, "no snapshot was requested")
         }
         None if waived => Finding::new(ID, Verdict::Ignored, format!("{demand}; waived")),
-        None => Finding::fail(ID, demand).remedy(
-            "Pass --snapshot FILE to take a snapshot, or --allow-no-snapshot to upgrade \
+        None => Finding::fail(ID, demand)
+            .remedy(
+                "Pass --snapshot FILE to take a snapshot, or --allow-no-snapshot to upgrade \
              without one",
-        ),
+            )
+            .needs(&format!(
+                "--snapshot {}.snap",
+                preflight.intent.cluster.name
+            )),
     }
 }
 

@@ -21,6 +21,7 @@ const CATALOG: &[(&str, Scope, &str)] = &[
     ("kube.admission", All, "every planned write passes a server-side dry run"),
     ("auth.login", All, "baoctl can log in to OpenBao"),
     ("auth.not-root", All, "the token is not a root token"),
+    ("auth.lifetime", All, "the token outlasts the upgrade"),
     ("auth.capabilities", All, "the token has the capabilities that the run needs"),
     ("auth.idle-entry", All, "the token can commit a no-op Raft entry"),
     ("cluster.exists", All, "the cluster exists and is not being deleted"),

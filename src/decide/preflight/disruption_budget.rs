@@ -49,9 +49,9 @@ fn exhausted(preflight: &Preflight<'_>) -> Finding {
     }
     let finding = Finding::fail(ID, message);
     match &observed.budget {
-        _ if needs_deletion => {
-            finding.remedy("Pass --allow-downtime to delete each pod instead of evicting it")
-        }
+        _ if needs_deletion => finding
+            .remedy("Pass --allow-downtime to delete each pod instead of evicting it")
+            .needs("--allow-downtime"),
         Some(budget) => finding.steps([remedy(preflight, budget)]),
         None => finding,
     }

@@ -23,6 +23,7 @@ mod room;
 mod seal;
 pub(super) mod services;
 mod storage;
+mod token;
 mod version;
 mod workload;
 

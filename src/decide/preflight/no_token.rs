@@ -8,8 +8,9 @@ use crate::{
 use super::Preflight;
 
 /// Checks that ask what only a token may.
-const NEEDS_ONE: [&str; 7] = [
+const NEEDS_ONE: [&str; 8] = [
     "auth.not-root",
+    "auth.lifetime",
     "auth.capabilities",
     "bao.standby-forwards",
     "raft.voters-are-pods",

@@ -132,7 +132,8 @@ fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
         .remedy(
             "Configure auto-unseal, or pass --wait-for-unseal and have the unseal key holders \
              ready",
-        ),
+        )
+        .needs("--wait-for-unseal"),
         None => Finding::unknown(
             ID,
             "neither the configuration nor a server reports the seal type",

@@ -107,6 +107,7 @@ impl Fine {
                 source: "TokenRequest".to_owned(),
                 policies: vec!["openbao-operator-upgrade".to_owned()],
                 ttl_s: 3600,
+                is_repeated: false,
                 capabilities: vec![
                     all("sys/step-down", &["sudo", "update"]),
                     all("sys/storage/raft/autopilot/state", &["read"]),

@@ -170,7 +170,7 @@ fn one_way(preflight: &Preflight<'_>, from: &Version, to: &Version) -> Finding {
         Finding::fail(ID, what).remedy(
             "Pass --accept-one-way, or run the upgrade in a terminal and confirm at the prompt. \
              --yes does not confirm an irreversible upgrade",
-        )
+        ).needs("--accept-one-way")
     }
 }
 

@@ -40,7 +40,8 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
                 "workload.downtime",
                 "the cluster has only one voter, so it is unavailable while that voter restarts",
             )
-            .remedy("Pass --allow-downtime to accept the downtime"),
+            .remedy("Pass --allow-downtime to accept the downtime")
+            .needs("--allow-downtime"),
             (1, true) => Finding::warn(
                 "workload.downtime",
                 "the cluster has only one voter; you accepted the downtime",
@@ -50,7 +51,8 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
                 "the cluster has only two voters and quorum requires both, so it is unavailable \
                  while each restarts",
             )
-            .remedy("Pass --allow-downtime, or scale the cluster to three replicas first"),
+            .remedy("Pass --allow-downtime, or scale the cluster to three replicas first")
+            .needs("--allow-downtime"),
             (2, true) => Finding::warn(
                 "workload.downtime",
                 "the cluster has only two voters; you accepted the downtime",

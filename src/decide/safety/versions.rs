@@ -142,10 +142,17 @@ pub(crate) fn removed_backends(
 /// A hole that is known of a version, and the first release without it.
 #[must_use]
 pub fn vulnerable(to: &Version) -> Option<&'static str> {
-    (*to < Version::new(2, 6, 3)).then_some(
+    advisories(to).next().map(|_| {
         "versions before 2.6.3 have a code execution vulnerability (GHSA-j6wc-jpvg-xfxq), which \
-         is fixed in 2.6.3 and 2.7.0",
-    )
+         is fixed in 2.6.3 and 2.7.0"
+    })
+}
+
+/// The ids of the known vulnerabilities of a version.
+pub(crate) fn advisories(version: &Version) -> impl Iterator<Item = &'static str> + use<> {
+    (*version < Version::new(2, 6, 3))
+        .then_some("GHSA-j6wc-jpvg-xfxq")
+        .into_iter()
 }
 
 #[cfg(test)]

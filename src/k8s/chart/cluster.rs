@@ -3,18 +3,23 @@
 
 use std::rc::Rc;
 
-use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Container};
-use kube::ResourceExt;
+use k8s_openapi::api::{
+    apps::v1::StatefulSet,
+    coordination::v1::Lease,
+    core::{self, v1::Container},
+};
+use kube::{Api, Client, ResourceExt, api::ListParams};
 
 use super::lease_record::Notes;
 use crate::{
     k8s::{
         adapter::Kube,
-        client::fields::LONGEST,
+        client::{errors::port_error, fields::LONGEST},
+        leases::lease_name,
         names::PAUSE_REQUESTED,
         operator::cluster::pause_of,
         run_record,
-        workload::statefulsets::{image, server},
+        workload::statefulsets::{self, image, server},
     },
     model::{
         chart::{Chart, TemplateOwner},
@@ -51,6 +56,44 @@ impl<C: Clock + 'static> Kube<C> {
         let workload = self.workloads.of(Rc::clone(&set), pods)?;
         let notes = self.notes(freshness).await?;
         cluster_of(&set, chart, &self.reference, (&workload.pods, &notes)).map(Some)
+    }
+}
+
+/// The cluster for a list. Its pods and Lease are read only if the StatefulSet reports outdated
+/// pods, so that a cluster at rest costs no request.
+pub(crate) async fn listed(
+    client: &Client,
+    set: &StatefulSet,
+    chart: Chart,
+    reference: &ClusterRef,
+) -> Result<Cluster, PortError> {
+    let is_current = set.status.as_ref().is_some_and(|status| {
+        status.observed_generation == set.metadata.generation
+            && status.updated_replicas.unwrap_or_default() >= status.replicas
+    });
+    if is_current {
+        let mut cluster = cluster_of(set, chart, reference, (&[], &Notes::new()))?;
+        cluster.status.current_version = Some(cluster.spec.version.clone());
+        return Ok(cluster);
+    }
+    let pods = Api::<core::v1::Pod>::namespaced(client.clone(), &reference.namespace);
+    let pods = pods
+        .list(&ListParams::default().labels(&chart.selector))
+        .await;
+    let pods = pods.map_err(|error| port_error("pods", error))?;
+    let pods = statefulsets::parse(set, &pods.items)?.pods;
+    let leases = Api::<Lease>::namespaced(client.clone(), &reference.namespace);
+    match leases.get_opt(&lease_name(&reference.name)).await {
+        Ok(lease) => {
+            let notes = lease
+                .and_then(|it| it.metadata.annotations)
+                .unwrap_or_default();
+            cluster_of(set, chart, reference, (&pods, &notes))
+        }
+        Err(error) => Ok(Cluster {
+            run: Fact::Unknown(port_error("the Lease", error).to_string()),
+            ..cluster_of(set, chart, reference, (&pods, &Notes::new()))?
+        }),
     }
 }
 

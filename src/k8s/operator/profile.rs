@@ -47,16 +47,14 @@ impl<C: Clock + 'static> Kube<C> {
             Vec::new()
         };
         let profile = choose(&lookups, &sets, wanted);
-        match lookups
+        let own = lookups
             .into_iter()
-            .find(|(group, _)| *group == profile.group)
-        {
-            Some((_, Lookup::Forbidden(why))) => Err(PortError::Forbidden(why)),
-            _ => {
-                self.profile.get_or_init(|| profile);
-                Ok(())
-            }
+            .find(|(group, _)| *group == profile.group);
+        if let Some((_, Lookup::Forbidden(why))) = own {
+            return Err(PortError::Forbidden(why));
         }
+        self.profile.get_or_init(|| profile);
+        Ok(())
     }
 
     async fn owned_sets(&self) -> Result<Vec<Rc<StatefulSet>>, PortError> {

@@ -2,6 +2,7 @@
 
 mod environment;
 mod launch;
+mod listener_ca;
 mod sources;
 mod syntax;
 mod volumes;
@@ -21,7 +22,7 @@ use kube::{ResourceExt, api::AttachParams};
 use tokio::io::AsyncReadExt as _;
 
 pub(super) use self::launch::CHART_KEY;
-pub(super) use self::syntax::parse as parse_config;
+pub(crate) use self::syntax::parse as parse_config;
 use self::{
     launch::{CHART_COPY, Generated, Launch},
     sources::Sources,

@@ -64,7 +64,30 @@ pub(super) fn merge(text: &str, config: &mut ServerConfig) -> Result<(), String>
     Ok(())
 }
 
-pub(in crate::k8s) fn parse(text: &str) -> Result<Body, String> {
+/// The certificate files that a configuration names.
+pub(super) struct TlsFiles {
+    /// Those of the listeners.
+    pub(super) certificates: Vec<String>,
+    /// The CAs with which the servers verify each other.
+    pub(super) authorities: Vec<String>,
+}
+
+pub(super) fn tls_files(text: &str) -> Result<TlsFiles, String> {
+    let file = parse(text)?;
+    let listeners = labelled(&file, "listener");
+    let joins = labelled(&file, "storage").filter_map(|(_, body)| body.get("retry_join"));
+    Ok(TlsFiles {
+        certificates: listeners
+            .filter_map(|(_, body)| text_of(body, "tls_cert_file"))
+            .collect(),
+        authorities: joins
+            .flat_map(bodies)
+            .filter_map(|it| text_of(it, "leader_ca_cert_file"))
+            .collect(),
+    })
+}
+
+pub(crate) fn parse(text: &str) -> Result<Body, String> {
     let text = text.trim_start_matches('\u{feff}');
     let at = |line, column| format!("unsupported syntax at line {line}, column {column}");
     if text.trim_start().starts_with('{') {

@@ -29,12 +29,14 @@ impl ClusterKind {
                 Condition::StepDownJob,
                 Condition::Operated,
                 Condition::Login,
+                Condition::CaFromSecret,
                 Condition::SetsImage,
             ],
             Self::WrittenStatefulSet => &[
                 Condition::StepDownJob,
                 Condition::Operated,
                 Condition::Login,
+                Condition::CaFromSecret,
             ],
         }
     }

@@ -116,6 +116,17 @@ impl Grants {
             why: vec!["to clean up the ServiceAccount that baoctl created for the login"],
         });
     }
+
+    /// Adds the permission for `--service-account`.
+    pub(crate) fn allow_login_as(&mut self, account: &str) {
+        self.roles[0].rules.push(Rule {
+            group: "",
+            resource: "serviceaccounts/token",
+            objects: vec![account.to_owned()],
+            verbs: vec!["create"],
+            why: vec!["to request a token for the login"],
+        });
+    }
 }
 
 fn on_cluster(

@@ -1,6 +1,8 @@
 //! The paths of OpenBao that baoctl's token has to reach. Preflight judges by them,
 //! and `baoctl rbac --openbao-policy` grants them.
 
+use serde_json::{Map, Value, json};
+
 use super::Purpose::{self, BlueGreen, Preflight, Rolling, Status};
 
 /// Capabilities on one path.
@@ -80,4 +82,21 @@ pub fn line(path: &str) -> String {
         .collect();
     let capabilities = capabilities.join(", ");
     format!("path {path:?} {{ capabilities = [{capabilities}] }}")
+}
+
+/// Every path of the policy for a purpose.
+pub(crate) fn policy_needs(purpose: Purpose) -> impl Iterator<Item = &'static PathNeed> {
+    let needs = PATHS.iter().chain(MOUNT_READS).chain(BY_DEFAULT);
+    needs.filter(move |need| need.purposes.contains(&purpose))
+}
+
+/// The policy in JSON, which OpenBao accepts in place of HCL.
+pub(crate) fn policy_json(purpose: Purpose) -> Value {
+    let rule = |need: &PathNeed| {
+        (
+            need.path.to_owned(),
+            json!({ "capabilities": need.capabilities }),
+        )
+    };
+    json!({ "path": policy_needs(purpose).map(rule).collect::<Map<_, _>>() })
 }

@@ -20,8 +20,24 @@ pub struct ClusterList {
     /// What went wrong.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ErrorBody>,
-    /// By namespace and name.
+    /// By context, namespace and name.
     pub clusters: Vec<ClusterSummary>,
+    /// The contexts that could not be listed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unreachable: Vec<ContextError>,
+    /// The kinds of cluster that the user may not list.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
+}
+
+/// A kubeconfig context that could not be listed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct ContextError {
+    /// Its name.
+    pub context: String,
+    /// What went wrong.
+    pub error: ErrorBody,
 }
 
 /// One cluster, by its resource alone: no server was asked.
@@ -29,6 +45,9 @@ pub struct ClusterList {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterSummary {
+    /// The kubeconfig context, if several were asked for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub context: Option<String>,
     /// Which one.
     pub cluster: ClusterRef,
     /// The qualified kind of the cluster's object, such as `openbaocluster.kubebao.org` or
@@ -46,6 +65,9 @@ pub struct ClusterSummary {
     /// The upgrade that is not finished.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unfinished: Option<Unfinished>,
+    /// The ids of the known vulnerabilities of the current version.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub vulnerabilities: Vec<String>,
     /// Why the resource, or baoctl's record on it, cannot be understood.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unreadable: Option<String>,
@@ -72,6 +94,8 @@ impl ClusterList {
             exit_code: ExitCode::Ok,
             error: None,
             clusters,
+            unreachable: Vec::new(),
+            warnings: Vec::new(),
         }
     }
 }
@@ -81,6 +105,7 @@ impl ClusterSummary {
     #[must_use]
     pub fn of(reference: ClusterRef, cluster: &Fact<Cluster>) -> Self {
         let mut summary = Self {
+            context: None,
             cluster: reference,
             resource: cluster.known().map(|it| it.platform().resource()),
             current_version: None,
@@ -88,6 +113,7 @@ impl ClusterSummary {
             phase: None,
             paused: false,
             unfinished: None,
+            vulnerabilities: Vec::new(),
             unreadable: cluster.unknown().map(str::to_owned),
         };
         let Some(cluster) = cluster.known() else {

@@ -2,6 +2,7 @@
 
 mod checks;
 mod clusters;
+mod fleet;
 mod invariant;
 mod pod_status;
 mod rehearsal;
@@ -26,7 +27,8 @@ use crate::model::{
 };
 
 pub use checks::{Check, CheckList};
-pub use clusters::{ClusterList, ClusterSummary, Unfinished};
+pub use clusters::{ClusterList, ClusterSummary, ContextError, Unfinished};
+pub use fleet::FleetReport;
 pub use invariant::{Invariant, Judgement};
 pub use pod_status::{PodRole, PodStatus};
 pub use rehearsal::{
@@ -69,6 +71,8 @@ pub enum Document {
     TargetList(Box<TargetList>),
     /// Of `support-bundle`.
     SupportBundle(Box<SupportBundle>),
+    /// Of `fleet` and `rehearse fleet`.
+    FleetReport(Box<FleetReport>),
 }
 
 /// What went wrong.
@@ -203,6 +207,7 @@ impl Document {
             Self::ClusterList(document) => document.exit_code,
             Self::TargetList(document) => document.exit_code,
             Self::SupportBundle(document) => document.exit_code,
+            Self::FleetReport(document) => document.exit_code,
         }
     }
 
@@ -220,6 +225,7 @@ impl Document {
             Self::ClusterList(document) => document.error.as_ref(),
             Self::TargetList(document) => document.error.as_ref(),
             Self::SupportBundle(document) => document.error.as_ref(),
+            Self::FleetReport(document) => document.error.as_ref(),
         }
     }
 
@@ -251,6 +257,10 @@ impl Document {
                 let targets = document.targets.iter();
                 return targets.map(|target| target.version.to_string()).collect();
             }
+            Self::FleetReport(document) => {
+                let clusters = document.clusters.iter();
+                return clusters.map(|it| it.cluster.to_string()).collect();
+            }
             Self::RehearsalReport(_) | Self::VersionInfo(_) => return Vec::new(),
         };
         Vec::from_iter(cluster.map(|cluster| name(resource, cluster)))
@@ -268,6 +278,7 @@ impl Document {
             | Self::VersionInfo(_)
             | Self::CheckList(_)
             | Self::ClusterList(_)
+            | Self::FleetReport(_)
             | Self::TargetList(_) => return,
         };
         *field = Some(resource);
@@ -286,6 +297,7 @@ impl Document {
             | Self::CheckList(_)
             | Self::ClusterList(_)
             | Self::SupportBundle(_)
+            | Self::FleetReport(_)
             | Self::TargetList(_) => None,
         }
     }
@@ -304,6 +316,7 @@ impl Document {
             Self::ClusterList(document) => &mut document.error,
             Self::TargetList(document) => &mut document.error,
             Self::SupportBundle(document) => &mut document.error,
+            Self::FleetReport(document) => &mut document.error,
         };
         *slot = Some(error);
         self
@@ -319,9 +332,10 @@ impl Document {
             | Self::UpgradeStatus(_)
             | Self::VersionInfo(_)
             | Self::CheckList(_)
-            | Self::ClusterList(_)
             | Self::SupportBundle(_)
             | Self::TargetList(_) => self.error().is_some(),
+            Self::ClusterList(list) => list.unreachable.is_empty() && list.error.is_some(),
+            Self::FleetReport(report) => report.clusters.is_empty() && report.error.is_some(),
             Self::UpgradeResult(result) => result.exit_code != ExitCode::Ok,
             // The table is what was asked for, whatever stands in it.
             Self::RehearsalReport(_) => false,

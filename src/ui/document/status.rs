@@ -281,6 +281,17 @@ impl UpgradeStatus {
         self.unknown.push(why);
     }
 
+    /// Fails a status that has pods, none of which responded.
+    pub(crate) fn require_a_response(&mut self) {
+        let is_silent = |pod: &PodStatus| pod.version.is_none();
+        if self.exit_code == ExitCode::Ok
+            && !self.pods.is_empty()
+            && self.pods.iter().all(is_silent)
+        {
+            self.refuse("no OpenBao server responded".to_owned());
+        }
+    }
+
     /// How the command ends.
     pub fn ended(&mut self, code: ExitCode) {
         self.exit_code = code;

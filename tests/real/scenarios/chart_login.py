@@ -2,20 +2,24 @@
 
 from __future__ import annotations
 
+import re
+import shlex
 import subprocess
 import tempfile
 from pathlib import Path
+from typing import Any
 
 from fixture.chart import ChartCluster
 from stack import images
+from stack.network import API_SERVICE_IP
 from stack.scenarios_run import Context
 
-from .base import NAMESPACE, Baoctl, Scenario, check, entry
+from .base import NAMESPACE, ON, Baoctl, Scenario, check, entry
 from .chart import served
 from .chart_case import FROM, GROUP, TO, Entry, check_secret, pending
 from .rest import pod_uids
 from .restarted import renewed
-from .terminal import Terminal, shell
+from .terminal import Terminal, shell, shown
 
 
 def logged_in(ctx: Context) -> Entry:
@@ -64,4 +68,45 @@ def _log_in(ctx: Context, cluster: ChartCluster, home: str) -> str:
     return token
 
 
-SCENARIOS = [Scenario("chart-login", GROUP, "after `bao login` and `helm upgrade`, only -n is needed", logged_in)]
+def credentials(ctx: Context) -> Entry:
+    """Preflight with short-lived tokens, a token from the printed command, and Kubernetes auth."""
+    cluster = pending(ctx, tls=True)
+
+    def preflight(*flags: str, token: str = "", expect: int = 0) -> dict[str, Any]:
+        run = Baoctl(ctx, "preflight", *ON, *flags, output="json", environment={"BAO_TOKEN": token})
+        return {finding["id"]: finding for finding in run.finish(expect=expect).result["findings"]}
+
+    def short_token(**limits: str) -> str:
+        return cluster.admin("POST", "auth/token/create", {"ttl": "60s", **limits}).body["auth"]["client_token"]
+
+    preflight(token=short_token())
+    lifetime = preflight(token=short_token(explicit_max_ttl="60s"), expect=3)["auth.lifetime"]
+    check(lifetime["verdict"] == "fail", f"a token that cannot be renewed passed: {lifetime}")
+
+    command = lifetime["nextSteps"][0]["command"]
+    folder, environment = shell(ctx)
+    terminal = Terminal(shlex.join([command["program"], *command["args"]]), folder, environment, seconds=60)
+    shown(terminal, "Token")
+    terminal.press(cluster.token() + "\n")
+    code = terminal.ended()
+    created = re.findall(r"\bs\.\w+", terminal.seen)
+    check(code == 0 and len(created) == 1, f"the printed command exited {code} and showed {len(created)} tokens")
+    preflight(token=created[0])
+
+    role = {
+        "bound_service_account_names": ["default"],
+        "bound_service_account_namespaces": [NAMESPACE],
+        "token_policies": ["baoctl"],
+    }
+    cluster.admin("POST", "sys/auth/kubernetes", {"type": "kubernetes"})
+    cluster.admin("POST", "auth/kubernetes/config", {"kubernetes_host": f"https://{API_SERVICE_IP}"})
+    cluster.admin("POST", "auth/kubernetes/role/upgrade", role)
+    login = preflight("--auth-role", "upgrade", "--service-account", "default")["auth.login"]
+    check("auth/kubernetes" in login["message"], f"preflight used another credential: {login}")
+    return entry(FROM, TO, exit_code=0)
+
+
+SCENARIOS = [
+    Scenario("chart-login", GROUP, "after `bao login` and `helm upgrade`, only -n is needed", logged_in),
+    Scenario("chart-credentials", GROUP, "token lifetimes, the printed token command, Kubernetes auth", credentials),
+]

@@ -108,7 +108,6 @@ def upgraded_under_load(ctx: Context, fleet: Fleet) -> Iterator[None]:
     with _output_on_failure(ctx), ExitStack() as running:
         operators = [running.enter_context(OperatorStandIn(before.cluster)) for before in operated]
         writers = [running.enter_context(Writer(cluster, _WRITE_PERIOD)) for cluster in fleet.clusters]
-        # The first status update changes the resourceVersion that `untouched` compares.
         until(lambda: all(operator.applies for operator in operators), 30, "the operator updates each status")
         yield
         for before in operated:
@@ -173,7 +172,8 @@ def _lease(cluster: OpenBaoCluster) -> dict[str, Any]:
     return cluster.api.get(path) or {}
 
 
-def _object_versions(clusters: list[OpenBaoCluster]) -> dict[str, tuple[str, str]]:
+def _object_versions(clusters: list[OpenBaoCluster]) -> dict[str, str]:
+    """Leave out the status, which changes whenever a readiness probe times out."""
     versions = {}
     for cluster in clusters:
         plurals = ("pods", "statefulsets", "openbaoclusters")
@@ -181,7 +181,8 @@ def _object_versions(clusters: list[OpenBaoCluster]) -> dict[str, tuple[str, str
         objects["leases"] = [lease] if (lease := _lease(cluster)) else []
         for plural, items in objects.items():
             for meta in (item["metadata"] for item in items):
-                versions[f"{cluster.namespace}/{plural}/{meta['name']}"] = (meta["uid"], meta["resourceVersion"])
+                parts = [meta.get(key) for key in ("uid", "generation", "deletionTimestamp", "annotations")]
+                versions[f"{cluster.namespace}/{plural}/{meta['name']}"] = json.dumps(parts)
     return versions
 
 

@@ -32,9 +32,9 @@ from .base import (
     watched,
 )
 from .locked import marks
-from .printed_role import ACCOUNT, USER, printed_role
+from .printed_role import USER, printed_role
 from .rest import pod_uids
-from .rights import account, denied
+from .rights import denied
 
 FROM, TO = "2.6.2", "2.7.2"
 AS_OPERATOR = f"--as-operator={names.OPERATOR_NAMESPACE}/{names.OPERATOR_ACCOUNT}"
@@ -94,11 +94,7 @@ def blue_and_green(ctx: Context, flag: str, operator: str = "0.7") -> dict[str, 
     """Green is created under the lock, and blue's claims survive the retention policy whenScaled: Delete."""
     colours, _ = blue_green.two(ctx, (FROM, TO), shape=operator)
     cluster, claims = colours.cluster, colours.claims(colours.blue)
-    if flag == OVERRIDE:
-        # `baoctl rbac` does not print this verb; docs/permissions.md tells users to grant it.
-        verb = {"apiGroups": [cluster.shape.group], "resources": ["openbaoclusters"], "verbs": ["maintenance"]}
-        ctx.stack.apply(*account(ACCOUNT, [verb]))
-    role = ("--for", "bluegreen") if flag == OVERRIDE else ("--for", "bluegreen", flag)
+    role = ("--for", "bluegreen", flag)
     with _restricted(ctx, cluster, *role) as kubeconfig, blue_green.watched(ctx, colours, colours.green, 1) as beside:
         beside.audit = Audit(ctx.stack, USER)
         run = blue_green.upgrade(ctx, TO, "--soak", "1s", flag, kubeconfig=kubeconfig).finish()
@@ -190,7 +186,7 @@ def _check_migratable(cluster: OpenBaoCluster) -> None:
 
 
 SCENARIOS = [
-    Scenario("kubebao-rolling", 12, "operator 0.7: 2.6 to 2.7 leaves no rollout", partial(rolling, operator="0.7")),
+    Scenario("kubebao-rolling", 12, "operator 0.7: no rollout is left", partial(rolling, operator="0.7"), ci=True),
     Scenario("kubebao-0.6-rolling", 12, "operator 0.6: 2.6 to 2.7 leaves no rollout", partial(rolling, operator="0.6")),
     Scenario("kubebao-rollback", 12, "operator 0.7: rollback from the point of no return", rollback),
     Scenario("kubebao-take-over", 12, "operator 0.7: take over its failed upgrade", take_over),

@@ -268,3 +268,39 @@ fn a_token_that_commits_nothing_is_refused_with_the_line_to_add() {
     });
     assert_eq!(verdict, Verdict::Unknown);
 }
+
+#[test]
+fn a_token_must_outlast_the_upgrade_unless_baoctl_logs_in_again() {
+    for (ttl_s, is_repeated, wanted) in [
+        (20, false, Verdict::Fail),
+        (20, true, Verdict::Pass),
+        (0, false, Verdict::Pass),
+        (600, false, Verdict::Pass),
+    ] {
+        let verdict = Fine::new().verdict("auth.lifetime", |f| {
+            if let Fact::Known(login) = &mut f.survey.login {
+                (login.ttl_s, login.is_repeated) = (ttl_s, is_repeated);
+            }
+        });
+        assert_eq!(verdict, wanted, "{ttl_s} s");
+    }
+}
+
+#[test]
+fn a_root_token_is_refused_with_one_command_that_needs_only_kubectl() {
+    let finding = Fine::new().finding("auth.not-root", |f| {
+        f.survey.login = Fact::Known(Login::root("BAO_TOKEN".to_owned()));
+    });
+    let commands: Vec<_> = finding
+        .next_steps
+        .iter()
+        .filter_map(|it| it.command.as_ref())
+        .collect();
+    assert_eq!((finding.verdict, commands.len()), (Verdict::Fail, 1));
+    assert_eq!(commands[0].program, "kubectl");
+    let policy = commands[0].args.last().expect("the policy");
+    assert!(
+        serde_json::from_str::<serde_json::Value>(policy).expect("JSON")["path"]["sys/step-down"]
+            .is_object()
+    );
+}

@@ -47,9 +47,8 @@ fn mentions(findings: &[Finding], text: &str) -> usize {
 
 #[test]
 fn a_root_token_is_reported_once() {
-    // The client refuses a root token during the login.
     let findings = Fine::new().findings(|f| no_login(f, "the token is a root token"));
-    assert_eq!(causes(&findings), [("auth.login", 8)]);
+    assert_eq!(causes(&findings), [("auth.login", 9)]);
     assert_eq!(mentions(&findings, "root token"), 1);
 
     let findings = Fine::new().findings(|f| {
@@ -59,14 +58,14 @@ fn a_root_token_is_reported_once() {
         f.survey.idle_entry = Fact::Unknown("the token is a root token".to_owned());
         f.survey.autopilot = Fact::Unknown("the token is a root token".to_owned());
     });
-    assert_eq!(causes(&findings), [("auth.not-root", 4)]);
+    assert_eq!(causes(&findings), [("auth.not-root", 5)]);
     assert_eq!(mentions(&findings, "root token"), 1);
 }
 
 #[test]
 fn a_wrong_certificate_name_is_reported_once_for_all_pods() {
     let findings = Fine::new().findings(wrong_name);
-    assert_eq!(causes(&findings), [("bao.unsealed", 15)]);
+    assert_eq!(causes(&findings), [("bao.unsealed", 16)]);
     assert_eq!(mentions(&findings, WRONG_NAME), 1);
     assert_eq!(mentions(&findings, "prod-0, prod-1, prod-2: "), 1);
 }
@@ -77,7 +76,7 @@ fn the_most_fundamental_cause_is_the_one_reported() {
         wrong_name(f);
         f.survey.no_trust = Some("no CA".to_owned());
     });
-    assert_eq!(causes(&findings), [("bao.tls", 15)]);
+    assert_eq!(causes(&findings), [("bao.tls", 16)]);
 
     let findings = Fine::new().findings(|f| {
         no_leader(f);
@@ -105,7 +104,7 @@ fn an_unrelated_failure_is_still_reported() {
     });
     assert_eq!(
         causes(&findings),
-        [("auth.login", 8), ("cluster.exists", 0)]
+        [("auth.login", 9), ("cluster.exists", 0)]
     );
 }
 

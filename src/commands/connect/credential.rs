@@ -1,0 +1,210 @@
+//! Chooses the OpenBao credential.
+
+use std::{path::PathBuf, rc::Rc};
+
+use secrecy::{ExposeSecret as _, SecretString};
+
+use super::bao_cli::BaoCli;
+use crate::{
+    bao::TokenSource,
+    cli::{access::AccessArgs, change::WaiverArgs},
+    commands::{
+        clock::SystemClock,
+        reach::{AccountJwt, JwtOrigin, Side},
+    },
+    error::Error,
+    input,
+    model::{
+        cluster::Cluster, exit_code::ExitCode, names::is_name, platform::Platform, waiver::Waiver,
+    },
+};
+
+/// The usual mount of the Kubernetes auth method.
+const CHART_MOUNT: &str = "kubernetes";
+/// Where Kubernetes mounts the token of a pod's ServiceAccount.
+const POD_TOKEN: &str = "/var/run/secrets/kubernetes.io/serviceaccount/token";
+
+type Source = TokenSource<AccountJwt<SystemClock>>;
+
+pub(super) struct Credential {
+    pub(super) source: Source,
+    /// What to use if OpenBao or Kubernetes refuses the login.
+    pub(super) spare: Option<Source>,
+    /// The flags without which no token is sent.
+    pub(super) missing_flags: Vec<&'static str>,
+}
+
+impl From<Source> for Credential {
+    fn from(source: Source) -> Self {
+        Self {
+            source,
+            spare: None,
+            missing_flags: Vec::new(),
+        }
+    }
+}
+
+/// `waivers` is `None` for a command that only shows the cluster.
+pub(super) async fn choose(
+    (access, waivers): (&AccessArgs, Option<&WaiverArgs>),
+    side: &Side<SystemClock>,
+    cluster: &Cluster,
+) -> Result<Credential, Error> {
+    let is_chart = cluster.platform() == Platform::Chart;
+    if waivers.is_some_and(|waivers| waivers.no_token) {
+        if !is_chart {
+            let message = "--no-token is supported only for Helm chart clusters";
+            return Err(Error::new(ExitCode::Usage, message).hint(
+                "Omit --no-token. On operator clusters, baoctl logs in with the upgrade ServiceAccount",
+            ));
+        }
+        let file = access.token_file.as_ref().map(|_| "--token-file");
+        super::report_unused(access.login_flags().chain(file), "--no-token is set");
+        return Ok(TokenSource::None.into());
+    }
+    // A run that was started with --no-token continues that way, unless it is given a token.
+    let stored = cluster.run.known().and_then(Option::as_ref);
+    let is_waived =
+        waivers.is_some() && stored.is_some_and(|run| run.waivers.contains(&Waiver::NoToken));
+    let mut credential = match explicit(access, side, cluster)? {
+        Some(source) => Some(source.into()),
+        None if is_waived => None,
+        None if is_chart => of_user(BaoCli::of(access)).await.map(Credential::from),
+        None => Some(Credential {
+            // A helper may prompt, and the login usually works.
+            spare: of_user(BaoCli::of(access).without_helper()).await,
+            ..login(access, side, cluster)?.into()
+        }),
+    };
+    let mut missing_flags = Vec::from_iter(credential.is_none().then_some("--token-file FILE"));
+    let mut why =
+        "no token was found; run `bao login`, set BAO_TOKEN, or pass --token-file or --auth-role";
+    if cluster.spec.plain_http && !access.allow_plain_http {
+        why = "the servers do not use TLS, so sending them a token requires --allow-plain-http";
+        missing_flags.push("--allow-plain-http");
+        credential = None;
+    }
+    let why = match (credential, waivers) {
+        (Some(credential), _) => return Ok(credential),
+        (None, _) if is_waived => return Ok(TokenSource::None.into()),
+        (None, Some(_)) => format!("{why}; to continue without a token, pass --no-token"),
+        (None, None) => why.to_owned(),
+    };
+    Ok(Credential {
+        missing_flags,
+        ..TokenSource::Withheld(why).into()
+    })
+}
+
+/// The credential that flags or `BAO_TOKEN` ask for.
+fn explicit(
+    access: &AccessArgs,
+    side: &Side<SystemClock>,
+    cluster: &Cluster,
+) -> Result<Option<Source>, Error> {
+    if let Some(file) = &access.token_file {
+        super::report_unused(access.login_flags(), "the token comes from --token-file");
+        let token = input::read_token(file).map_err(|error| {
+            let message = format!("cannot read --token-file {}", file.display());
+            Error::new(ExitCode::Usage, message).because(error)
+        })?;
+        if token.expose_secret().is_empty() {
+            return Err(Error::new(
+                ExitCode::Usage,
+                "the token from --token-file is empty",
+            ));
+        }
+        return Ok(Some(TokenSource::File {
+            token,
+            file: file.clone(),
+        }));
+    }
+    let names_login =
+        access.auth_role.is_some() || access.service_account.is_some() || access.jwt_file.is_some();
+    if let Some(variable) = BaoCli::of(access)
+        .exactly("BAO_TOKEN")
+        .filter(|_| !names_login)
+    {
+        super::report_unused(access.login_flags(), "the token comes from BAO_TOKEN");
+        return Ok(Some(given(&variable.text(), variable.name)));
+    }
+    let is_asked_for = access.login_flags().next().is_some();
+    // A pipeline may export the mount for its operator clusters, and run this on a chart too.
+    if is_asked_for && !names_login && cluster.platform() == Platform::Chart {
+        super::report_unused(
+            access.login_flags(),
+            "a login on a Helm chart cluster also requires --auth-role",
+        );
+        return Ok(None);
+    }
+    is_asked_for
+        .then(|| login(access, side, cluster))
+        .transpose()
+}
+
+/// The token that `bao` would use, apart from `BAO_TOKEN`.
+async fn of_user(cli: BaoCli) -> Option<Source> {
+    if let Some(variable) = cli.exactly("VAULT_TOKEN") {
+        return Some(given(&variable.text(), variable.name));
+    }
+    let (token, source) = cli.stored_token().await?;
+    Some(TokenSource::Given { token, source })
+}
+
+fn given(text: &str, source: String) -> Source {
+    let token = SecretString::from(input::trim_token(text));
+    TokenSource::Given { token, source }
+}
+
+fn login(
+    access: &AccessArgs,
+    side: &Side<SystemClock>,
+    cluster: &Cluster,
+) -> Result<Source, Error> {
+    let usage = |message: &str| Error::new(ExitCode::Usage, message);
+    let is_chart = cluster.platform() == Platform::Chart;
+    let role = match &access.auth_role {
+        Some(role) => role.clone(),
+        None if is_chart => {
+            return Err(usage(
+                "a login on a Helm chart cluster requires --auth-role",
+            ));
+        }
+        None => cluster.spec.jwt_role.clone(),
+    };
+    let origin = match (&access.jwt_file, &access.service_account) {
+        (Some(file), _) => JwtOrigin::File(file.clone()),
+        (None, Some(name)) if is_name(name) => JwtOrigin::Account(name.clone()),
+        (None, Some(name)) => {
+            return Err(usage(&format!(
+                "--service-account: {name:?} is not a valid name"
+            )));
+        }
+        (None, None) if !is_chart => JwtOrigin::UpgradeAccount,
+        (None, None) if side.in_cluster => JwtOrigin::File(PathBuf::from(POD_TOKEN)),
+        (None, None) => {
+            return Err(usage(
+                "outside a pod, --auth-role requires --service-account NAME or --jwt-file FILE",
+            ));
+        }
+    };
+    if matches!(origin, JwtOrigin::File(_)) && access.given.jwt_audience {
+        super::report_unused(["--jwt-audience"], "the JWT comes from a file");
+    }
+    // The defaults of these flags are the operator's.
+    let mount = if is_chart && !access.given.auth_mount {
+        CHART_MOUNT
+    } else {
+        &access.auth_mount
+    };
+    let audience = (!is_chart || access.given.jwt_audience).then(|| access.jwt_audience.clone());
+    Ok(TokenSource::Jwt {
+        jwt: AccountJwt {
+            kube: Rc::clone(&side.kube),
+            origin,
+            audience,
+        },
+        mount: mount.to_owned(),
+        role,
+    })
+}

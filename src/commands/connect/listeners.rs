@@ -1,0 +1,177 @@
+//! Chooses the CA, server name and client certificate for the servers' listeners.
+
+use std::{fs, path::Path};
+
+use secrecy::{ExposeSecret as _, SecretSlice};
+
+use super::{bao_cli::BaoCli, has_mixed_tls};
+use crate::{
+    bao::{Identity, Security, Trust},
+    cli::access::AccessArgs,
+    commands::{clock::SystemClock, reach::Side},
+    error::Error,
+    input,
+    model::{cluster::Cluster, exit_code::ExitCode, platform::Platform},
+};
+
+/// Where the CA certificates come from.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum CaSource {
+    /// The Secret `CLUSTER-tls-ca`.
+    OperatorSecret,
+    /// A flag, a variable or another Secret.
+    Other(String),
+}
+
+/// How to connect to the listeners, and where the CA came from if they use TLS.
+pub(super) async fn security(
+    side: &Side<SystemClock>,
+    access: &AccessArgs,
+    cluster: &Cluster,
+) -> Result<(Security, Option<CaSource>), Error> {
+    if cluster.spec.plain_http && !has_mixed_tls(cluster) {
+        let flags = [
+            access.ca_cert.as_ref().map(|_| "--ca-cert"),
+            access.tls_server_name.as_ref().map(|_| "--tls-server-name"),
+            access.client_cert.as_ref().map(|_| "--client-cert"),
+        ];
+        super::report_unused(flags.into_iter().flatten(), "the servers do not use TLS");
+        return Ok((Security::Plain, None));
+    }
+    let (bundle, source) = bundle(side, access, cluster).await?;
+    let mut trust = Trust::from_pem(&bundle).map_err(|error| {
+        Error::new(ExitCode::Usage, "the servers' CA certificate is invalid").because(error)
+    })?;
+    // The shell may be set up for another cluster, so its name never replaces the pods' own.
+    if let Some(name) = BaoCli::of(access)
+        .server_name()
+        .filter(|_| source != CaSource::OperatorSecret)
+    {
+        trust.accept_name(&name);
+    }
+    let named = access.tls_server_name.clone();
+    let security = Security::Tls {
+        trust,
+        server_name: named.or_else(|| cluster.spec.acme_domain.clone()),
+        identity: identity(access)?,
+    };
+    Ok((security, Some(source)))
+}
+
+async fn bundle(
+    side: &Side<SystemClock>,
+    access: &AccessArgs,
+    cluster: &Cluster,
+) -> Result<(Vec<u8>, CaSource), Error> {
+    if let Some(file) = &access.ca_cert {
+        return Ok((
+            read("--ca-cert", file)?,
+            CaSource::Other("--ca-cert".to_owned()),
+        ));
+    }
+    let cli = BaoCli::of(access);
+    let message = if cluster.platform() == Platform::Chart {
+        if let Some(found) = of_environment(cli) {
+            return found;
+        }
+        match side
+            .first_reads
+            .read(&side.clock, || side.kube.listener_ca(cluster))
+            .await
+        {
+            Ok((bundle, secret)) => {
+                return Ok((bundle, CaSource::Other(format!("Secret {secret}"))));
+            }
+            Err(error) => format!("no CA certificate is available to verify the servers: {error}"),
+        }
+    } else {
+        match side
+            .first_reads
+            .read(&side.clock, || side.kube.ca_bundle())
+            .await
+        {
+            Ok(bundle) => return Ok((bundle, CaSource::OperatorSecret)),
+            Err(error) => match of_environment(cli) {
+                Some(Ok(found)) => return Ok(found),
+                _ => format!("cannot read the servers' CA certificate: {error}"),
+            },
+        }
+    };
+    // A missing Secret is not a mistake on the command line.
+    Err(Error::new(ExitCode::Unreachable, message).hint("Pass --ca-cert FILE or set BAO_CACERT"))
+}
+
+/// The CA certificates that `bao` would use.
+fn of_environment(cli: BaoCli) -> Option<Result<(Vec<u8>, CaSource), Error>> {
+    let (bundle, variable) = if let Some(file) = cli.variable("CACERT") {
+        (read(&file.name, file.path()), file)
+    } else if let Some(bytes) = cli.variable("CACERT_BYTES") {
+        (Ok(bytes.text().into_bytes()), bytes)
+    } else {
+        let directory = cli.variable("CAPATH")?;
+        (read_all(&directory.name, directory.path()), directory)
+    };
+    Some(bundle.map(|bundle| (bundle, CaSource::Other(variable.name))))
+}
+
+fn unreadable(name: &str, path: &Path) -> Error {
+    Error::new(
+        ExitCode::Usage,
+        format!("cannot read {name} {}", path.display()),
+    )
+}
+
+fn read(name: &str, file: &Path) -> Result<Vec<u8>, Error> {
+    input::read_pem(file).map_err(|error| unreadable(name, file).because(error))
+}
+
+fn read_all(name: &str, directory: &Path) -> Result<Vec<u8>, Error> {
+    let entries =
+        fs::read_dir(directory).map_err(|error| unreadable(name, directory).because(error))?;
+    let mut bundle = Vec::new();
+    for file in entries
+        .flatten()
+        .map(|it| it.path())
+        .filter(|it| it.is_file())
+    {
+        bundle.extend(read(name, &file)?);
+        bundle.push(b'\n');
+        if bundle.len() > input::Limit::PEM.bytes() {
+            return Err(unreadable(name, directory).because(input::Limit::PEM.exceeded()));
+        }
+    }
+    Ok(bundle)
+}
+
+/// What is presented to servers that demand a certificate.
+fn identity(access: &AccessArgs) -> Result<Option<Identity>, Error> {
+    if let (Some(certificate), Some(key)) = (&access.client_cert, &access.client_key) {
+        return read_identity(("--client-cert", certificate), ("--client-key", key)).map(Some);
+    }
+    let cli = BaoCli::of(access);
+    let Some((certificate, key)) = cli.variable("CLIENT_CERT").zip(cli.variable("CLIENT_KEY"))
+    else {
+        return Ok(None);
+    };
+    // These servers may not need it.
+    let identity = read_identity(
+        (&certificate.name, certificate.path()),
+        (&key.name, key.path()),
+    );
+    let report = |error: &Error| {
+        tracing::warn!("{} is not used: {}", certificate.name, error.body().message);
+    };
+    Ok(identity.inspect_err(report).ok())
+}
+
+fn read_identity(certificate: (&str, &Path), key: (&str, &Path)) -> Result<Identity, Error> {
+    let certificate = read(certificate.0, certificate.1)?;
+    let key = SecretSlice::from(read(key.0, key.1)?);
+    Identity::from_pem(&certificate, key.expose_secret()).map_err(|error| {
+        Error::new(
+            ExitCode::Usage,
+            "the client certificate or its key is invalid",
+        )
+        .because(error)
+    })
+}

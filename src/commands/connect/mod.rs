@@ -1,0 +1,225 @@
+//! The real ports of one cluster, from what was typed.
+
+mod bao_cli;
+mod credential;
+mod listeners;
+
+use std::rc::Rc;
+
+use self::listeners::CaSource;
+use super::{
+    api_server::{ApiServer, logged_in, unconfigured},
+    clock::SystemClock,
+    first_reads::FirstReads,
+    only_cluster::only_cluster,
+    reach::{Reach, Side, Way},
+};
+use crate::{
+    bao::{Security, ServerNames, TlsTransport, Trust},
+    cli::{
+        access::{AccessArgs, ConnectChoice},
+        change::{LockArgs, OperatorAccount as Account, WaiverArgs},
+        target::TargetArgs,
+    },
+    error::Error,
+    k8s::{self, Direct, Kube, OperatorAccount, PortForward},
+    model::{
+        cluster::Cluster, exit_code::ExitCode, intent::StepDownVia, names::ClusterRef,
+        workload::Pod,
+    },
+    ports::{Dial, PortError, Stream},
+};
+
+/// Streams to the pods, by the way that was chosen.
+pub(super) enum Streams {
+    Forward(Box<PortForward>),
+    Direct(Direct),
+    /// There is no way, for this reason.
+    None(String),
+}
+
+impl Dial for Streams {
+    async fn dial(&self, pod: &Pod) -> Result<Box<dyn Stream>, PortError> {
+        match self {
+            Self::Forward(forward) => forward.dial(pod).await,
+            Self::Direct(direct) => direct.dial(pod).await,
+            Self::None(why) => Err(PortError::Forbidden(why.clone())),
+        }
+    }
+}
+
+/// The way to real nodes.
+pub(super) type Tls = TlsTransport<Streams, SystemClock>;
+
+impl Side<SystemClock> {
+    /// Connects to Kubernetes and finds the cluster meant.
+    pub(super) async fn open(
+        target: &TargetArgs,
+        name: Option<&str>,
+        lock: Option<&LockArgs>,
+        first_reads: FirstReads,
+    ) -> Result<Self, Error> {
+        let connection = logged_in(target, first_reads.login_timeout).await?;
+        let client = connection.client().map_err(unconfigured)?;
+        let clock = SystemClock::start();
+        let server = ApiServer::of(&connection);
+        let namespace = target
+            .namespace
+            .clone()
+            .unwrap_or_else(|| connection.default_namespace().to_owned());
+        let kind = target.kind.map(Into::into);
+        let name = if let Some(name) = name {
+            name.to_owned()
+        } else {
+            let reads = (clock, first_reads);
+            only_cluster(
+                &client,
+                (&namespace, kind, target.api_group),
+                reads,
+                &server,
+            )
+            .await?
+        };
+        let operator = match lock.and_then(|lock| lock.as_operator.as_ref()) {
+            None => None,
+            Some(Account::Named { namespace, name }) => Some(OperatorAccount {
+                namespace: namespace.clone(),
+                name: name.clone(),
+            }),
+            Some(Account::Find) => Some(
+                first_reads
+                    .read(&clock, || k8s::find_operator(&client))
+                    .await
+                    .map_err(|error| {
+                        server.unread(error).hint(
+                            "Specify the operator's ServiceAccount with \
+                                 --as-operator=NAMESPACE/NAME",
+                        )
+                    })?,
+            ),
+        };
+        let locked = operator
+            .as_ref()
+            .map(|account| connection.impersonating(account))
+            .transpose()
+            .map_err(unconfigured)?;
+        let maintenance = lock.is_some_and(|lock| lock.maintenance_override);
+        let kube = Kube::new(
+            ClusterRef { namespace, name },
+            k8s::Access {
+                own: client.clone(),
+                locked,
+                maintenance_override: maintenance,
+            },
+            Rc::new(clock),
+        )
+        .map_err(|error| Error::new(ExitCode::Usage, error.to_string()))?;
+        if let Some(account) = &operator {
+            kube.trust_operator(account.clone());
+        }
+        Ok(Self {
+            kube: Rc::new(kube),
+            kind,
+            api_group: target.api_group,
+            server,
+            clock,
+            counts: connection.counts().clone(),
+            in_cluster: connection.is_in_cluster(),
+            own: client,
+            operator,
+            maintenance,
+            request_timeout: target.request_timeout,
+            first_reads,
+        })
+    }
+
+    /// Sets up the way to the nodes. If their CA cannot be found, `no_trust` says why, and no
+    /// node is contacted.
+    pub(super) async fn reach(
+        self,
+        cluster: Cluster,
+        (access, waivers): (&AccessArgs, Option<&WaiverArgs>),
+        step_down: StepDownVia,
+    ) -> Result<Reach<Tls, SystemClock>, Error> {
+        let (streams, (security, ca), no_trust) =
+            match Box::pin(listeners::security(&self, access, &cluster)).await {
+                Ok(security) => (self.streams(access), security, None),
+                Err(error) if access.ca_cert.is_some() || access.client_cert.is_some() => {
+                    return Err(error);
+                }
+                Err(error) => {
+                    let nobody = Security::from(Trust::nobody());
+                    (
+                        Streams::None(error.body().message),
+                        (nobody, None),
+                        Some(error),
+                    )
+                }
+            };
+        let transport =
+            TlsTransport::new(streams, self.clock, self.server_names(&cluster), security)?
+                .with_plain_pods(has_mixed_tls(&cluster));
+        let credential = Box::pin(credential::choose((access, waivers), &self, &cluster)).await?;
+        let way = Way {
+            forward: forwards(access, self.in_cluster),
+            ca_from_secret: ca == Some(CaSource::OperatorSecret)
+                || (no_trust.is_some() && cluster.chart.is_none()),
+            keeps_files: true,
+            step_down,
+        };
+        let mut reach = self.with_nodes(cluster, transport, credential.source, way);
+        reach.access.has_spare_token = credential.spare.is_some();
+        reach.nodes.keep_spare(credential.spare);
+        reach.missing_flags = Vec::from_iter(no_trust.as_ref().map(|_| "--ca-cert FILE"));
+        reach.missing_flags.extend(credential.missing_flags);
+        reach.ca_source = ca.map(|ca| match ca {
+            CaSource::OperatorSecret => format!("Secret {}-tls-ca", reach.cluster.reference.name),
+            CaSource::Other(source) => source,
+        });
+        reach.access.no_trust = no_trust.as_ref().map(|error| error.body().message);
+        reach.no_trust = no_trust;
+        Ok(reach)
+    }
+
+    fn streams(&self, access: &AccessArgs) -> Streams {
+        let reference = self.kube.reference();
+        if forwards(access, self.in_cluster) {
+            let forward = PortForward::new(self.own.clone(), &reference.namespace);
+            Streams::Forward(Box::new(forward))
+        } else {
+            Streams::Direct(Direct::new(reference.clone()))
+        }
+    }
+
+    fn server_names(&self, cluster: &Cluster) -> ServerNames {
+        let reference = self.kube.reference();
+        let chart = cluster.chart.as_ref();
+        ServerNames {
+            headless_service: chart
+                .map_or(&reference.name, |chart| &chart.headless_service)
+                .clone(),
+            namespace: reference.namespace.clone(),
+        }
+    }
+}
+
+fn has_mixed_tls(cluster: &Cluster) -> bool {
+    cluster.chart.as_ref().is_some_and(|chart| chart.mixed_tls)
+}
+
+/// A flag that has no effect is a warning and not an error, because released versions accept it.
+pub(super) fn report_unused<'a>(flags: impl IntoIterator<Item = &'a str>, because: &str) {
+    for flag in flags {
+        tracing::warn!("{flag} is not used, because {because}");
+    }
+}
+
+/// Whether the nodes are reached through the API server.
+fn forwards(access: &AccessArgs, in_cluster: bool) -> bool {
+    match access.connect {
+        ConnectChoice::PortForward => true,
+        ConnectChoice::Direct => false,
+        // A pod that was given a kubeconfig may look at another cluster's pods.
+        ConnectChoice::Auto => !in_cluster,
+    }
+}

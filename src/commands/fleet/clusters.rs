@@ -1,0 +1,112 @@
+//! What the schedule needs from real or simulated clusters.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+
+use super::member::{Member, Selected, Selection};
+use crate::{
+    decide::fleet::Unhealthy,
+    engine::Stop,
+    error::Error,
+    event::EventKind,
+    model::{
+        exit_code::ExitCode,
+        finding::{Finding, Verdict},
+        fleet::{FleetStrategy, MemberReport, MemberState},
+        version::Version,
+    },
+    ui::document::{Document, UpgradeResult},
+};
+
+/// Receives the events of one cluster's upgrade.
+pub(in crate::commands) type EventSink = Box<dyn Fn(Timestamp, &EventKind)>;
+
+/// Runs the single-cluster commands on the members of a fleet.
+pub(in crate::commands) trait Clusters {
+    fn now(&self) -> Timestamp;
+
+    async fn sleep(&self, duration: Duration);
+
+    /// The clusters that the selector on this line matches, sorted.
+    async fn select(&self, selection: &Selection<'_>, line: usize) -> Result<Vec<Selected>, Error>;
+
+    /// Reads the cluster, and runs its upgrade with `--dry-run`.
+    async fn check(&self, member: &Member) -> Result<Checked, Error>;
+
+    /// Runs its upgrade to the end.
+    async fn upgrade(
+        &self,
+        member: &Member,
+        strategy: FleetStrategy,
+        events: EventSink,
+        stop: &Stop,
+    ) -> Document;
+
+    /// Since when it has been healthy on the target.
+    async fn healthy_since(&self, member: &Member) -> Result<Timestamp, Unhealthy>;
+}
+
+/// What a dry run found.
+pub(in crate::commands) struct Checked {
+    /// The UID of the cluster's object, which shows if two contexts lead to it.
+    pub(in crate::commands) uid: String,
+    pub(in crate::commands) strategy: FleetStrategy,
+    pub(in crate::commands) from: Option<Version>,
+    pub(in crate::commands) document: Document,
+}
+
+/// The result of a command that ended with an error.
+pub(in crate::commands) fn failure(error: &Error) -> Document {
+    let result = UpgradeResult::new(error.exit_code());
+    Document::UpgradeResult(Box::new(result)).with_error(error.body())
+}
+
+/// Takes the result of a member's dry run into its report.
+pub(super) fn record_check(report: &mut MemberReport, document: &Document) {
+    record(report, document);
+    report.state = match document {
+        _ if report.exit_code != ExitCode::Ok => MemberState::Blocked,
+        Document::UpgradePlan(_) => MemberState::Pending,
+        _ => MemberState::UpToDate,
+    };
+}
+
+/// Takes the result of a member's upgrade into its report.
+pub(super) fn record_upgrade(report: &mut MemberReport, document: &Document) {
+    record(report, document);
+    report.state = match report.exit_code {
+        ExitCode::Ok => MemberState::Upgraded,
+        ExitCode::Paused | ExitCode::TimedOut | ExitCode::Interrupted | ExitCode::Terminated => {
+            MemberState::Stopped
+        }
+        _ => MemberState::Failed,
+    };
+    if let Document::UpgradeResult(result) = document {
+        report.seconds = Some(result.seconds);
+        report.snapshot = result.snapshot.as_ref().map(|it| it.file.clone());
+    }
+}
+
+fn record(report: &mut MemberReport, document: &Document) {
+    let error = document.error();
+    report.exit_code = document.exit_code();
+    report.message = error.map(|error| error.message.clone());
+    report.next_steps = error.map(|it| it.next_steps.clone()).unwrap_or_default();
+    let findings: &[Finding] = match document {
+        Document::UpgradePlan(plan) => &plan.findings,
+        Document::UpgradeResult(result) => {
+            report.message = report.message.take().or_else(|| result.message.clone());
+            if let Some(halt) = &result.halt {
+                report.message = Some(format!("{}: {}", halt.reason.code(), halt.message));
+                report.next_steps = halt.next_steps.to_vec();
+            }
+            report.next_steps.extend(result.next_steps.iter().cloned());
+            report.warnings.clone_from(&result.warnings);
+            &result.findings
+        }
+        _ => &[],
+    };
+    let is_notable = |it: &&Finding| !matches!(it.verdict, Verdict::Pass | Verdict::Skipped);
+    report.findings = findings.iter().filter(is_notable).cloned().collect();
+}

@@ -1,0 +1,419 @@
+//! The fleet file. `docs/schema/fleet.json` is generated from these types.
+
+use std::{
+    collections::BTreeMap,
+    num::NonZeroU16,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use serde::{Deserialize, Serialize};
+use serde_yaml::Spanned;
+
+use super::values::{AsOperator, Connect, Image, Kind, Label, Name, Selector, Span};
+use crate::{
+    commands::checks,
+    error::Error,
+    input::{self, Limit},
+    model::{
+        exit_code::ExitCode,
+        fleet::ClusterId,
+        names::ClusterRef,
+        platform::ApiGroup,
+        version::Version,
+        waiver::Waiver,
+        yaml::{self, YamlError},
+    },
+};
+
+/// A target version and the waves in which clusters are upgraded to it.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(super) struct Fleet {
+    api_version: ApiVersion,
+    kind: FleetKind,
+    /// A name for the fleet, which its Jobs are named after.
+    pub(super) name: Label,
+    /// The OpenBao version to upgrade to.
+    pub(super) to: Version,
+    /// The waves, in order.
+    #[cfg_attr(test, schemars(with = "Vec<Wave>", length(min = 1)))]
+    pub(super) waves: Vec<Spanned<Wave>>,
+}
+
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+enum ApiVersion {
+    #[serde(rename = "baoctl.openbao.org/v1")]
+    V1,
+}
+
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+enum FleetKind {
+    Fleet,
+}
+
+/// Clusters that are upgraded together.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(super) struct Wave {
+    /// A name that is unique in the file.
+    pub(super) name: Label,
+    /// How many clusters are upgraded at a time.
+    #[serde(default = "one")]
+    pub(super) parallelism: NonZeroU16,
+    /// How long the clusters must run the target before the next wave starts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) soak: Option<Span>,
+    /// Waivers for every cluster of the wave.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) waivers: Vec<Waiver>,
+    /// Access settings for every cluster of the wave.
+    #[serde(default)]
+    pub(super) access: Access,
+    /// The clusters, in the order in which they start.
+    #[cfg_attr(test, schemars(with = "Vec<Entry>", length(min = 1)))]
+    pub(super) clusters: Vec<Spanned<Entry>>,
+}
+
+const fn one() -> NonZeroU16 {
+    NonZeroU16::MIN
+}
+
+/// One cluster by namespace and name, or several by selector.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields, default)]
+pub(super) struct Entry {
+    /// The kubeconfig context, if not the default one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) context: Option<String>,
+    /// The namespace, which is optional with a selector.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) namespace: Option<Name>,
+    /// The name of the OpenBaoCluster, or of the Helm chart's StatefulSet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) name: Option<Name>,
+    /// A label selector for OpenBaoClusters and Helm chart StatefulSets.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) selector: Option<Selector>,
+    /// Like --kind.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) kind: Option<Kind>,
+    /// Like --api-group.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) api_group: Option<ApiGroup>,
+    /// Like --image.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) image: Option<Image>,
+    /// Like --set-image.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) set_image: bool,
+    /// Like --start-timeout.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) start_timeout: Option<Span>,
+    /// Waivers in addition to those of the wave.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) waivers: Vec<Waiver>,
+    /// Access settings that replace those of the wave, one by one.
+    pub(super) access: Access,
+}
+
+/// Defines `Access`, whose fields are all optional and merge in the same way.
+macro_rules! access {
+    ($(#[doc = $doc:literal] $field:ident: $kind:ty,)*) => {
+        /// How to reach a cluster, like the flags of the same names.
+        #[derive(Debug, Clone, Default, Serialize, Deserialize)]
+        #[cfg_attr(test, derive(schemars::JsonSchema))]
+        #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
+        pub(super) struct Access {
+            $(
+                #[doc = $doc]
+                #[serde(skip_serializing_if = "Option::is_none")]
+                pub(super) $field: Option<$kind>,
+            )*
+        }
+
+        impl Access {
+            /// These settings, and those of `wave` that are not set here.
+            pub(super) fn over(self, wave: &Self) -> Self {
+                Self { $($field: self.$field.or(wave.$field.to_owned()),)* }
+            }
+        }
+    };
+}
+
+access! {
+    /// True, or the operator's ServiceAccount as NAMESPACE/NAME.
+    as_operator: AsOperator,
+    /// Like --maintenance-override.
+    maintenance_override: bool,
+    /// A file with an OpenBao token, relative to the fleet file.
+    token_file: PathBuf,
+    /// Like --auth-mount.
+    auth_mount: String,
+    /// Like --auth-role.
+    auth_role: String,
+    /// Like --service-account.
+    service_account: Name,
+    /// Like --jwt-audience.
+    jwt_audience: String,
+    /// A file with CA certificates, relative to the fleet file.
+    ca_cert: PathBuf,
+    /// Like --tls-server-name.
+    tls_server_name: String,
+    /// A file with a client certificate, relative to the fleet file.
+    client_cert: PathBuf,
+    /// A file with its private key, relative to the fleet file.
+    client_key: PathBuf,
+    /// Like --allow-plain-http.
+    allow_plain_http: bool,
+    /// Like --connect.
+    connect: Connect,
+}
+
+impl Access {
+    pub(super) fn files_mut(&mut self) -> impl Iterator<Item = &mut PathBuf> {
+        let files = [
+            &mut self.token_file,
+            &mut self.ca_cert,
+            &mut self.client_cert,
+            &mut self.client_key,
+        ];
+        files.into_iter().flatten()
+    }
+}
+
+impl Wave {
+    pub(super) fn soak(&self) -> Duration {
+        self.soak.map(Duration::from).unwrap_or_default()
+    }
+}
+
+impl Entry {
+    /// The cluster, if the entry names one.
+    pub(super) fn id(&self) -> Option<ClusterId> {
+        Some(ClusterId {
+            context: self.context.clone(),
+            cluster: ClusterRef {
+                namespace: self.namespace.as_ref()?.to_string(),
+                name: self.name.as_ref()?.to_string(),
+            },
+        })
+    }
+
+    /// This entry with the waivers and access settings of its wave.
+    pub(super) fn in_wave(&self, wave: &Wave) -> Self {
+        let own = self.waivers.iter().filter(|it| !wave.waivers.contains(it));
+        Self {
+            waivers: wave.waivers.iter().chain(own).cloned().collect(),
+            access: self.access.clone().over(&wave.access),
+            ..self.clone()
+        }
+    }
+
+    fn problem(&self) -> Option<String> {
+        let access = &self.access;
+        let impersonates = access.as_operator.as_ref().is_some_and(AsOperator::is_on);
+        let unknown = self.waivers.iter().find_map(|waiver| match waiver {
+            Waiver::IgnoreCheck(id) => checks::why_unknown(id),
+            _ => None,
+        });
+        let why = match (&self.name, &self.selector, &self.namespace) {
+            (Some(_), Some(_), _) => "specify either name or selector, not both",
+            (None, None, _) => "specify a name or a selector",
+            (Some(_), _, None) => "a name requires a namespace",
+            _ if self
+                .context
+                .as_ref()
+                .is_some_and(|it| it.is_empty() || it.contains(char::is_control)) =>
+            {
+                "context must be the name of a kubeconfig context"
+            }
+            _ if impersonates && access.maintenance_override == Some(true) => {
+                "specify either asOperator or maintenanceOverride, not both"
+            }
+            _ if access.client_cert.is_some() != access.client_key.is_some() => {
+                "clientCert and clientKey require each other"
+            }
+            _ => return unknown,
+        };
+        Some(why.to_owned())
+    }
+}
+
+pub(super) fn line<T>(item: &Spanned<T>) -> usize {
+    usize::try_from(item.referenced.line()).unwrap_or_default()
+}
+
+impl Fleet {
+    /// Reads and checks a file. The paths in it become relative to the current directory.
+    pub(super) fn read(file: &Path) -> Result<Self, Error> {
+        let text = input::read_text(file, Limit::FLEET).map_err(|error| {
+            let message = format!("cannot read the fleet file {}", file.display());
+            Error::new(ExitCode::Usage, message).because(error)
+        })?;
+        let mut fleet = Self::parse(&text).map_err(|error| invalid(file, error))?;
+        let directory = file.parent().unwrap_or(Path::new(""));
+        for wave in &mut fleet.waves {
+            let Wave {
+                access, clusters, ..
+            } = &mut wave.value;
+            let entries = clusters.iter_mut().map(|it| &mut it.value.access);
+            for path in entries.chain([access]).flat_map(Access::files_mut) {
+                *path = directory.join(&*path);
+            }
+        }
+        Ok(fleet)
+    }
+
+    pub(super) fn parse(text: &str) -> Result<Self, YamlError> {
+        let fleet: Self = yaml::read(text)?;
+        fleet.check()?;
+        Ok(fleet)
+    }
+
+    fn check(&self) -> Result<(), YamlError> {
+        let wrong = |line, field: String, why: String| Err(YamlError { line, field, why });
+        if self.waves.is_empty() {
+            return wrong(
+                0,
+                "waves".to_owned(),
+                "specify at least one wave".to_owned(),
+            );
+        }
+        let mut waves = BTreeMap::new();
+        let mut clusters = BTreeMap::new();
+        for (at, item) in self.waves.iter().enumerate() {
+            let (wave, field) = (&item.value, format!("waves[{at}]"));
+            if let Some(first) = waves.insert(wave.name.to_string(), line(item)) {
+                let why = format!("the wave on line {first} is also named {}", wave.name);
+                return wrong(line(item), field, why);
+            }
+            if wave.clusters.is_empty() {
+                return wrong(line(item), field, "specify at least one cluster".to_owned());
+            }
+            for (at, item) in wave.clusters.iter().enumerate() {
+                let twice = item.value.id().and_then(|id| {
+                    let first = clusters.insert(id.clone(), line(item))?;
+                    Some(format!("{id} is also listed on line {first}"))
+                });
+                if let Some(why) = item.value.in_wave(wave).problem().or(twice) {
+                    return wrong(line(item), format!("{field}.clusters[{at}]"), why);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The name of a wave's Job, and of the objects that belong to it.
+    pub(super) fn job_name(&self, wave: &Wave) -> String {
+        format!("baoctl-{}-{}", self.name, wave.name)
+    }
+}
+
+pub(super) fn invalid(file: &Path, error: YamlError) -> Error {
+    let message = format!("{} is not a valid fleet file", file.display());
+    Error::new(ExitCode::Usage, message).because(error)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const HEAD: &str =
+        "apiVersion: baoctl.openbao.org/v1\nkind: Fleet\nname: all\nto: 2.7.2\nwaves:\n";
+
+    #[test]
+    fn a_mistake_is_reported_with_its_line_and_cause() {
+        let wave = |lines: &str| format!("{HEAD}- name: one\n{lines}");
+        let entry = |fields: &str| wave(&format!("  clusters:\n  - {{ {fields} }}\n"));
+        let named = |fields: &str| entry(&format!("namespace: a, name: b, {fields}"));
+        let cases = [
+            (HEAD.replace("/v1", "/v2"), "line 1", "unknown value"),
+            (HEAD.replace("2.7.2", "latest"), "line 4", "latest"),
+            (
+                wave("  paralelism: 2\n"),
+                "line 7",
+                "did you mean \"parallelism\"",
+            ),
+            (wave("  parallelism: 0\n"), "line 7", "parallelism"),
+            (wave("  soak: 30\n"), "line 7", "a unit is required"),
+            (wave("  clusters: []\n"), "line 6", "at least one cluster"),
+            (entry("name: b"), "line 8", "requires a namespace"),
+            (entry("namespace: a"), "line 8", "a name or a selector"),
+            (
+                entry("namespace: a, name: --yes"),
+                "line 8",
+                "not a valid name",
+            ),
+            (entry("selector: 'a=b=c'"), "line 8", "label selector"),
+            (named("selector: a=b"), "line 8", "not both"),
+            (
+                named("access: { token: s.x }"),
+                "line 8",
+                "unknown field \"token\"",
+            ),
+            (
+                named("access: { clientCert: c }"),
+                "line 8",
+                "require each other",
+            ),
+            (
+                named("waivers: [{ ignoreCheck: raft.in-synk }]"),
+                "line 8",
+                "raft.in-sync",
+            ),
+            (
+                named("") + "  - { namespace: a, name: b }\n",
+                "line 9",
+                "also listed on line 8",
+            ),
+            (
+                named("") + "- { name: one, clusters: [] }\n",
+                "line 9",
+                "also named one",
+            ),
+        ];
+        for (text, line, cause) in cases {
+            let error = Fleet::parse(&text).expect_err(&text).to_string();
+            assert!(
+                error.starts_with(line) && error.contains(cause),
+                "{error}\n{text}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_cluster_adds_waivers_to_its_wave_and_replaces_single_settings() {
+        let fleet = Fleet::parse(&format!(
+            "{HEAD}- name: one\n  waivers: [acceptOneWay]\n  access: {{ caCert: ca, tokenFile: a }}\n  \
+             clusters:\n  - {{ selector: a=b, waivers: [allowDowntime], access: {{ tokenFile: b }} }}\n"
+        ))
+        .expect("a fleet");
+        let wave = &fleet.waves[0].value;
+        let entry = wave.clusters[0].value.in_wave(wave);
+        assert_eq!(entry.waivers, [Waiver::AcceptOneWay, Waiver::AllowDowntime]);
+        assert_eq!(entry.access.ca_cert, Some("ca".into()));
+        assert_eq!(entry.access.token_file, Some("b".into()));
+    }
+
+    #[test]
+    fn the_schema_is_current_and_accepts_the_example() {
+        let schema = crate::ui::schema::of_input::<Fleet>("fleet.json");
+        let text = include_str!("../../../examples/fleet.yaml");
+        Fleet::parse(text).expect("a valid example");
+        let mut example: serde_json::Value = serde_yaml::from_str(text).expect("YAML");
+        assert_eq!(
+            jsonschema::validate(&schema, &example)
+                .err()
+                .map(|it| it.to_string()),
+            None
+        );
+        example["waves"][0]["token"] = "secret".into();
+        assert!(!jsonschema::is_valid(&schema, &example));
+    }
+}

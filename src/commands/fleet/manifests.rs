@@ -1,0 +1,424 @@
+//! `baoctl fleet manifests`: an Indexed Job for each wave, with its ServiceAccount and Roles.
+
+use std::{
+    collections::BTreeMap,
+    io::{self, Write as _},
+    path::{Path, PathBuf},
+};
+
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use serde_json::{Value, json};
+use serde_yaml::Spanned;
+
+use super::{
+    FleetRun,
+    file::{Access, Fleet, Wave},
+    member::{self, Member},
+    real::{RealClusters, strategy_of, upgrade_of},
+    values::{AsOperator, Connect},
+};
+use crate::{
+    cli::{fleet::FleetManifestsArgs, reports::ReportArgs, target::TargetArgs},
+    commands::{
+        api_server::connection,
+        first_reads::FirstReads,
+        rbac::{self, Account},
+        reach::Side,
+        shown,
+    },
+    error::Error,
+    model::{
+        cluster::Cluster,
+        exit_code::ExitCode,
+        fleet::FleetStrategy,
+        names::is_name,
+        rights::{Grants, Purpose, Role, Rule, Subject},
+    },
+    ui::{Format, Screen, manifests},
+};
+
+/// The fleet file and the keys of `--secret` share this directory, so relative paths work.
+const CONFIG_DIR: &str = "/etc/baoctl";
+const SNAPSHOT_DIR: &str = "/snapshots";
+const FLEET_KEY: &str = "fleet.yaml";
+const KUBECONFIG_KEY: &str = "kubeconfig";
+/// The user of the baoctl image.
+const USER: u32 = 65532;
+
+/// A retry cannot change these outcomes.
+const FINAL: [ExitCode; 7] = [
+    ExitCode::Usage,
+    ExitCode::PreflightFailed,
+    ExitCode::PreflightWarned,
+    ExitCode::Halted,
+    ExitCode::HaltedAtRisk,
+    ExitCode::Paused,
+    ExitCode::Declined,
+];
+
+/// A member, with what its Roles depend on if it is in the Jobs' own Kubernetes cluster.
+struct Located {
+    member: Member,
+    local: Option<(Cluster, Account)>,
+}
+
+struct Manifests<'a> {
+    fleet: &'a Fleet,
+    members: Vec<Located>,
+    namespace: String,
+    arguments: &'a FleetManifestsArgs,
+}
+
+pub(super) async fn run(
+    target: &TargetArgs,
+    screen: Screen,
+    arguments: &FleetManifestsArgs,
+) -> Result<ExitCode, Error> {
+    if !matches!(screen.format, Format::Human | Format::Yaml) {
+        return Err(usage("the manifests can be printed only as YAML".to_owned()).hint("Omit -o"));
+    }
+    let run = FleetRun::read(&arguments.file, screen, ReportArgs::default())?;
+    let mut names = [
+        &arguments.snapshot_claim,
+        &arguments.secret,
+        &target.namespace,
+    ]
+    .into_iter()
+    .flatten();
+    if let Some(wrong) = names.find(|name| !is_name(name)) {
+        return Err(usage(format!("{wrong:?} is not a valid name")));
+    }
+    let clusters = run.real_clusters(target, Path::new("."))?;
+    let mut members = member::resolve(&run.fleet, &run.file, &clusters).await?;
+    if arguments.snapshot_claim.is_none()
+        && let Some(member) = members.iter().find(|it| it.takes_snapshot())
+    {
+        return Err(
+            usage(format!("{} needs a volume for its snapshot", member.id))
+                .hint("Pass --snapshot-claim NAME, or waive the snapshot with allowNoSnapshot"),
+        );
+    }
+    let keys = secret_keys(&mut members)?;
+    if arguments.secret.is_none() && !keys.is_empty() {
+        let keys: Vec<&str> = keys.keys().map(String::as_str).collect();
+        return Err(usage(format!(
+            "the Jobs need a Secret with these keys: {}",
+            keys.join(", ")
+        ))
+        .hint("Create it in the namespace of the Jobs, and pass --secret NAME"));
+    }
+    let located = stream::iter(members).map(|member| locate(&clusters, member));
+    let manifests = Manifests {
+        fleet: &run.fleet,
+        members: Box::pin(located.buffered(8).try_collect()).await?,
+        namespace: match &target.namespace {
+            Some(namespace) => namespace.clone(),
+            None => connection(target).await?.default_namespace().to_owned(),
+        },
+        arguments,
+    };
+    for Located { member, local } in &manifests.members {
+        match local {
+            Some((cluster, _)) => rbac::announce_secrets(screen, cluster),
+            // Where stderr is gone there is nobody to tell.
+            None => drop(screen.announce(&format!(
+                "no Role is printed for {}; grant the user of its kubeconfig the Role from `baoctl rbac`",
+                member.id
+            ))),
+        }
+    }
+    let text = manifests.text()?;
+    let mut out = io::stdout().lock();
+    shown(
+        out.write_all(&text).and_then(|()| out.flush()),
+        ExitCode::Ok,
+    )
+}
+
+fn usage(message: String) -> Error {
+    Error::new(ExitCode::Usage, message)
+}
+
+/// Replaces each file that the members name by a key of the Secret, and returns the keys.
+fn secret_keys(members: &mut [Member]) -> Result<BTreeMap<String, PathBuf>, Error> {
+    let mut keys =
+        BTreeMap::from([FLEET_KEY, KUBECONFIG_KEY].map(|key| (key.to_owned(), PathBuf::new())));
+    for file in members
+        .iter_mut()
+        .flat_map(|it| it.entry.access.files_mut())
+    {
+        let is_valid = |key: &&str| {
+            key.chars()
+                .all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c))
+        };
+        let key = file
+            .file_name()
+            .and_then(|name| name.to_str())
+            .filter(is_valid)
+            .map(str::to_owned);
+        let Some(key) =
+            key.filter(|key| keys.entry(key.clone()).or_insert_with(|| file.clone()) == file)
+        else {
+            return Err(usage(format!(
+                "{} cannot become a key of the Secret",
+                file.display()
+            ))
+            .hint(
+                "Give each file a unique name of letters, digits, hyphens, underscores and dots, \
+                 other than fleet.yaml and kubeconfig",
+            ));
+        };
+        *file = key.into();
+    }
+    keys.remove(FLEET_KEY);
+    if members.iter().all(|it| it.id.context.is_none()) {
+        keys.remove(KUBECONFIG_KEY);
+    }
+    Ok(keys)
+}
+
+async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, Error> {
+    // The operator's NetworkPolicy blocks direct connections from other pods.
+    member
+        .entry
+        .access
+        .connect
+        .get_or_insert(Connect::PortForward);
+    if member.id.context.is_some() {
+        return Ok(Located {
+            member,
+            local: None,
+        });
+    }
+    let cli = clusters.command(&member, FleetStrategy::Rolling, "--dry-run")?;
+    let change = upgrade_of(&cli)?.change();
+    let reads = FirstReads::once(cli.target.request_timeout);
+    let side = Side::open(
+        &cli.target,
+        Some(&member.id.cluster.name),
+        Some(&change.lock),
+        reads,
+    )
+    .await?;
+    let cluster = side.cluster().await?;
+    // The Jobs cannot read admission policies to find the account themselves.
+    if let Some(operator) = &side.operator {
+        let account = operator.to_string().try_into().map_err(usage)?;
+        member.entry.access.as_operator = Some(AsOperator::Named(account));
+    }
+    let account = Account {
+        operator: side.operator.map(|it| (it.namespace, it.name)),
+        maintenance: change.lock.maintenance_override,
+        sets_image: member.sets_image(),
+        logs_in_as: change.access.service_account.clone(),
+    };
+    Ok(Located {
+        member,
+        local: Some((cluster, account)),
+    })
+}
+
+impl Manifests<'_> {
+    fn text(&self) -> Result<Vec<u8>, Error> {
+        let mut text = Vec::new();
+        document(&mut text, &self.config_map()?)?;
+        for (at, wave) in self.fleet.waves.iter().enumerate() {
+            let name = self.fleet.job_name(&wave.value);
+            let account = json!({
+                "apiVersion": "v1", "kind": "ServiceAccount", "metadata": self.metadata(&name),
+                "automountServiceAccountToken": false,
+            });
+            document(&mut text, &account)?;
+            writeln!(text, "---")?;
+            manifests::yaml(&mut text, &self.grants(at, &name))?;
+        }
+        // A Job starts at once, so its permissions come first.
+        for (at, wave) in self.fleet.waves.iter().enumerate() {
+            document(&mut text, &self.job(at, &wave.value))?;
+        }
+        Ok(text)
+    }
+
+    fn metadata(&self, name: &str) -> Value {
+        json!({ "name": name, "namespace": self.namespace, "labels": self.labels() })
+    }
+
+    fn labels(&self) -> Value {
+        json!({ "baoctl.openbao.org/fleet": self.fleet.name })
+    }
+
+    fn of_wave(&self, wave: usize) -> impl Iterator<Item = &Located> {
+        self.members.iter().filter(move |it| it.member.wave == wave)
+    }
+
+    fn config_name(&self) -> String {
+        format!("baoctl-{}", self.fleet.name)
+    }
+
+    /// The fleet with its selectors resolved, so that an index always means the same cluster.
+    fn config_map(&self) -> Result<Value, Error> {
+        let mut fleet = self.fleet.clone();
+        for (
+            at,
+            Spanned {
+                value: wave,
+                referenced,
+                defined,
+            },
+        ) in fleet.waves.iter_mut().enumerate()
+        {
+            let entry = |it: &Located| Spanned::new(it.member.entry.clone(), *referenced, *defined);
+            wave.clusters = self.of_wave(at).map(entry).collect();
+            (wave.access, wave.waivers) = (Access::default(), Vec::new());
+        }
+        Ok(json!({
+            "apiVersion": "v1", "kind": "ConfigMap", "metadata": self.metadata(&self.config_name()),
+            // Running Jobs would otherwise see their indexes change.
+            "immutable": true,
+            "data": { FLEET_KEY: yaml(&fleet)? },
+        }))
+    }
+
+    /// A wave upgrades its own clusters, observes those of the previous wave, and reads both Jobs.
+    fn grants(&self, wave: usize, name: &str) -> Grants {
+        let previous = wave.checked_sub(1);
+        let jobs = previous.into_iter().chain([wave]);
+        let mut roles = vec![Role {
+            name: name.to_owned(),
+            namespace: Some(self.namespace.clone()),
+            rules: vec![Rule {
+                group: "batch",
+                resource: "jobs",
+                objects: jobs
+                    .map(|at| self.fleet.job_name(&self.fleet.waves[at].value))
+                    .collect(),
+                verbs: vec!["get"],
+                why: vec!["to wait for the previous wave, and to start nothing after a failure"],
+            }],
+        }];
+        for Located { member, local } in &self.members {
+            let Some((cluster, account)) = local else {
+                continue;
+            };
+            let purpose = match strategy_of(cluster) {
+                _ if Some(member.wave) == previous => Purpose::Status,
+                _ if member.wave != wave => continue,
+                FleetStrategy::Rolling => Purpose::Rolling,
+                FleetStrategy::BlueGreen => Purpose::BlueGreen,
+            };
+            for mut role in rbac::for_cluster(cluster, purpose, account, &[]).roles {
+                // A binding of the same name from `baoctl rbac` must keep its subjects.
+                role.name = role.name.replacen("baoctl", name, 1);
+                roles.push(role);
+            }
+        }
+        let subject = Subject::ServiceAccount {
+            namespace: Some(self.namespace.clone()),
+            name: name.to_owned(),
+        };
+        Grants {
+            roles,
+            subjects: vec![subject],
+        }
+    }
+
+    fn job(&self, at: usize, wave: &Wave) -> Value {
+        let name = self.fleet.job_name(wave);
+        let on = |action: &str, codes: &[ExitCode]| {
+            json!({ "action": action,
+                "onExitCodes": { "containerName": "baoctl", "operator": "In", "values": codes } })
+        };
+        json!({
+            "apiVersion": "batch/v1", "kind": "Job", "metadata": self.metadata(&name),
+            "spec": {
+                "completionMode": "Indexed",
+                "completions": self.of_wave(at).count(),
+                "parallelism": wave.parallelism,
+                "backoffLimitPerIndex": 3,
+                "podFailurePolicy": { "rules": [
+                    // A halt must not be retried even if the pod was being evicted.
+                    on("FailIndex", &FINAL),
+                    { "action": "Ignore",
+                        "onPodConditions": [{ "type": "DisruptionTarget", "status": "True" }] },
+                    // A deleted pod has no DisruptionTarget condition.
+                    on("Ignore", &[ExitCode::Terminated]),
+                ] },
+                "template": {
+                    "metadata": {
+                        "labels": self.labels(),
+                        "annotations": { "cluster-autoscaler.kubernetes.io/safe-to-evict": "false" },
+                    },
+                    "spec": self.pod(wave, &name),
+                },
+            },
+        })
+    }
+
+    fn pod(&self, wave: &Wave, account: &str) -> Value {
+        let mut args = vec![
+            "fleet".to_owned(),
+            "job".to_owned(),
+            format!("{CONFIG_DIR}/{FLEET_KEY}"),
+            format!("--wave={}", wave.name),
+        ];
+        let mut sources = vec![json!({ "configMap": { "name": self.config_name() } })];
+        sources.extend(
+            self.arguments
+                .secret
+                .iter()
+                .map(|name| json!({ "secret": { "name": name } })),
+        );
+        if self.members.iter().any(|it| it.local.is_none()) {
+            args.push(format!("--remote-kubeconfig={CONFIG_DIR}/{KUBECONFIG_KEY}"));
+        }
+        let mut volumes = vec![json!({ "name": "config", "projected": { "sources": sources } })];
+        let mut mounts =
+            vec![json!({ "name": "config", "mountPath": CONFIG_DIR, "readOnly": true })];
+        if let Some(claim) = &self.arguments.snapshot_claim {
+            args.push(format!("--snapshot-dir={SNAPSHOT_DIR}"));
+            volumes.push(
+                json!({ "name": "snapshots", "persistentVolumeClaim": { "claimName": claim } }),
+            );
+            mounts.push(json!({ "name": "snapshots", "mountPath": SNAPSHOT_DIR }));
+        }
+        json!({
+            "restartPolicy": "Never",
+            "serviceAccountName": account,
+            "automountServiceAccountToken": true,
+            // The next safe point can be as far away as the startup of a pod.
+            "terminationGracePeriodSeconds": 900,
+            "securityContext": {
+                "runAsNonRoot": true, "runAsUser": USER, "runAsGroup": USER, "fsGroup": USER,
+                // Otherwise each mount would make earlier snapshots readable by the group.
+                "fsGroupChangePolicy": "OnRootMismatch",
+                "seccompProfile": { "type": "RuntimeDefault" },
+            },
+            "containers": [{
+                "name": "baoctl",
+                "image": self.arguments.image,
+                "command": ["baoctl"],
+                "args": args,
+                "resources": {
+                    "requests": { "cpu": "100m", "memory": "64Mi" },
+                    "limits": { "memory": "256Mi" },
+                },
+                "securityContext": {
+                    "allowPrivilegeEscalation": false,
+                    "readOnlyRootFilesystem": true,
+                    "capabilities": { "drop": ["ALL"] },
+                },
+                "volumeMounts": mounts,
+            }],
+            "volumes": volumes,
+        })
+    }
+}
+
+fn yaml(value: &impl serde::Serialize) -> Result<String, Error> {
+    let text = serde_yaml::to_string(value);
+    text.map_err(|error| Error::new(ExitCode::Unexpected, format!("cannot write YAML: {error}")))
+}
+
+fn document(out: &mut Vec<u8>, object: &Value) -> Result<(), Error> {
+    Ok(write!(out, "---\n{}", yaml(object)?)?)
+}

@@ -1,0 +1,250 @@
+//! `baoctl fleet`: runs the single-cluster commands on many clusters, in waves. It stores nothing;
+//! progress is read from the clusters.
+
+pub(super) mod clusters;
+mod file;
+mod job;
+mod manifests;
+pub(super) mod member;
+mod progress;
+mod real;
+mod schedule;
+mod values;
+
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
+
+use tokio::sync::Notify;
+
+use self::{
+    clusters::Clusters,
+    file::Fleet,
+    member::Shared,
+    progress::Progress,
+    real::RealClusters,
+    schedule::{Schedule, unless_stopped},
+};
+use super::{reports, show::peak_rss_kib, shown, signals};
+use crate::{
+    cli::{
+        fleet::{FleetCommand, FleetPlanArgs},
+        reports::ReportArgs,
+        target::TargetArgs,
+    },
+    engine::Stop,
+    error::Error,
+    model::{
+        exit_code::ExitCode,
+        fleet::{MemberReport, MemberState, most_serious},
+        version::Version,
+    },
+    ui::{
+        Screen,
+        document::{Document, FleetReport},
+        fleet::{self as view, FleetView},
+        prompt::{self, Consent},
+        report::Report,
+        wording::count,
+    },
+};
+
+/// How far a command goes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Extent {
+    Plan,
+    UpgradeIfConfirmed,
+    Upgrade,
+}
+
+/// A checked fleet file, and how to present its upgrade.
+pub(super) struct FleetRun {
+    fleet: Fleet,
+    file: PathBuf,
+    screen: Screen,
+    reports: ReportArgs,
+}
+
+pub(super) async fn run(
+    target: &TargetArgs,
+    screen: Screen,
+    command: &FleetCommand,
+) -> Result<ExitCode, Error> {
+    if target.kind.is_some() {
+        let message = "--kind does not apply to a fleet";
+        return Err(Error::new(ExitCode::Usage, message).hint("Set `kind` in the fleet file"));
+    }
+    let (arguments, extent, timeout) = match command {
+        FleetCommand::Manifests(arguments) => {
+            return manifests::run(target, screen, arguments).await;
+        }
+        FleetCommand::Job(arguments) => return job::run(target, screen, arguments).await,
+        FleetCommand::Plan(arguments) => (arguments, Extent::Plan, None),
+        FleetCommand::Upgrade(typed) if typed.yes => (&typed.plan, Extent::Upgrade, typed.timeout),
+        FleetCommand::Upgrade(typed) => (&typed.plan, Extent::UpgradeIfConfirmed, typed.timeout),
+    };
+    let FleetPlanArgs {
+        file,
+        snapshot_dir,
+        reports,
+    } = arguments;
+    let run = FleetRun::read(file, screen, reports.files())?;
+    let clusters = run.real_clusters(target, snapshot_dir)?;
+    let started = Arc::new(Notify::new());
+    let stop = signals::listen_from(Arc::clone(&started), timeout)?;
+    let begin = || {
+        started.notify_one();
+        Ok(())
+    };
+    Box::pin(run.carry_out(&clusters, extent, &stop, begin)).await
+}
+
+impl FleetRun {
+    pub(super) fn read(file: &Path, screen: Screen, reports: ReportArgs) -> Result<Self, Error> {
+        Ok(Self {
+            fleet: Fleet::read(file)?,
+            file: file.to_owned(),
+            screen,
+            reports,
+        })
+    }
+
+    pub(super) const fn to(&self) -> &Version {
+        &self.fleet.to
+    }
+
+    fn real_clusters(
+        &self,
+        target: &TargetArgs,
+        snapshot_dir: &Path,
+    ) -> Result<RealClusters, Error> {
+        let found = fs::metadata(snapshot_dir).and_then(|found| {
+            found
+                .is_dir()
+                .then_some(())
+                .ok_or(io::ErrorKind::NotADirectory.into())
+        });
+        found.map_err(|error| {
+            let message = format!("cannot use --snapshot-dir {}", snapshot_dir.display());
+            Error::new(ExitCode::Usage, message).because(error)
+        })?;
+        let shared = Shared {
+            target: target.clone(),
+            to: self.fleet.to.clone(),
+            snapshot_dir: snapshot_dir.to_owned(),
+            remote_kubeconfig: None,
+        };
+        Ok(RealClusters {
+            shared,
+            screen: self.screen,
+        })
+    }
+
+    /// Checks every cluster, and upgrades them if `extent` says so. `begin` is called once the
+    /// upgrade is confirmed.
+    pub(super) async fn carry_out(
+        &self,
+        clusters: &impl Clusters,
+        extent: Extent,
+        stop: &Stop,
+        begin: impl FnOnce() -> Result<(), Error>,
+    ) -> Result<ExitCode, Error> {
+        let start_time = clusters.now();
+        let resolve = member::resolve(&self.fleet, &self.file, clusters);
+        let members = before_any_change(stop, resolve).await?;
+        let mut schedule = Schedule::new(&self.fleet, clusters, &members, stop);
+        before_any_change(stop, schedule.check_all(&self.file)).await?;
+        let mut view = FleetView::new(self.screen);
+        let mut report = self.report(schedule.reports.clone());
+        let pending = report.count(MemberState::Pending);
+        if extent != Extent::Plan && report.exit_code == ExitCode::Ok && pending > 0 {
+            self.confirm(&report, extent, stop).await?;
+            begin()?;
+            let (progress, output) = Progress::show(view)?;
+            schedule.run(&progress).await;
+            drop(progress);
+            view = output
+                .join()
+                .map_err(|_| Error::new(ExitCode::Unexpected, "the output failed"))?;
+            report = self.report(schedule.reports);
+            report.started = true;
+            if let Some((why, _)) = stop
+                .requested()
+                .filter(|_| report.count(MemberState::Pending) > 0)
+            {
+                report.ended(most_serious([report.exit_code, why.exit_code()]));
+            }
+        }
+        report.seconds =
+            u64::try_from(clusters.now().duration_since(start_time).as_secs()).unwrap_or_default();
+        self.close(view, report)
+    }
+
+    async fn confirm(&self, plan: &FleetReport, extent: Extent, stop: &Stop) -> Result<(), Error> {
+        let look = self.screen.err;
+        let asks = extent == Extent::UpgradeIfConfirmed;
+        if asks || self.screen.shows_progress() {
+            // The upgrade does not depend on anyone reading the plan.
+            let _ = view::table(&mut io::stderr().lock(), look, plan);
+        }
+        if !asks {
+            return Ok(());
+        }
+        if !prompt::can_ask() {
+            let message = "confirmation is required, but there is no terminal to prompt on";
+            let hint = "Review the plan with `baoctl fleet plan`, then pass --yes";
+            return Err(Error::new(ExitCode::Declined, message).hint(hint));
+        }
+        let pending = count(plan.count(MemberState::Pending) as u64, "cluster");
+        let question = format!("Upgrade {pending} to {}?", self.fleet.to);
+        let answer =
+            tokio::task::spawn_blocking(move || prompt::consent(&question, None, false, look));
+        let answer = async { Ok(answer.await.map_err(io::Error::other)??) };
+        match before_any_change(stop, answer).await? {
+            Consent::Given => Ok(()),
+            Consent::Declined => Err(Error::new(
+                ExitCode::Declined,
+                "declined; nothing was changed",
+            )),
+        }
+    }
+
+    fn report(&self, clusters: Vec<MemberReport>) -> FleetReport {
+        let mut report = FleetReport::new(most_serious(clusters.iter().map(|it| it.exit_code)));
+        (report.to, report.clusters) = (Some(self.fleet.to.clone()), clusters);
+        report
+    }
+
+    fn close(&self, mut view: FleetView, mut report: FleetReport) -> Result<ExitCode, Error> {
+        let code = report.exit_code;
+        report.peak_rss_kib = peak_rss_kib();
+        if code != ExitCode::Ok {
+            report.error = Some(Error::new(code, report.summary()).body());
+        }
+        let document = Document::FleetReport(Box::new(report));
+        reports::write(
+            &self.reports,
+            &Report::default(),
+            &document,
+            self.screen.err,
+        );
+        shown(view.close(&document), code)
+    }
+}
+
+/// Does work that changes nothing, unless the user asks to stop first.
+async fn before_any_change<T>(
+    stop: &Stop,
+    work: impl Future<Output = Result<T, Error>>,
+) -> Result<T, Error> {
+    if let Some(result) = unless_stopped(stop, Box::pin(work)).await {
+        return result;
+    }
+    let why = stop.asked().await;
+    Err(Error::new(
+        why.exit_code(),
+        format!("{}: nothing was changed", why.text()),
+    ))
+}

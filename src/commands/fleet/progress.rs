@@ -1,0 +1,52 @@
+//! Shows the events of a fleet upgrade on a separate thread. A blocked terminal must not keep the
+//! upgrades from renewing their Leases.
+
+use std::{
+    io,
+    sync::mpsc::{Sender, channel},
+    thread::{self, JoinHandle},
+};
+
+use jiff::Timestamp;
+
+use super::clusters::EventSink;
+use crate::{
+    event::fleet::{FleetEvent, FleetEventKind},
+    model::fleet::ClusterId,
+    ui::fleet::FleetView,
+};
+
+/// Where the events go.
+pub(super) struct Progress(pub(super) Sender<FleetEvent>);
+
+impl Progress {
+    /// The thread returns the view when the last sender is dropped.
+    pub(super) fn show(mut view: FleetView) -> io::Result<(Self, JoinHandle<FleetView>)> {
+        let (sender, events) = channel::<FleetEvent>();
+        let thread = thread::Builder::new().name("fleet-output".to_owned());
+        let thread = thread.spawn(move || {
+            for event in events {
+                // The user confirmed the whole fleet, so it continues without a reader.
+                if let Err(error) = view.event(&event) {
+                    tracing::debug!(%error, "cannot show an event");
+                }
+            }
+            view
+        })?;
+        Ok((Self(sender), thread))
+    }
+
+    pub(super) fn send(&self, at: Timestamp, kind: FleetEventKind) {
+        // Only a panic of the output thread closes the channel.
+        let _ = self.0.send(FleetEvent { at, kind });
+    }
+
+    /// A receiver for the events of one cluster's upgrade.
+    pub(super) fn of_cluster(&self, cluster: ClusterId) -> EventSink {
+        let progress = Self(self.0.clone());
+        Box::new(move |at, event| {
+            let (cluster, event) = (cluster.clone(), Box::new(event.clone()));
+            progress.send(at, FleetEventKind::ClusterEvent { cluster, event });
+        })
+    }
+}

@@ -1,0 +1,194 @@
+//! The values of a fleet file. Each is checked as it is read, so that an error has its line.
+
+use std::{fmt, sync::LazyLock, time::Duration};
+
+use regex::Regex;
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    cli::{self, change::OperatorAccount},
+    model::names::is_name,
+};
+
+/// Defines a string that `$check` has accepted.
+macro_rules! checked_text {
+    (#[doc = $doc:literal] $name:ident, $check:expr) => {
+        #[doc = $doc]
+        #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+        #[cfg_attr(test, derive(schemars::JsonSchema))]
+        #[serde(try_from = "String")]
+        pub(super) struct $name(String);
+
+        impl TryFrom<String> for $name {
+            type Error = String;
+
+            fn try_from(text: String) -> Result<Self, String> {
+                $check(&text).map(|_| Self(text))
+            }
+        }
+
+        impl fmt::Display for $name {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str(&self.0)
+            }
+        }
+    };
+}
+
+checked_text! {
+    /// The name of a Kubernetes object.
+    Name, name
+}
+checked_text! {
+    /// Up to 24 lowercase letters, digits and hyphens.
+    Label, label
+}
+checked_text! {
+    /// A label selector, as in kubectl.
+    Selector, selector
+}
+checked_text! {
+    /// A container image.
+    Image, cli::image::parse
+}
+checked_text! {
+    /// A ServiceAccount as NAMESPACE/NAME.
+    Account, account
+}
+
+fn name(text: &str) -> Result<(), String> {
+    is_name(text)
+        .then_some(())
+        .ok_or_else(|| format!("{text:?} is not a valid name"))
+}
+
+/// Two of these and a prefix must fit in the host name of a Job's pod.
+fn label(text: &str) -> Result<(), String> {
+    let is_label = is_name(text) && text.len() <= 24 && !text.contains('.');
+    is_label
+        .then_some(())
+        .ok_or_else(|| format!("{text:?} must be up to 24 lowercase letters, digits and hyphens"))
+}
+
+fn selector(text: &str) -> Result<(), String> {
+    static SYNTAX: LazyLock<Result<Regex, regex::Error>> = LazyLock::new(|| {
+        let (key, value) = ("[A-Za-z0-9][A-Za-z0-9_./-]*", "[A-Za-z0-9_.-]*");
+        let test = format!(" *(==?|!=) *{value}| +(in|notin) *\\( *{value}( *, *{value})* *\\)");
+        let term = format!(" *(! *{key}|{key}({test})?) *");
+        Regex::new(&format!("^{term}(,{term})*$"))
+    });
+    let is_valid = SYNTAX.as_ref().is_ok_and(|syntax| syntax.is_match(text));
+    is_valid
+        .then_some(())
+        .ok_or_else(|| format!("{text:?} is not a label selector, such as tier=prod"))
+}
+
+fn account(text: &str) -> Result<(), String> {
+    match text.parse()? {
+        OperatorAccount::Named {
+            namespace,
+            name: own,
+        } => name(&namespace).and(name(&own)),
+        OperatorAccount::Find => Err("specify true, or NAMESPACE/NAME".to_owned()),
+    }
+}
+
+/// Whether to impersonate the operator, or its ServiceAccount.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(untagged, expecting = "expected true, false or NAMESPACE/NAME")]
+pub(super) enum AsOperator {
+    Find(bool),
+    Named(Account),
+}
+
+impl AsOperator {
+    pub(super) const fn is_on(&self) -> bool {
+        !matches!(self, Self::Find(false))
+    }
+}
+
+/// A duration such as 90s, 30m or 1h30m.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(with = "String"))]
+#[serde(try_from = "String", into = "String")]
+pub(super) struct Span(Duration);
+
+impl TryFrom<String> for Span {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        let duration = cli::duration::parse(&text);
+        duration
+            .map(Self)
+            .map_err(|why| why.replace("the flag", "the field"))
+    }
+}
+
+impl From<Span> for String {
+    fn from(span: Span) -> Self {
+        format!("{}s", span.0.as_secs_f64().ceil())
+    }
+}
+
+impl From<Span> for Duration {
+    fn from(span: Span) -> Self {
+        span.0
+    }
+}
+
+/// The kind of object that represents a cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Kind {
+    OpenBaoCluster,
+    StatefulSet,
+}
+
+impl Kind {
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            Self::OpenBaoCluster => "openbaocluster",
+            Self::StatefulSet => "statefulset",
+        }
+    }
+}
+
+/// How to connect to the pods.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Connect {
+    PortForward,
+    Direct,
+}
+
+impl Connect {
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            Self::PortForward => "port-forward",
+            Self::Direct => "direct",
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::selector;
+
+    #[test]
+    fn selectors_have_the_syntax_of_kubernetes() {
+        for text in [
+            "a",
+            "!a",
+            "example.com/tier = prod,b!=",
+            "a in (x, y), b notin (z)",
+        ] {
+            assert_eq!(selector(text), Ok(()), "{text}");
+        }
+        for text in ["", "a,", "a=b=c", "a in x", "a=b&watch=1", "=b"] {
+            assert!(selector(text).is_err(), "{text}");
+        }
+    }
+}

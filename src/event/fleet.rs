@@ -1,0 +1,47 @@
+//! What happens in a fleet upgrade.
+
+use jiff::Timestamp;
+use serde::Serialize;
+
+use super::EventKind;
+use crate::model::fleet::{ClusterId, MemberReport};
+
+/// The version of the stream's schema, on its first line.
+pub(crate) const SCHEMA: &str = "baoctl.openbao.org/fleet-events/v1";
+
+/// One event of a fleet upgrade.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct FleetEvent {
+    /// When it happened.
+    pub(crate) at: Timestamp,
+    /// What happened.
+    #[serde(flatten)]
+    pub(crate) kind: FleetEventKind,
+}
+
+/// What happened.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(
+    tag = "type",
+    rename_all = "camelCase",
+    rename_all_fields = "camelCase"
+)]
+pub(crate) enum FleetEventKind {
+    /// The first cluster of a wave is about to start.
+    WaveStarted { wave: String, clusters: usize },
+    /// A Job's pod waits for the Job of the previous wave.
+    AwaitingWave { wave: String },
+    /// A finished wave soaks for this long before its health is checked.
+    Soaking { wave: String, seconds: u64 },
+    /// The upgrade of a cluster starts.
+    ClusterStarted { cluster: ClusterId },
+    /// An event of one cluster's upgrade.
+    ClusterEvent {
+        cluster: ClusterId,
+        event: Box<EventKind>,
+    },
+    /// The upgrade of a cluster has ended.
+    ClusterFinished { result: Box<MemberReport> },
+}

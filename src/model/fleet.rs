@@ -1,0 +1,150 @@
+//! The clusters of a fleet, and what became of each.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    exit_code::ExitCode, finding::Finding, names::ClusterRef, next_step::NextStep, version::Version,
+};
+
+/// A cluster in one of several Kubernetes clusters.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct ClusterId {
+    /// The kubeconfig context. Absent for the default one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub context: Option<String>,
+    /// Its namespace and name.
+    #[serde(flatten)]
+    pub cluster: ClusterRef,
+}
+
+impl fmt::Display for ClusterId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.context {
+            Some(context) => write!(f, "{context}:{}", self.cluster),
+            None => self.cluster.fmt(f),
+        }
+    }
+}
+
+/// How a cluster is upgraded.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "lowercase")]
+pub enum FleetStrategy {
+    /// `baoctl upgrade rolling`.
+    Rolling,
+    /// `baoctl upgrade bluegreen`.
+    BlueGreen,
+}
+
+impl FleetStrategy {
+    /// The subcommand of `baoctl upgrade`.
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::Rolling => "rolling",
+            Self::BlueGreen => "bluegreen",
+        }
+    }
+}
+
+/// Where a cluster of a fleet stands.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub enum MemberState {
+    /// Preflight passed, and the upgrade has not started.
+    Pending,
+    /// It already ran the target.
+    UpToDate,
+    /// Preflight failed, or the cluster could not be reached.
+    Blocked,
+    /// This command upgraded it.
+    Upgraded,
+    /// Its upgrade stopped at a safe point and can be resumed.
+    Stopped,
+    /// Its upgrade was refused or halted.
+    Failed,
+    /// It was not healthy on the target when the next wave was due.
+    Unhealthy,
+}
+
+/// One cluster in the result of a fleet command.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct MemberReport {
+    /// Which cluster.
+    pub cluster: ClusterId,
+    /// The name of its wave.
+    pub wave: String,
+    /// Where it stands.
+    pub state: MemberState,
+    /// The exit code of its own preflight or upgrade.
+    pub exit_code: ExitCode,
+    /// Its strategy, once known.
+    pub strategy: Option<FleetStrategy>,
+    /// The version that it ran before, once known.
+    pub from: Option<Version>,
+    /// What went wrong, or why there was nothing to do.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub message: Option<String>,
+    /// The preflight checks that did not pass.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub findings: Vec<Finding>,
+    /// The warnings of its upgrade.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
+    /// What to do about this cluster.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub next_steps: Vec<NextStep>,
+    /// The file of its verified snapshot.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub snapshot: Option<String>,
+    /// The duration of its upgrade.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seconds: Option<u64>,
+}
+
+impl MemberReport {
+    pub(crate) fn pending(cluster: ClusterId, wave: &str) -> Self {
+        Self {
+            cluster,
+            wave: wave.to_owned(),
+            state: MemberState::Pending,
+            exit_code: ExitCode::Ok,
+            strategy: None,
+            from: None,
+            message: None,
+            findings: Vec::new(),
+            warnings: Vec::new(),
+            next_steps: Vec::new(),
+            snapshot: None,
+            seconds: None,
+        }
+    }
+}
+
+/// The most serious of several outcomes. A cluster that needs a person comes before one that was
+/// not changed, and both come before a stop that the user asked for.
+pub(crate) fn most_serious(codes: impl IntoIterator<Item = ExitCode>) -> ExitCode {
+    let rank = |code: &ExitCode| match code {
+        ExitCode::HaltedAtRisk => 13,
+        ExitCode::Halted => 12,
+        ExitCode::Unexpected => 11,
+        ExitCode::Locked => 10,
+        ExitCode::Unreachable => 9,
+        ExitCode::PreflightFailed => 8,
+        ExitCode::Usage => 7,
+        ExitCode::TimedOut => 6,
+        ExitCode::Terminated => 5,
+        ExitCode::Interrupted => 4,
+        ExitCode::Paused => 3,
+        ExitCode::Declined => 2,
+        ExitCode::PreflightWarned => 1,
+        ExitCode::Ok => 0,
+    };
+    codes.into_iter().max_by_key(rank).unwrap_or(ExitCode::Ok)
+}

@@ -1,0 +1,92 @@
+//! The result of a fleet command.
+
+use serde::{Deserialize, Serialize};
+
+use super::{API_VERSION, ErrorBody};
+use crate::model::{
+    exit_code::ExitCode,
+    fleet::{MemberReport, MemberState},
+    version::Version,
+};
+
+/// The result of `fleet plan`, `fleet upgrade` or `rehearse fleet`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct FleetReport {
+    /// Version of the schema.
+    pub api_version: String,
+    /// One word for how it ended.
+    pub outcome: String,
+    /// The exit code of the most serious outcome.
+    pub exit_code: ExitCode,
+    /// What went wrong.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub error: Option<ErrorBody>,
+    /// The target version, once the file was read.
+    pub to: Option<Version>,
+    /// Whether the command went past the plan.
+    pub started: bool,
+    /// Every cluster, in the order of the file.
+    pub clusters: Vec<MemberReport>,
+    /// The duration of the command.
+    pub seconds: u64,
+    /// The peak memory use of the process.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub peak_rss_kib: Option<u64>,
+}
+
+impl FleetReport {
+    pub(crate) fn new(exit_code: ExitCode) -> Self {
+        Self {
+            api_version: API_VERSION.to_owned(),
+            outcome: exit_code.outcome().to_owned(),
+            exit_code,
+            error: None,
+            to: None,
+            started: false,
+            clusters: Vec::new(),
+            seconds: 0,
+            peak_rss_kib: None,
+        }
+    }
+
+    pub(crate) fn ended(&mut self, exit_code: ExitCode) {
+        self.exit_code = exit_code;
+        exit_code.outcome().clone_into(&mut self.outcome);
+    }
+
+    pub(crate) fn count(&self, state: MemberState) -> usize {
+        self.clusters.iter().filter(|it| it.state == state).count()
+    }
+
+    /// A state in words.
+    pub(crate) const fn words(&self, state: MemberState) -> &'static str {
+        match state {
+            MemberState::Pending if self.started => "not started",
+            MemberState::Pending => "ready",
+            MemberState::UpToDate => "up to date",
+            MemberState::Blocked => "blocked",
+            MemberState::Upgraded => "upgraded",
+            MemberState::Stopped => "stopped",
+            MemberState::Failed => "failed",
+            MemberState::Unhealthy => "unhealthy",
+        }
+    }
+
+    /// How many clusters are in each state.
+    pub(crate) fn summary(&self) -> String {
+        use MemberState::{Blocked, Failed, Pending, Stopped, Unhealthy, UpToDate, Upgraded};
+        let states = [
+            Failed, Unhealthy, Blocked, Stopped, Upgraded, UpToDate, Pending,
+        ]
+        .into_iter();
+        let counts = states
+            .map(|it| (self.count(it), self.words(it)))
+            .filter(|it| it.0 > 0);
+        let counts: Vec<String> = counts
+            .map(|(count, words)| format!("{count} {words}"))
+            .collect();
+        counts.join(", ")
+    }
+}

@@ -1,0 +1,217 @@
+//! A row for each cluster of a fleet, then its problems.
+
+use std::io::{self, Write};
+
+use crate::{
+    model::{
+        exit_code::ExitCode,
+        finding::{Verdict, reported},
+        fleet::{MemberReport, MemberState},
+        next_step::NextStep,
+    },
+    ui::{
+        document::FleetReport,
+        next_steps::Steps,
+        style::{Look, Tone},
+        table::{self, or_dash},
+    },
+};
+
+/// The most clusters that are named for one problem. The table and JSON have all of them.
+const NAMED: usize = 5;
+
+/// One problem, and the clusters that have it.
+struct Problem<'a> {
+    tone: Tone,
+    text: String,
+    /// Those of the first cluster.
+    steps: &'a [NextStep],
+    clusters: Vec<&'a MemberReport>,
+}
+
+pub(crate) fn table(out: &mut dyn Write, look: Look, report: &FleetReport) -> io::Result<()> {
+    let head = [
+        "WAVE",
+        "CONTEXT",
+        "NAMESPACE",
+        "CLUSTER",
+        "STRATEGY",
+        "FROM",
+        "STATE",
+        "TIME",
+        "SNAPSHOT",
+    ];
+    let mut rows = vec![head.map(str::to_owned)];
+    rows.extend(report.clusters.iter().map(|member| {
+        [
+            member.wave.clone(),
+            member.cluster.context.clone().unwrap_or_default(),
+            member.cluster.cluster.namespace.clone(),
+            member.cluster.cluster.name.clone(),
+            or_dash(member.strategy.map(|it| it.name().to_owned())),
+            or_dash(member.from.as_ref().map(ToString::to_string)),
+            report.words(member.state).to_owned(),
+            member
+                .seconds
+                .map(|it| format!("{it} s"))
+                .unwrap_or_default(),
+            member.snapshot.clone().unwrap_or_default(),
+        ]
+    }));
+    table::write(out, look, &rows, &[8, 4, 7])?;
+    for problem in problems(report) {
+        write_problem(out, look, &problem)?;
+    }
+    let to = report
+        .to
+        .as_ref()
+        .map(|to| format!("target {to}: "))
+        .unwrap_or_default();
+    let tone = if report.exit_code == ExitCode::Ok {
+        Tone::Strong
+    } else {
+        Tone::Bad
+    };
+    writeln!(
+        out,
+        "\n{}",
+        look.line("", tone, &format!("{to}{}", report.summary()))
+    )?;
+    let advice = match report.exit_code {
+        ExitCode::Ok => return Ok(()),
+        _ if !report.started => {
+            "Nothing was changed. In the fleet file, flags are written as `waivers` and `access` settings"
+        }
+        _ => "To continue, fix any problem above and run the same command again",
+    };
+    writeln!(out, "{}", look.line("", Tone::Normal, advice))
+}
+
+/// Identical problems become one. Failures come before warnings.
+fn problems(report: &FleetReport) -> Vec<Problem<'_>> {
+    let mut problems: Vec<Problem<'_>> = Vec::new();
+    for member in &report.clusters {
+        for (tone, text, steps) in of_member(member, report.started) {
+            match problems.iter_mut().find(|known| known.text == text) {
+                Some(known) => known.clusters.push(member),
+                None => problems.push(Problem {
+                    tone,
+                    text,
+                    steps,
+                    clusters: vec![member],
+                }),
+            }
+        }
+    }
+    problems.sort_by_key(|problem| problem.tone != Tone::Bad);
+    problems
+}
+
+fn of_member(member: &MemberReport, started: bool) -> Vec<(Tone, String, &[NextStep])> {
+    let mut found = Vec::new();
+    for (finding, blocked) in reported(&member.findings) {
+        let tone = match finding.verdict {
+            Verdict::Fail | Verdict::Unknown => Tone::Bad,
+            // The plan has shown them.
+            _ if started => continue,
+            _ => Tone::Notice,
+        };
+        let waived = if finding.verdict == Verdict::Ignored {
+            " (waived)"
+        } else {
+            ""
+        };
+        let text = format!(
+            "{}{waived}: {}",
+            finding.id,
+            finding.message_blocking(blocked)
+        );
+        found.push((tone, text, finding.next_steps.as_slice()));
+    }
+    let is_explained = found.iter().any(|(tone, ..)| *tone == Tone::Bad);
+    if let Some(message) = member
+        .message
+        .clone()
+        .filter(|_| member.exit_code != ExitCode::Ok && !is_explained)
+    {
+        let steps = if member.state == MemberState::Unhealthy {
+            &[]
+        } else {
+            member.next_steps.as_slice()
+        };
+        found.push((Tone::Bad, message, steps));
+    }
+    found.extend(
+        member
+            .warnings
+            .iter()
+            .map(|it| (Tone::Notice, it.clone(), &[][..])),
+    );
+    found
+}
+
+fn write_problem(out: &mut dyn Write, look: Look, problem: &Problem<'_>) -> io::Result<()> {
+    let names = problem
+        .clusters
+        .iter()
+        .take(NAMED)
+        .map(|it| it.cluster.to_string());
+    let mut names: Vec<String> = names.collect();
+    if problem.clusters.len() > NAMED {
+        names.push(format!("and {} more", problem.clusters.len() - NAMED));
+    }
+    let verdict = if problem.tone == Tone::Bad {
+        Verdict::Fail
+    } else {
+        Verdict::Warn
+    };
+    let front = format!("{} ", look.mark(verdict));
+    writeln!(out, "\n{}", look.line(&front, problem.tone, &problem.text))?;
+    writeln!(
+        out,
+        "{}",
+        look.line("  in ", Tone::Normal, &names.join(", "))
+    )?;
+    Steps::of(problem.steps, []).write(out, look, "  ", "    ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::{finding::Finding, fleet::ClusterId, names::ClusterRef};
+
+    #[test]
+    fn identical_failures_are_shown_once_with_their_clusters() {
+        let member = |at: usize| {
+            let cluster = ClusterRef {
+                namespace: format!("team-{at}"),
+                name: "bao".to_owned(),
+            };
+            let message = if at == 7 {
+                "another cause"
+            } else {
+                "the same cause"
+            };
+            MemberReport {
+                state: MemberState::Blocked,
+                exit_code: ExitCode::PreflightFailed,
+                findings: vec![Finding::fail("raft.in-sync", message).remedy("Wait")],
+                ..MemberReport::pending(
+                    ClusterId {
+                        context: None,
+                        cluster,
+                    },
+                    "one",
+                )
+            }
+        };
+        let mut report = FleetReport::new(ExitCode::PreflightFailed);
+        report.clusters = (0..8).map(member).collect();
+        let mut out = Vec::new();
+        table(&mut out, Look::default(), &report).expect("written");
+        let text = String::from_utf8(out).expect("UTF-8");
+        assert_eq!(text.matches("the same cause").count(), 1, "{text}");
+        assert!(text.contains("team-4/bao, and 2 more"), "{text}");
+        assert!(text.contains("another cause\n  in team-7/bao"), "{text}");
+    }
+}

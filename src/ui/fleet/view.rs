@@ -1,0 +1,194 @@
+//! The progress of a fleet upgrade: a live row for each cluster on a terminal, lines otherwise.
+
+use std::{
+    collections::BTreeMap,
+    io::{self, Write as _},
+};
+
+use crate::{
+    event::{
+        EventKind,
+        fleet::{FleetEvent, FleetEventKind, SCHEMA},
+    },
+    model::fleet::{ClusterId, MemberReport, MemberState},
+    ui::{
+        Format, Renderer as _, Screen,
+        document::Document,
+        ndjson::Ndjson,
+        status_line::StatusLine,
+        style::Tone,
+        wording::{self, count},
+        worth_telling::WorthTelling,
+    },
+};
+
+/// Shows the events of a fleet upgrade, then its result.
+pub(crate) struct FleetView {
+    screen: Screen,
+    stream: Option<Ndjson<io::Stdout>>,
+    status: Option<StatusLine>,
+    running: BTreeMap<ClusterId, Row>,
+}
+
+/// A cluster whose upgrade is running.
+#[derive(Default)]
+struct Row {
+    planned: usize,
+    done: usize,
+    activity: String,
+    worth: WorthTelling,
+}
+
+impl FleetView {
+    pub(crate) fn new(screen: Screen) -> Self {
+        let is_streamed = screen.format == Format::Ndjson;
+        Self {
+            screen,
+            stream: is_streamed.then(|| Ndjson::with_schema(io::stdout(), SCHEMA)),
+            status: None,
+            running: BTreeMap::new(),
+        }
+    }
+
+    pub(crate) fn event(&mut self, event: &FleetEvent) -> io::Result<()> {
+        let is_transient = matches!(&event.kind, FleetEventKind::ClusterEvent { event, .. } if !event.is_recorded());
+        if let Some(stream) = self.stream.as_mut().filter(|_| !is_transient) {
+            stream.write(event)?;
+        }
+        if !self.screen.shows_progress() {
+            return Ok(());
+        }
+        let (look, is_live) = (self.screen.err, self.screen.is_live());
+        let line = self.take(&event.kind).map(|(tone, text)| {
+            let form = if is_live {
+                "%H:%M:%SZ "
+            } else {
+                "%Y-%m-%d %H:%M:%SZ "
+            };
+            look.line(&event.at.strftime(form).to_string(), tone, &text)
+        });
+        let print = || {
+            line.iter()
+                .try_for_each(|line| writeln!(io::stderr(), "{line}"))
+        };
+        if !is_live {
+            return print();
+        }
+        let rows = self.rows();
+        let status = self.status.get_or_insert_with(|| StatusLine::new(look));
+        status.rows(&rows);
+        if line.is_some() {
+            status.aside(print)
+        } else {
+            Ok(())
+        }
+    }
+
+    pub(crate) fn close(&mut self, result: &Document) -> io::Result<()> {
+        self.status = None;
+        match &mut self.stream {
+            Some(stream) => stream.close(result),
+            None => self.screen.present(result),
+        }
+    }
+
+    /// Updates the rows, and returns the line that stays in the scrollback.
+    fn take(&mut self, event: &FleetEventKind) -> Option<(Tone, String)> {
+        Some(match event {
+            FleetEventKind::WaveStarted { wave, clusters } => (
+                Tone::Strong,
+                format!(
+                    "wave {wave}: upgrading {}",
+                    count(*clusters as u64, "cluster")
+                ),
+            ),
+            FleetEventKind::AwaitingWave { wave } => {
+                (Tone::Normal, format!("waiting for the Job of wave {wave}"))
+            }
+            FleetEventKind::Soaking { wave, seconds } => (
+                Tone::Normal,
+                format!("wave {wave}: soaking for {seconds} s more, then checking its health"),
+            ),
+            FleetEventKind::ClusterStarted { cluster } => {
+                let activity = "running preflight".to_owned();
+                self.running.insert(
+                    cluster.clone(),
+                    Row {
+                        activity,
+                        ..Row::default()
+                    },
+                );
+                return None;
+            }
+            FleetEventKind::ClusterEvent { cluster, event } => {
+                let (tone, text) = self.of_cluster(cluster, event)?;
+                (tone, format!("{cluster}: {text}"))
+            }
+            FleetEventKind::ClusterFinished { result } => {
+                self.running.remove(&result.cluster);
+                finished(result)
+            }
+        })
+    }
+
+    fn of_cluster(&mut self, cluster: &ClusterId, event: &EventKind) -> Option<(Tone, String)> {
+        let row = self.running.get_mut(cluster)?;
+        match event {
+            EventKind::Planned { plan } => {
+                row.planned = plan.steps.iter().filter(|step| step.pod.is_some()).count();
+                return None;
+            }
+            EventKind::PodDone { .. } => row.done += 1,
+            // The cluster's last line says it.
+            EventKind::Halted { .. } | EventKind::Finished { .. } => return None,
+            _ => {}
+        }
+        if let Some(activity) = wording::status(event) {
+            row.activity = activity;
+        }
+        let is_told = row.worth.is_told(event) || self.screen.wordy;
+        let (tone, text) = wording::event(event, self.screen.err).filter(|_| is_told)?;
+        let is_notable = matches!(tone, Tone::Notice | Tone::Bad);
+        (is_notable || !self.screen.is_live()).then_some((tone, text))
+    }
+
+    fn rows(&self) -> Vec<String> {
+        let names: Vec<String> = self.running.keys().map(ToString::to_string).collect();
+        let width = names
+            .iter()
+            .map(|name| name.chars().count())
+            .max()
+            .unwrap_or_default();
+        let row = |(name, row): (&String, &Row)| match row.planned {
+            0 => format!("{name:width$}  {}", row.activity),
+            planned => format!(
+                "{name:width$}  {}/{planned} pods  {}",
+                row.done.min(planned),
+                row.activity
+            ),
+        };
+        names.iter().zip(self.running.values()).map(row).collect()
+    }
+}
+
+fn finished(result: &MemberReport) -> (Tone, String) {
+    let cluster = &result.cluster;
+    let why = result
+        .message
+        .as_deref()
+        .unwrap_or(result.exit_code.meaning());
+    match result.state {
+        MemberState::Upgraded => (
+            Tone::Good,
+            format!(
+                "{cluster}: upgraded in {} s",
+                result.seconds.unwrap_or_default()
+            ),
+        ),
+        MemberState::Stopped => (Tone::Notice, format!("{cluster}: {why}")),
+        _ => (
+            Tone::Bad,
+            format!("{cluster}: failed, so no other cluster starts: {why}"),
+        ),
+    }
+}

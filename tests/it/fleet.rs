@@ -1,0 +1,193 @@
+//! `baoctl fleet` and `baoctl rehearse fleet`. Upgrades of real fleets are in `tests/real`.
+
+use std::fs;
+
+use serde_json::Value;
+
+use crate::{
+    bao_world::Scratch,
+    program::baoctl,
+    schemas::{fits, schema},
+    served::Server,
+};
+
+const HEAD: &str = "apiVersion: baoctl.openbao.org/v1\nkind: Fleet\nname: all\nto: 2.6.3\nwaves:\n";
+const TWO_WAVES: &str = "\
+- { name: first, soak: 10m, clusters: [{ namespace: a, name: one }] }
+- name: second
+  parallelism: 2
+  clusters: [{ namespace: b, name: two }, { namespace: b, name: three, kind: statefulset }]
+";
+
+fn file(scratch: &Scratch, waves: &str) -> String {
+    let path = scratch.0.join("fleet.yaml");
+    fs::write(&path, format!("{HEAD}{waves}")).expect("written");
+    path.display().to_string()
+}
+
+fn states(report: &Value) -> Vec<&str> {
+    let clusters = report["clusters"].as_array().expect("clusters");
+    clusters
+        .iter()
+        .filter_map(|it| it["state"].as_str())
+        .collect()
+}
+
+#[test]
+fn a_rehearsal_soaks_between_waves_and_reports_each_cluster() {
+    let scratch = Scratch::new("fleet-waves");
+    let output = baoctl(&format!(
+        "rehearse fleet {} -o ndjson",
+        file(&scratch, TWO_WAVES)
+    ));
+    assert_eq!(output.status.code(), Some(0), "{output:?}");
+    let text = String::from_utf8(output.stdout).expect("UTF-8");
+    let lines: Vec<Value> = text
+        .lines()
+        .map(|it| serde_json::from_str(it).expect(it))
+        .collect();
+    let schema = schema("fleet-event.json");
+    for line in &lines {
+        fits(&schema, line, "a line");
+    }
+    let kinds = lines.iter().filter_map(|it| it["type"].as_str());
+    let kinds: Vec<&str> = kinds.filter(|it| *it != "clusterEvent").collect();
+    assert_eq!(
+        kinds.join(" "),
+        "waveStarted clusterStarted clusterFinished soaking \
+         waveStarted clusterStarted clusterStarted clusterFinished clusterFinished"
+    );
+    let report = &lines.last().expect("a result")["result"];
+    assert_eq!(states(report), ["upgraded"; 3]);
+    assert!(report["seconds"].as_u64() > Some(600), "{report}");
+}
+
+#[test]
+fn a_halt_leaves_the_next_wave_untouched_and_fails_its_test_case() {
+    let scratch = Scratch::new("fleet-halt");
+    let junit = scratch.0.join("junit.xml");
+    let fleet = file(&scratch, TWO_WAVES);
+    let output = baoctl(&format!(
+        "rehearse fleet {fleet} --fail a/one -o json --junit {}",
+        junit.display()
+    ));
+    assert_eq!(output.status.code(), Some(5), "{output:?}");
+    let report = serde_json::from_slice(&output.stdout).expect("JSON");
+    fits(&schema("document.json"), &report, "the report");
+    assert_eq!(states(&report), ["failed", "pending", "pending"]);
+    let junit = fs::read_to_string(junit).expect("a report");
+    assert_eq!(junit.matches("<failure").count(), 1, "{junit}");
+    assert!(junit.contains("name=\"b/three\""), "{junit}");
+}
+
+#[test]
+fn an_irreversible_upgrade_needs_its_waiver_in_the_file() {
+    let scratch = Scratch::new("fleet-waiver");
+    let fleet = file(&scratch, "- { name: one, clusters: [{ selector: a=b }] }\n");
+    fs::write(
+        &fleet,
+        fs::read_to_string(&fleet)
+            .expect("read")
+            .replace("2.6.3", "2.7.2"),
+    )
+    .expect("written");
+    let output = baoctl(&format!("rehearse fleet {fleet}"));
+    assert_eq!(output.status.code(), Some(3), "{output:?}");
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert_eq!(text.matches("version.one-way-pair").count(), 1, "{text}");
+    assert!(text.contains("3 blocked"), "{text}");
+}
+
+#[test]
+fn a_bad_file_is_refused_before_the_kubeconfig_is_read() {
+    let scratch = Scratch::new("fleet-bad");
+    let fleet = file(&scratch, "- name: one\n  clusters:\n  - { name: a }\n");
+    for command in ["plan", "upgrade --yes", "manifests --image baoctl"] {
+        let output = baoctl(&format!(
+            "fleet {command} {fleet} --kubeconfig /nonexistent"
+        ));
+        assert_eq!(output.status.code(), Some(2), "{output:?}");
+        assert!(
+            String::from_utf8_lossy(&output.stderr).contains("line 8"),
+            "{output:?}"
+        );
+    }
+}
+
+#[test]
+fn a_cluster_that_a_selector_and_a_name_both_match_is_an_error() {
+    let (scratch, server) = (
+        Scratch::new("fleet-twice"),
+        Server::start("fleet-twice", "name: x\nto: 2.6.3\n"),
+    );
+    let fleet = file(
+        &scratch,
+        "- { name: one, clusters: [{ namespace: vault, name: prod }] }\n\
+         - { name: two, clusters: [{ selector: '!absent' }] }\n",
+    );
+    let output = server.run(&format!("fleet plan {fleet}"));
+    assert_eq!(output.status.code(), Some(2), "{output:?}");
+    assert!(
+        String::from_utf8_lossy(&output.stderr).contains("also matched on line 6"),
+        "{output:?}"
+    );
+}
+
+#[test]
+fn the_manifests_have_an_indexed_job_and_a_resolved_file_for_each_wave() {
+    let (scratch, server) = (
+        Scratch::new("fleet-jobs"),
+        Server::start("fleet-jobs", "name: x\nto: 2.6.3\n"),
+    );
+    let fleet = file(
+        &scratch,
+        "- { name: one, clusters: [{ selector: '!absent' }] }\n\
+         - { name: two, parallelism: 2, clusters: [{ context: far, namespace: a, name: b }] }\n",
+    );
+    let line = format!("fleet manifests {fleet} -n upgrades --image baoctl:1");
+    for incomplete in [line.clone(), format!("{line} --snapshot-claim snapshots")] {
+        assert_eq!(
+            server.run(&incomplete).status.code(),
+            Some(2),
+            "{incomplete}"
+        );
+    }
+    let output = server.run(&format!(
+        "{line} --snapshot-claim snapshots --secret access"
+    ));
+    assert_eq!(output.status.code(), Some(0), "{output:?}");
+    let objects: Vec<Value> =
+        serde_yaml::from_multiple(&String::from_utf8_lossy(&output.stdout)).expect("YAML");
+    let of_kind = |kind: &'static str| objects.iter().filter(move |it| it["kind"] == kind);
+    assert_eq!(of_kind("Job").count(), 2);
+    for job in of_kind("Job") {
+        serde_json::from_value::<k8s_openapi::api::batch::v1::Job>(job.clone()).expect("a Job");
+        assert_eq!(job["spec"]["completionMode"], "Indexed");
+        assert!(job["spec"].get("maxFailedIndexes").is_none());
+    }
+    // The second wave only observes the cluster of the first.
+    let mut roles = of_kind("Role").filter(|it| it["metadata"]["namespace"] == "vault");
+    let observer = roles.find(|it| {
+        it["metadata"]["name"]
+            .as_str()
+            .is_some_and(|name| name.contains("two"))
+    });
+    let granted = observer.expect("a Role")["rules"].to_string();
+    assert!(
+        !granted.contains("patch") && !granted.contains("eviction"),
+        "{granted}"
+    );
+    let resolved = of_kind("ConfigMap").next().expect("a ConfigMap")["data"]["fleet.yaml"]
+        .as_str()
+        .expect("a file");
+    assert!(
+        resolved.contains("name: prod") && !resolved.contains("selector"),
+        "{resolved}"
+    );
+    fs::write(&fleet, resolved).expect("written");
+    let beyond = server.run(&format!("fleet job {fleet} --wave one --index 1"));
+    assert!(
+        String::from_utf8_lossy(&beyond.stderr).contains("no index 1"),
+        "{beyond:?}"
+    );
+}
