@@ -100,8 +100,18 @@ impl RunRecord {
     /// The format this program writes. A new kind of run that a released baoctl would
     /// misread needs a higher one (`docs/compatibility.md`).
     pub const FORMAT: u32 = 1;
+    /// The format of a blue/green run with an unrevisioned blue, and the newest that can be read.
+    pub(crate) const FORMAT_UNREVISIONED: u32 = 2;
     /// The annotation's key.
     pub const ANNOTATION: &'static str = "baoctl.openbao.org/run";
+
+    /// Makes it a blue/green run.
+    pub(crate) fn set_colours(&mut self, colours: BlueGreenRun) {
+        if colours.blue.controller_revision().is_some() {
+            self.v = Self::FORMAT_UNREVISIONED;
+        }
+        self.blue_green = Some(colours);
+    }
 
     /// The revisions of the colour that is to serve in the end and of the one
     /// that is to go: exchanged on the way back. `None` for a rolling run.

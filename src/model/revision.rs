@@ -6,9 +6,12 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::names::PodName;
+use super::names::{PodName, is_name};
 
 /// A revision. Its text stands in names and labels.
+///
+/// After a switch from rolling upgrades, blue has no revision in its names or labels. It is then
+/// stored as `@` and the pods' controller revision, by which the operator selects them.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(transparent)]
@@ -18,6 +21,9 @@ impl Revision {
     /// The label that carries it: on a StatefulSet's selector and pods, on the
     /// volumes, and in the public Service's selector.
     pub const LABEL: &'static str = "openbao.org/revision";
+
+    /// The label that selects the pods of an unrevisioned blue.
+    pub(crate) const CONTROLLER_LABEL: &'static str = "controller-revision-hash";
 
     /// Hexadecimal digits of the digest that are kept.
     const DIGITS: usize = 16;
@@ -52,6 +58,29 @@ impl Revision {
         fits.then(|| Self(text.to_owned()))
     }
 
+    /// The blue whose pods have this controller revision; `None` if that is not a label value.
+    pub(crate) fn unrevisioned(controller_revision: &str) -> Option<Self> {
+        let is_valid = is_name(controller_revision) && controller_revision.len() <= 63;
+        is_valid.then(|| Self(format!("@{controller_revision}")))
+    }
+
+    /// The pods' controller revision, if this is an unrevisioned blue.
+    pub(crate) fn controller_revision(&self) -> Option<&str> {
+        self.0.strip_prefix('@')
+    }
+
+    /// The label and value that select its pods among those of the cluster.
+    pub(crate) fn selector(&self) -> (&'static str, &str) {
+        self.controller_revision()
+            .map_or((Self::LABEL, &self.0), |it| (Self::CONTROLLER_LABEL, it))
+    }
+
+    /// What its objects have after the names that a cluster without revisions gives them.
+    fn suffix(&self) -> String {
+        self.controller_revision()
+            .map_or_else(|| format!("-{}", self.0), |_| String::new())
+    }
+
     /// The revision as text.
     #[must_use]
     pub fn as_str(&self) -> &str {
@@ -61,13 +90,13 @@ impl Revision {
     /// The name of its StatefulSet in a cluster.
     #[must_use]
     pub fn statefulset(&self, cluster: &str) -> String {
-        format!("{cluster}-{self}")
+        format!("{cluster}{}", self.suffix())
     }
 
     /// The name of its ConfigMap in a cluster.
     #[must_use]
     pub fn config_map(&self, cluster: &str) -> String {
-        format!("{cluster}-config-{self}")
+        format!("{cluster}-config{}", self.suffix())
     }
 
     /// The name of its pod at an ordinal.
@@ -103,7 +132,10 @@ impl Revision {
 
 impl fmt::Display for Revision {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
+        f.write_str(
+            self.controller_revision()
+                .map_or(&self.0, |_| "(unrevisioned)"),
+        )
     }
 }
 
@@ -170,5 +202,23 @@ mod tests {
             assert_eq!(Revision::named(text), None, "{text:?}");
         }
         assert_eq!(Revision::named(&"a".repeat(64)), None);
+    }
+
+    #[test]
+    fn an_unrevisioned_blue_has_the_names_of_a_rolling_cluster() {
+        let blue = Revision::unrevisioned("prod-6d89f76c4b").expect("a revision");
+        assert_eq!(
+            (blue.statefulset("prod"), blue.config_map("prod")),
+            ("prod".into(), "prod-config".into())
+        );
+        assert_eq!(
+            blue.selector(),
+            (Revision::CONTROLLER_LABEL, "prod-6d89f76c4b")
+        );
+        assert_eq!(blue.volume_ordinal("prod", "data-prod-1"), Some(1));
+        for other in ["data-prod-read-1", "data-prod-1234-1"] {
+            assert_eq!(blue.volume_ordinal("prod", other), None);
+        }
+        assert_eq!(Revision::unrevisioned("a\",b"), None);
     }
 }

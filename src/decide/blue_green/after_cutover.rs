@@ -161,7 +161,8 @@ pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) 
         return retention::before_deletion(colours, set)
             .unwrap_or_else(|| delete(ColourPart::StatefulSet));
     }
-    if colours.config(falling).is_some() {
+    // The operator keeps the ConfigMap of an unrevisioned blue for every revision.
+    if colours.config(falling).is_some() && falling.revision.controller_revision().is_none() {
         return delete(ColourPart::ConfigMap);
     }
     // Green's are of no use to anybody, and a trap for the next try

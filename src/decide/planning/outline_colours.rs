@@ -190,10 +190,13 @@ impl Draft<'_> {
         };
         self.write(
             &format!("remove blue from Raft, delete its pods{volumes}"),
-            format!(
-                "statefulset/{blue}, configmap/{}",
-                colours.blue.config_map(self.cluster)
-            ),
+            match colours.blue.controller_revision() {
+                Some(_) => format!("statefulset/{blue}"),
+                None => format!(
+                    "statefulset/{blue}, configmap/{}",
+                    colours.blue.config_map(self.cluster)
+                ),
+            },
         );
         self.write(
             "configure green's servers to join as voters; no pod restarts",

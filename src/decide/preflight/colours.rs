@@ -2,6 +2,7 @@
 
 use crate::model::{
     blue_green_run::BlueGreenRun, command::Command, fact::Fact, finding::Finding, names::PodName,
+    revision::Revision,
 };
 
 use super::{Preflight, judge, room};
@@ -51,6 +52,18 @@ fn blue(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
             ours.into_iter()
                 .find(|revision| revision.statefulset(name) == voters.name)
         });
+        let selected = named
+            .and_then(Revision::controller_revision)
+            .filter(|_| !preflight.resuming);
+        let mut pods = voters.pods.iter();
+        if let Some(pod) = pods.find(|pod| selected.is_some_and(|it| pod.revision != it)) {
+            let message = format!(
+                "{} does not have the revision in status.blueGreen.blueControllerRevision, so the \
+                 Service and green would not find it",
+                pod.pod.name
+            );
+            return Finding::fail(ID, message).remedy("Wait for the operator to update its status");
+        }
         match named {
             Some(revision) => Finding::pass(ID, format!("revision {revision} is serving")),
             None => Finding::fail(

@@ -266,7 +266,7 @@ fn begun(
         )));
     }
     let mut run = beginning.run(from, version.clone(), image);
-    run.blue_green = Some(colours);
+    run.set_colours(colours);
     Ok(RunChoice::Run {
         run: Box::new(run),
         resumed: false,

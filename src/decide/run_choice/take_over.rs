@@ -90,7 +90,7 @@ fn blue_green(mut run: RunRecord, beginning: &Beginning<'_>) -> Result<RunRecord
     if colours::is_promoting(beginning) || is_committed {
         colours.until = Until::Done;
     }
-    run.blue_green = Some(colours);
+    run.set_colours(colours);
     let is_rolling_back = matches!(
         status.phase,
         Some(BlueGreenPhase::RollingBack | BlueGreenPhase::RollbackCleanup)
@@ -121,7 +121,7 @@ fn reverted(mut run: RunRecord, mut colours: BlueGreenRun, beginning: &Beginning
     colours.green = Revision::of(&version.to_string(), image, replicas);
     run.from_image = Some(run.target.image.clone());
     run.abandoned = Some(version);
-    run.blue_green = Some(colours);
+    run.set_colours(colours);
     run
 }
 

@@ -42,10 +42,9 @@ pub(crate) fn to_track(services: &[Service], observed: &Observation) -> Vec<Trac
     let track = |service: &Service| {
         let (mut matched, mut present) = (Vec::new(), Vec::new());
         // A blue/green run changes the revision in the selector at the cutover.
-        let selector = service
-            .selector
-            .iter()
-            .filter(|(key, _)| *key != Revision::LABEL);
+        let selector = service.selector.iter().filter(|(key, _)| {
+            ![Revision::LABEL, Revision::CONTROLLER_LABEL].contains(&key.as_str())
+        });
         for (key, value) in selector {
             if key == ACTIVE_LABEL {
                 present.push(key.clone());

@@ -38,7 +38,8 @@ pub(crate) fn status(status: &Value) -> Result<Option<BlueGreenStatus>, PortErro
     };
     Ok(Some(BlueGreenStatus {
         phase: text(found, "/phase").map(|phase| BlueGreenPhase::named(&phase)),
-        blue_revision: revision("blueRevision")?,
+        blue_revision: revision("blueRevision")?
+            .or_else(|| Revision::unrevisioned(raw(found, "/blueControllerRevision")?)),
         blue_image: text(found, "/blueImage"),
         green_revision: revision("greenRevision")?,
         start_time: time(found, "/startTime"),
@@ -76,15 +77,23 @@ pub(crate) fn write(
 }
 
 /// Each field as the resource has it.
-fn values(status: &BlueGreenStatus) -> [(&'static str, Option<Value>); 9] {
+fn values(status: &BlueGreenStatus) -> [(&'static str, Option<Value>); 10] {
     let text = |text: &Option<String>| text.as_ref().map(|text| json!(text));
     let revision = |revision: &Option<Revision>| revision.as_ref().map(|text| json!(text));
+    let unrevisioned = status
+        .blue_revision
+        .as_ref()
+        .and_then(Revision::controller_revision);
     [
         (
             "phase",
             status.phase.as_ref().map(|phase| json!(phase.as_str())),
         ),
-        ("blueRevision", revision(&status.blue_revision)),
+        (
+            "blueRevision",
+            revision(&status.blue_revision).filter(|_| unrevisioned.is_none()),
+        ),
+        ("blueControllerRevision", unrevisioned.map(|it| json!(it))),
         ("blueImage", text(&status.blue_image)),
         ("greenRevision", revision(&status.green_revision)),
         ("startTime", status.start_time.map(stamp)),

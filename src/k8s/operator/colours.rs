@@ -245,7 +245,10 @@ impl<C: Clock + 'static> Colours for Kube<C> {
             open: public_service.maintenance,
             version: Some(&public_service.resource_version.0),
         };
-        let body = json!({ "spec": { "selector": { Revision::LABEL: revision } } });
+        let (label, value) = revision.selector();
+        let mut selector = json!({ Revision::LABEL: null, Revision::CONTROLLER_LABEL: null });
+        selector[label] = json!(value);
+        let body = json!({ "spec": { "selector": selector } });
         self.write_locked::<Value>(&object, Patch::Merge, body, mode)
             .await
             .map(drop)

@@ -39,7 +39,8 @@ pub(crate) fn parse(
         .and_then(|spec| spec.selector.as_ref());
     let revision = selector.and_then(|labels| labels.get(Revision::LABEL));
     let revision = match revision {
-        None => None,
+        None => selector
+            .and_then(|labels| Revision::unrevisioned(labels.get(Revision::CONTROLLER_LABEL)?)),
         Some(text) => Some(Revision::named(text).ok_or_else(|| wrong("revision"))?),
     };
     let version = service.resource_version();

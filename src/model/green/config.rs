@@ -83,8 +83,9 @@ pub(crate) fn voter_config(text: &str, cluster: &str) -> Option<String> {
 /// The inverse of [`joining`].
 fn without_revision(line: &str, cluster: &str) -> Option<String> {
     let all = format!("label_selector=\\\"openbao.org/cluster={cluster}");
-    let (before, after) = line.split_once(&format!("{all},{}=", Revision::LABEL))?;
-    let after = after.trim_start_matches(|c: char| c.is_ascii_alphanumeric());
+    let mut labels = [Revision::LABEL, Revision::CONTROLLER_LABEL].into_iter();
+    let (before, after) = labels.find_map(|label| line.split_once(&format!("{all},{label}=")))?;
+    let after = after.trim_start_matches(|c: char| c.is_ascii_alphanumeric() || "-.".contains(c));
     Some(format!("{before}{all}{after}"))
 }
 
@@ -150,7 +151,7 @@ fn setting(line: &str) -> Option<(&str, &str)> {
 fn joining(line: &str, cluster: &str, blue: &Revision) -> Option<String> {
     let everybody = format!("label_selector=\\\"openbao.org/cluster={cluster}\\\"");
     let (before, after) = line.split_once(&everybody)?;
-    let label = Revision::LABEL;
+    let (label, blue) = blue.selector();
     Some(format!(
         "{before}label_selector=\\\"openbao.org/cluster={cluster},{label}={blue}\\\"{after}"
     ))
@@ -260,5 +261,16 @@ service_registration "kubernetes" {
             with("auto_join ", "leader_api_addr "),
             Err(GreenError::Join)
         );
+    }
+
+    #[test]
+    fn green_joins_an_unrevisioned_blue_by_its_controller_revision() {
+        let blue = Revision::unrevisioned("prod-6d89").expect("a revision");
+        let green = config(BLUE, "prod", &blue).expect("green");
+        assert!(
+            green.contains("cluster=prod,controller-revision-hash=prod-6d89\\\""),
+            "{green}"
+        );
+        assert_eq!(voter_config(&green, "prod").as_deref(), Some(BLUE));
     }
 }

@@ -100,12 +100,17 @@ fn annotations(blue: &Value) -> Map<String, Value> {
 }
 
 fn relabel(spec: &mut Value, labels: &'static str, green: &Green<'_>) -> Result<(), GreenError> {
-    let label = spec
+    let of_blue = green
+        .blue
+        .controller_revision()
+        .is_none()
+        .then(|| green.blue.as_str());
+    let found = spec
         .pointer_mut(labels)
-        .and_then(|labels| labels.get_mut(Revision::LABEL))
-        .filter(|label| **label == green.blue.as_str())
+        .and_then(Value::as_object_mut)
+        .filter(|found| found.get(Revision::LABEL).and_then(Value::as_str) == of_blue)
         .ok_or(GreenError::Set(labels))?;
-    *label = json!(green.revision);
+    found.insert(Revision::LABEL.to_owned(), json!(green.revision));
     Ok(())
 }
 

@@ -160,11 +160,12 @@ impl LiveView {
     fn colour(&self, pod: &PodName) -> Option<Colour> {
         let colours = self.colours.as_ref()?;
         let is_of = |revision: &Revision| pod.as_str().contains(&format!("-{revision}-"));
-        if is_of(&colours.blue) {
-            Some(Colour::Blue)
-        } else {
-            is_of(&colours.green).then_some(Colour::Green)
+        if is_of(&colours.green) {
+            return Some(Colour::Green);
         }
+        let is_voter = !pod.as_str().contains("-read-");
+        let is_unrevisioned = is_voter && colours.blue.controller_revision().is_some();
+        (is_unrevisioned || is_of(&colours.blue)).then_some(Colour::Blue)
     }
 
     fn awaits(&mut self, blockers: &[Blocker], for_s: u64, left_s: Option<u64>) {

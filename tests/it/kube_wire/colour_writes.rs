@@ -156,7 +156,8 @@ async fn changes_are_made_under_the_version_they_were_decided_on() {
     );
     assert!(asked.iter().all(|asked| asked.kind == MERGE));
     let metadata = |version: &str| json!({ "resourceVersion": version });
-    let selector = json!({ "openbao.org/revision": "25b560d2a1bef429" });
+    let selector =
+        json!({ "openbao.org/revision": "25b560d2a1bef429", "controller-revision-hash": null });
     assert_eq!(
         asked[0].body,
         json!({ "metadata": metadata("77"), "spec": { "selector": selector } })

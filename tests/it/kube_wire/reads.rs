@@ -76,7 +76,7 @@ async fn todays_form_of_a_failure_and_an_unreadable_run_record() {
         "targetVersion": "2.7.2", "fromVersion": "2.6.2", "currentPartition": 1,
         "failure": { "reason": "StepDownTimeout", "message": "late", "at": "2026-11-23T10:00:00Z" },
     });
-    object["metadata"]["annotations"]["baoctl.openbao.org/run"] = json!("{\"v\":2}");
+    object["metadata"]["annotations"]["baoctl.openbao.org/run"] = json!("{\"v\":3}");
     object["metadata"]["annotations"]["baoctl.openbao.org/pause-requested"] = json!("soon");
     api.answer(200, object);
     let cluster = api

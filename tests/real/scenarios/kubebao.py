@@ -9,7 +9,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from fixture import OpenBaoCluster, config, failed_upgrade, names, policies, policy_table, resource
+from fixture import OpenBaoCluster, config, failed_upgrade, manifests, names, policies, policy_table, resource
 from fixture.shape import Shape, digest
 from fixture.waiting import until
 from stack.scenarios_run import Context
@@ -109,6 +109,30 @@ def blue_and_green(ctx: Context, flag: str, operator: str = "0.7") -> dict[str, 
     return blue_green.told(colours, (FROM, TO), [run], beside, denied=denied(beside.audit))
 
 
+def after_switch(ctx: Context) -> dict[str, Any]:
+    """After a switch from rolling upgrades, blue has no revision. An abort returns to it, and a second run ends it."""
+    colours, _ = blue_green.two(ctx, (FROM, TO), shape="0.7", controller_revision="")
+    cluster, blue = colours.cluster, colours.blue
+    blue.controller_revision = cluster.object("statefulsets", blue.name)["status"]["currentRevision"]
+    idle = {"phase": "Idle", "blueControllerRevision": blue.controller_revision, "blueImage": blue.image}
+    resource.apply_status(cluster.api, blue, names.ADMINOPS, {**resource.adminops_part(blue), "blueGreen": idle})
+    operator = cluster.api.acting_as(names.OPERATOR_USER, names.OPERATOR_GROUPS)
+    for plural, body in manifests.services(blue):
+        operator.apply(blue.path(plural, body["metadata"]["name"]), body, names.OBJECTS)
+    pods, runs = pod_uids(cluster), []
+    with blue_green.watched(ctx, colours, colours.green, 1) as beside:
+        runs.append(blue_green.upgrade(ctx, TO, "--until", "ready", AS_OPERATOR).finish(expect=7))
+        check(colours.endpoints() == blue.pods(), f"before the cutover, the Service has {colours.endpoints()}")
+        runs.append(Baoctl(ctx, "upgrade", "abort", *ON, "--yes", AS_OPERATOR).finish())
+        status = cluster.resource()["status"]["blueGreen"]
+        check(idle.items() <= status.items() and "blueRevision" not in status, f"the abort left {status}")
+        check(pod_uids(cluster) == pods, f"the abort left the pods {pod_uids(cluster)}")
+        runs.append(blue_green.upgrade(ctx, TO, "--soak", "1s", AS_OPERATOR).finish())
+        cluster.shape = colours.green
+        _check_nothing_pending(cluster, beside, colours.green)
+    return blue_green.told(colours, (FROM, TO), runs, beside)
+
+
 def migration(ctx: Context) -> dict[str, Any]:
     """Between `migrate` and `commit`, a change to the old object stops the migration."""
     cluster, _ = built(ctx, FROM, shape="0.7", replicas=1, performance_multiplier=1)
@@ -199,6 +223,7 @@ SCENARIOS = [
     Scenario(
         "kubebao-bg-override", 11, f"operator 0.7: blue/green with {OVERRIDE}", partial(blue_and_green, flag=OVERRIDE)
     ),
+    Scenario("kubebao-bg-switched", 12, "operator 0.7: blue/green from an unrevisioned blue", after_switch),
     Scenario("kubebao-migration", 12, "pause writes nothing while both objects of a migration exist", migration),
     Scenario(
         "kubebao-admission", 12, "operator 0.7: the fixture's admission rules", partial(admission, operator="0.7")
