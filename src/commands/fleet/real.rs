@@ -22,14 +22,17 @@ use crate::{
         recording::Recording,
         request, run, status,
     },
-    decide::fleet::{self, Unhealthy},
+    decide::{
+        fleet::{self, Unhealthy},
+        versions,
+    },
     engine::Stop,
     error::Error,
     event::Event,
     k8s,
     model::{
-        cluster::Cluster, exit_code::ExitCode, fleet::FleetStrategy, intent::StepDownVia,
-        names::ClusterRef, platform::Platform,
+        cluster::Cluster, exit_code::ExitCode, fact::Fact, fleet::FleetStrategy,
+        intent::StepDownVia, names::ClusterRef, platform::Platform,
     },
     ports::Clock as _,
     ui::{Renderer, Screen, document::Document},
@@ -87,6 +90,26 @@ impl RealClusters {
         flag: &str,
     ) -> Result<Cli, Error> {
         self.shared.command(member, strategy, self.now(), flag)
+    }
+
+    /// The member's command for the cluster as it is now. `--image` always starts a run, so it is
+    /// left out once the cluster has that image.
+    fn command_for(
+        &self,
+        member: &Member,
+        cluster: &Cluster,
+        strategy: FleetStrategy,
+        flag: &str,
+    ) -> Result<Cli, Error> {
+        let mut member = member.clone();
+        let current = cluster.status.current_version.as_deref();
+        if cluster.run == Fact::Known(None)
+            && current.is_some_and(|it| versions::is(it, &self.shared.to))
+        {
+            let image = &mut member.entry.image;
+            image.take_if(|it| Some(it.to_string()) == cluster.spec.image);
+        }
+        self.command(&member, strategy, flag)
     }
 
     /// Connects to the member's Kubernetes cluster and reads it.
@@ -187,7 +210,7 @@ impl Clusters for RealClusters {
     async fn check(&self, member: &Member) -> Result<Checked, Error> {
         let (_, cluster) = self.read(member).await?;
         let strategy = strategy_of(&cluster);
-        let cli = self.command(member, strategy, "--dry-run")?;
+        let cli = self.command_for(member, &cluster, strategy, "--dry-run")?;
         let (_stopper, never) = Stop::new();
         let document = self
             .run((member, &cli), Box::new(|_, _| ()), &never)
@@ -213,7 +236,11 @@ impl Clusters for RealClusters {
         stop: &Stop,
     ) -> Document {
         let upgrade = async {
-            let cli = self.command(member, strategy, "--yes")?;
+            // The upgrade itself retries a failed read, and reports it.
+            let cli = match self.read(member).await {
+                Ok((_, cluster)) => self.command_for(member, &cluster, strategy, "--yes")?,
+                Err(_) => self.command(member, strategy, "--yes")?,
+            };
             self.run((member, &cli), events, stop).await
         };
         upgrade.await.unwrap_or_else(|error| failure(&error))

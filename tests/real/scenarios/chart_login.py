@@ -89,7 +89,7 @@ def credentials(ctx: Context) -> Entry:
     shown(terminal, "Token")
     terminal.press(cluster.token() + "\n")
     code = terminal.ended()
-    created = re.findall(r"\bs\.\w+", terminal.seen)
+    created = re.findall(r"s\.\w{20,}", terminal.seen)
     check(code == 0 and len(created) == 1, f"the printed command exited {code} and showed {len(created)} tokens")
     preflight(token=created[0])
 
