@@ -188,6 +188,7 @@ impl World {
         self.watchers.clear();
         self.woken.clear();
         self.process_waker = None;
+        self.strikes.listener = None;
     }
 
     /// The process that died is run again.

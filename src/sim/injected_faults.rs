@@ -25,7 +25,7 @@ pub struct InjectedFault {
 pub(super) struct InjectedFaults {
     all: Vec<InjectedFault>,
     told: usize,
-    listener: Option<Waker>,
+    pub(super) listener: Option<Waker>,
 }
 
 impl World {
@@ -140,5 +140,38 @@ impl World {
             Some((strike.fault.clone(), why.to_owned()))
         });
         left.collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{
+        sync::Arc,
+        task::{Wake, Waker},
+    };
+
+    use crate::{
+        model::version::Version,
+        sim::{fixture, scenario::Scenario},
+    };
+
+    struct Runtime;
+
+    impl Wake for Runtime {
+        fn wake(self: Arc<Self>) {}
+    }
+
+    /// The runtime holds the world, so a waker that stays in the world leaks both.
+    #[test]
+    fn the_listener_is_released_with_the_executor() {
+        let mut world = fixture::world(&Scenario::undisturbed(Version::new(2, 7, 2)), 1);
+        let runtime = Arc::new(Runtime);
+        assert!(
+            world
+                .poll_strikes(&Waker::from(Arc::clone(&runtime)))
+                .is_pending()
+        );
+        world.forget_everybody();
+        assert_eq!(Arc::strong_count(&runtime), 1);
     }
 }
