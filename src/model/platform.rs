@@ -187,11 +187,9 @@ impl OperatorProfile {
         self.is_since(OperatorGeneration::RecordsTemplate) && reloads(one) != reloads(other)
     }
 
-    /// It refuses to run this upgrade itself (P47).
+    /// It neither runs this rolling upgrade nor renders its template (P47).
     pub(crate) fn refuses_upgrade(self, from: &Version, to: &Version) -> bool {
-        self.is_since(OperatorGeneration::RecordsTemplate)
-            && from.line() < (2, 6)
-            && to.line() >= (2, 6)
+        self.group >= ApiGroup::KubeBao && from.line() < (2, 6) && to.line() >= (2, 6)
     }
 
     /// Every update of the OpenBaoCluster needs permissions on what its spec names (P48).

@@ -1,5 +1,7 @@
 //! Runs under operators 0.6 and 0.7.
 
+mod before_2_6;
+
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -45,6 +47,13 @@ impl Cluster {
 
     fn resource(&self) -> Value {
         self.stored(self.scenario.cluster.cluster_kind(), "prod")
+    }
+
+    /// Merges a patch into the spec, and gives the operator time to react.
+    fn edit_spec(&self, spec: &Value) {
+        let resource = (self.scenario.cluster.cluster_kind(), "prod");
+        self.patch(resource, json!({ "spec": spec }), "kubectl");
+        self.wait(Duration::from_secs(5));
     }
 
     fn pods(&self) -> Vec<String> {

@@ -182,7 +182,7 @@ impl Cluster {
         if self.scenario.cluster.is_chart() {
             Key::new(Kind::Lease, "vault", "baoctl-prod")
         } else {
-            Key::new(Kind::OpenBaoCluster, "vault", "prod")
+            Key::new(self.scenario.cluster.cluster_kind(), "vault", "prod")
         }
     }
 

@@ -34,10 +34,7 @@ pub fn refused(run: &RunRecord, cluster: &Cluster) -> Option<&'static str> {
         Some("no operator has acknowledged the pause, so nothing would continue the upgrade")
     } else if !cluster.operator.finishes_rolling_upgrades() {
         Some("this operator release gets stuck at the last pod of its own rolling upgrades")
-    } else if cluster
-        .operator
-        .refuses_upgrade(&run.from, &run.target.version)
-    {
+    } else if rendering::is_refused(run, cluster) {
         Some("this operator release refuses to upgrade from before OpenBao 2.6 to 2.6 or later")
     } else if cluster.operator.guards_template() && rendering::is_waived(run) {
         Some(

@@ -69,19 +69,29 @@ pub(crate) fn due(run: &RunRecord, observed: &Observation, to: DriverChange) -> 
     needed(run, observed, to).filter(|_| !is_waived(run))
 }
 
+/// Whether the operator refuses the run's versions, and so renders nothing until the run has
+/// finished.
+pub(crate) fn is_refused(run: &RunRecord, cluster: &Cluster) -> bool {
+    let to = &run.target.version;
+    cluster.operator.refuses_upgrade(&run.from, to)
+}
+
+pub(crate) fn waiver() -> Waiver {
+    Waiver::IgnoreCheck(CHECK.to_owned())
+}
+
 pub(crate) fn is_waived(run: &RunRecord) -> bool {
-    let waives = |waiver: &Waiver| matches!(waiver, Waiver::IgnoreCheck(id) if id == CHECK);
-    run.waivers.iter().any(waives)
+    run.waivers.contains(&waiver())
 }
 
 fn reason(run: &RunRecord, cluster: &Cluster, to: DriverChange) -> Option<Reason> {
     let (RunKind::Rolling, Platform::Operator(profile)) = (run.kind(), cluster.platform()) else {
         return None;
     };
-    let mut earlier = run
-        .abandoned
-        .iter()
-        .chain(&run.superseded)
+    // The operator never rendered the listener of a target that it refuses.
+    let former_targets = run.abandoned.iter().chain(&run.superseded);
+    let mut earlier = former_targets
+        .filter(|version| !profile.refuses_upgrade(&run.from, version))
         .chain([&run.from]);
     let reads_certificates = !cluster.spec.plain_http && cluster.spec.acme_domain.is_none();
     if !profile.renders_held_templates() {

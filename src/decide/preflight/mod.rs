@@ -19,6 +19,7 @@ mod ownership_marks;
 mod per_pod;
 mod plugins;
 mod raft;
+mod refused_template;
 mod room;
 mod seal;
 pub(super) mod services;

@@ -6,14 +6,12 @@ use crate::{
         operation_lock::paused_before,
         rendering::{self, CHECK},
     },
-    model::{
-        cluster::Cluster, finding::Finding, intent::DriverChange, run_kind::RunKind, waiver::Waiver,
-    },
+    model::{cluster::Cluster, finding::Finding, intent::DriverChange, run_kind::RunKind},
 };
 
-use super::{Preflight, of_cluster};
+use super::{Preflight, of_cluster, refused_template};
 
-const VERIFICATION: &str = "image.verification";
+pub(super) const VERIFICATION: &str = "image.verification";
 const PINNED: &str = "image.pinned";
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
@@ -33,8 +31,7 @@ fn no_migration(_: &Preflight<'_>, cluster: &Cluster) -> Finding {
 }
 
 fn is_waived(preflight: &Preflight<'_>) -> bool {
-    let waiver = Waiver::IgnoreCheck(CHECK.to_owned());
-    rendering::is_waived(preflight.run) || preflight.intent.waives(&waiver)
+    rendering::is_waived(preflight.run) || preflight.intent.waives(&rendering::waiver())
 }
 
 fn needed(preflight: &Preflight<'_>) -> Option<rendering::Reason> {
@@ -43,6 +40,12 @@ fn needed(preflight: &Preflight<'_>) -> Option<rendering::Reason> {
         &preflight.survey.observed,
         DriverChange::None,
     )
+}
+
+fn is_rendered_by_operator(preflight: &Preflight<'_>, cluster: &Cluster) -> bool {
+    needed(preflight).is_some()
+        && !is_waived(preflight)
+        && !rendering::is_refused(preflight.run, cluster)
 }
 
 fn template(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
@@ -55,6 +58,9 @@ fn template(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
              every pod again without a step-down"
         );
         return Finding::fail(CHECK, message);
+    }
+    if rendering::is_refused(preflight.run, cluster) {
+        return refused_template::finding(preflight, cluster, reason);
     }
     if paused_before(cluster) == Some(true) {
         let message = format!(
@@ -82,7 +88,7 @@ fn without_unverified_write(
         && (run.kind() == RunKind::BlueGreen || run.from_image.as_ref() == Some(&run.target.image));
     let why = if !cluster.spec.verifies_images {
         "the cluster does not verify images"
-    } else if needed(preflight).is_some() && !is_waived(preflight) {
+    } else if is_rendered_by_operator(preflight, cluster) {
         "the operator verifies the image and pins its digest"
     } else if is_back || templates.any(|it| run.target.is_image(it.image.as_deref())) {
         "the run introduces no new image"

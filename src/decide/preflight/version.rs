@@ -2,7 +2,7 @@
 
 use crate::{
     decide::{
-        another_target, downtime, image_version, one_way_door, restore_path,
+        another_target, downtime, image_version, one_way_door, rendering, restore_path,
         versions::{is_one_way, known_bad, removed_storage, stops_before_the_door, vulnerable},
     },
     model::{finding::Finding, next_step::NextStep, version::Version, waiver::Waiver},
@@ -205,7 +205,7 @@ pub(super) fn is_not_waived_by_id(preflight: &Preflight<'_>, finding: &Finding) 
 
 fn is_refused_by_operator(preflight: &Preflight<'_>) -> bool {
     let (run, cluster) = (preflight.run, preflight.survey.observed.cluster.known());
-    cluster.is_some_and(|it| it.operator.refuses_upgrade(&run.from, &run.target.version))
+    cluster.is_some_and(|it| rendering::is_refused(run, it))
 }
 
 fn storage(preflight: &Preflight<'_>) -> Finding {

@@ -22,7 +22,7 @@ use super::{
     goal::{ColourGoal, ColourOptions},
     new_run::{Beginning, upgrade_subcommand},
     refusal::{Refusal, of_other_strategy, unfinished_run},
-    way_back::turned_back,
+    way_back::{rolled_back, turned_back},
     way_forward::turned_forward,
 };
 
@@ -72,7 +72,11 @@ fn continued(
             ColourGoal::Rollback if run.is_restart() => Err(unfinished_run(run, reference)),
             // Preflight refuses it where the new version has led across a one-way pair.
             ColourGoal::Rollback if back => Ok(RunChoice::resumed(run.clone())),
-            ColourGoal::Rollback => Ok(RunChoice::resumed(turned_back(run, None))),
+            ColourGoal::Rollback => Ok(RunChoice::resumed(rolled_back(
+                run,
+                None,
+                beginning.cluster,
+            ))),
             ColourGoal::Abort if !run.is_restart() => {
                 let why = "abort applies to blue/green upgrades only, and the unfinished upgrade is a rolling one";
                 Err(Refusal::new(why)

@@ -27,7 +27,9 @@ pub use self::{
     refusal::Refusal,
 };
 
-pub(crate) use self::{colours::has_votes as green_has_votes, new_run::upgrade_subcommand};
+pub(crate) use self::{
+    colours::has_votes as green_has_votes, new_run::upgrade_subcommand, target_image::swap_tag,
+};
 
 use crate::{
     decide::storage_type,

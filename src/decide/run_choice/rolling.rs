@@ -8,7 +8,7 @@ use super::{
     new_run::Beginning,
     refusal::{Refusal, of_other_strategy, unfinished_run},
     target_image::swap_tag,
-    way_back::turned_back,
+    way_back::rolled_back,
     way_forward::turned_forward,
 };
 
@@ -64,7 +64,7 @@ fn retarget(
         return Ok(RunChoice::resumed(changed));
     }
     if *version == run.from {
-        return Ok(RunChoice::resumed(turned_back(run, image)));
+        return Ok(RunChoice::resumed(rolled_back(run, image, cluster)));
     }
     let mut versions = beginning
         .observed

@@ -60,7 +60,7 @@ pub(super) fn derive(
     swap_tag(&present, from, to).or_else(declared)
 }
 
-pub(super) fn swap_tag(image: &str, from: &Version, to: &Version) -> Option<String> {
+pub(crate) fn swap_tag(image: &str, from: &Version, to: &Version) -> Option<String> {
     if image.contains('@') {
         return None;
     }

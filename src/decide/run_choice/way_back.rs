@@ -1,6 +1,20 @@
 //! An unfinished run that turns back.
 
-use crate::model::record::RunRecord;
+use crate::{
+    decide::rendering,
+    model::{cluster::Cluster, record::RunRecord},
+};
+
+/// The rollback of a rolling upgrade.
+pub(super) fn rolled_back(run: &RunRecord, image: Option<&str>, cluster: &Cluster) -> RunRecord {
+    let mut back = turned_back(run, image);
+    // The operator's refusal forced this waiver. It does render the old version, and admission
+    // may require the digest that it pins.
+    if rendering::is_refused(run, cluster) {
+        back.waivers.retain(|waiver| *waiver != rendering::waiver());
+    }
+    back
+}
 
 /// The run on its way back to where it came from.
 pub(super) fn turned_back(run: &RunRecord, image: Option<&str>) -> RunRecord {

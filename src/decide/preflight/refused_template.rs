@@ -1,0 +1,105 @@
+//! The refusal of a run that needs a pod template which the operator will not render
+//! (`docs/facts/operator.md` P47), and the commands that reach the target without it.
+
+use crate::{
+    decide::{
+        rendering::{CHECK, Reason},
+        run_choice::swap_tag,
+    },
+    model::{
+        cluster::Cluster, command::Command, finding::Finding, image::repository,
+        next_step::NextStep, record::RunRecord, version::Version, waiver::Waiver,
+    },
+};
+
+use super::{Preflight, operator::VERIFICATION};
+
+/// The first 2.6 release that works under an older leader. Its listener is the same as before,
+/// and the operator accepts an upgrade from it.
+const INTERMEDIATE: Version = Version::new(2, 6, 3);
+
+pub(super) fn finding(preflight: &Preflight<'_>, cluster: &Cluster, reason: Reason) -> Finding {
+    let run = preflight.run;
+    let (from, to) = (&run.from, &run.target.version);
+    let message = format!(
+        "the operator must render the pod template because it {reason}, but this operator \
+         release renders nothing for an upgrade from {from} to {to}"
+    );
+    let is_split = cluster.operator.changes_listener(&INTERMEDIATE, to);
+    let first = if is_split {
+        to_intermediate(run)
+    } else {
+        run.clone()
+    };
+    let mut steps = vec![without_operator(first, cluster)];
+    let reference = &cluster.reference;
+    if is_split {
+        let second = from_intermediate(run).begin_command(reference, None);
+        steps.push(NextStep::run(format!("Then upgrade to {to}"), second));
+    }
+    if is_split && reason == Reason::Configuration {
+        steps.push(NextStep::run(
+            "To upgrade in one run instead, after which the operator restarts every pod again \
+             without a step-down",
+            waiving(run.clone(), CHECK).begin_command(reference, None),
+        ));
+    }
+    if preflight.resuming {
+        let rollback = Command::baoctl("upgrade rollback", reference);
+        let rollback = rollback.args(run.took_over.then_some("--take-over"));
+        steps.push(NextStep::run(format!("To stay on {from}"), rollback));
+    }
+    Finding::fail(CHECK, message).steps(steps)
+}
+
+/// The step to a 2.6 release. If the cluster verifies images, the user verifies and pins the
+/// image in the operator's place.
+fn without_operator(mut run: RunRecord, cluster: &Cluster) -> NextStep {
+    let (to, image) = (run.target.version.clone(), run.target.image.clone());
+    let description = if !cluster.spec.verifies_images {
+        format!("Upgrade to {to} first, which needs no new template")
+    } else if image.contains('@') {
+        format!("Verify {image} with `cosign verify`, then upgrade without the operator")
+    } else {
+        run.target.ask_for("IMAGE".to_owned());
+        format!(
+            "Verify {image} with `cosign verify`, then upgrade without the operator. Replace \
+             IMAGE with {image}@sha256:DIGEST"
+        )
+    };
+    if cluster.spec.verifies_images {
+        run = waiving(waiving(run, CHECK), VERIFICATION);
+    }
+    NextStep::run(description, run.begin_command(&cluster.reference, None))
+}
+
+fn to_intermediate(run: &RunRecord) -> RunRecord {
+    let image = &run.target.image;
+    let tagged = image.split('@').next().unwrap_or(image);
+    let image = swap_tag(tagged, &run.target.version, &INTERMEDIATE)
+        .unwrap_or_else(|| format!("{}:{INTERMEDIATE}", repository(image)));
+    let mut first = run.clone();
+    first.superseded = Some(run.target.version.clone());
+    first.target.version = INTERMEDIATE;
+    first.target.ask_for(image);
+    first.until_no_return = false;
+    first.waivers.retain(|it| *it != Waiver::AcceptOneWay);
+    first
+}
+
+fn from_intermediate(run: &RunRecord) -> RunRecord {
+    let mut second = run.clone();
+    second.took_over = false;
+    // baoctl does not overwrite the snapshot of the first step.
+    let file = run.snapshot_wanted.as_ref();
+    second.snapshot_wanted = file.map(|file| format!("{file}.{INTERMEDIATE}"));
+    second
+}
+
+fn waiving(mut run: RunRecord, check: &str) -> RunRecord {
+    let waiver = Waiver::IgnoreCheck(check.to_owned());
+    if !run.waivers.contains(&waiver) {
+        run.waivers.push(waiver);
+    }
+    run
+}
