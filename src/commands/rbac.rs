@@ -209,7 +209,7 @@ async fn cluster(
     };
     if let Err(error) = &live {
         let _ = screen.announce(&format!(
-            "{reference} could not be read ({}). Operator 0.6 and later also require permissions \
+            "{reference} could not be read ({}). Operator 0.3 and later also require permissions \
              on what its spec names, which this Role lacks",
             error.body().message
         ));
@@ -224,8 +224,8 @@ pub(super) fn announce_secrets(screen: Screen, cluster: &Cluster) {
     let secrets: Vec<&str> = secrets.map(|it| it.name.as_str()).collect();
     if !secrets.is_empty() && cluster.operator.authorizes_references() {
         let _ = screen.announce(&format!(
-            "this Role can read the Secrets {}. baoctl does not read them, but the operator's \
-             admission policy requires it for any update of the OpenBaoCluster",
+            "this Role can read the Secrets {}. baoctl does not read them, but from operator \
+             0.3 an admission policy requires it for any update of the OpenBaoCluster",
             secrets.join(", ")
         ));
     }

@@ -110,7 +110,7 @@ pub enum OperatorGeneration {
     Initial,
     /// Writes `status.observedGeneration`.
     ObservesGeneration,
-    /// Writes `status.acceptedUpgradeStrategy`, from 0.4.
+    /// Writes `status.acceptedUpgradeStrategy`, from 0.4.2.
     AcceptsStrategy,
     /// Records the rendered image on each StatefulSet, from 0.6.
     RecordsTemplate,
@@ -192,14 +192,16 @@ impl OperatorProfile {
         self.group >= ApiGroup::KubeBao && from.line() < (2, 6) && to.line() >= (2, 6)
     }
 
-    /// Every update of the OpenBaoCluster needs permissions on what its spec names (P48).
+    /// An update of the OpenBaoCluster may need permissions on what its spec names (P48). That
+    /// starts with 0.3, which no generation separates from the releases just before it.
     pub(crate) fn authorizes_references(self) -> bool {
-        self.is_since(OperatorGeneration::RecordsTemplate)
+        self.is_since(OperatorGeneration::ObservesGeneration)
     }
 
-    /// It marks its objects with an annotation that nobody else may set (P49).
+    /// It may mark its objects with an annotation that other users cannot set (P49). That starts
+    /// with 0.4.0. Earlier releases of the same generation ignore the annotation.
     pub(crate) fn marks_owned_objects(self) -> bool {
-        self.is_since(OperatorGeneration::RecordsTemplate)
+        self.is_since(OperatorGeneration::ObservesGeneration)
     }
 
     /// Green's configuration has a longer election timeout (P34).

@@ -142,6 +142,21 @@ impl Cluster {
         }
     }
 
+    /// The cluster as a command finds it when it connects.
+    pub(super) fn discovered(&mut self) -> crate::model::cluster::Cluster {
+        let words = ["baoctl", "resume", "prod"].map(OsString::from);
+        let cli = Cli::of(&words).expect("a command line");
+        let connect = async {
+            let request = request(&cli, machine(Format::Json)).expect("a request");
+            let reach = reach(&self.world, &self.scenario, &request).await;
+            reach.expect("the cluster").cluster
+        };
+        match self.executor.play(Box::pin(connect)) {
+            Ended::With(cluster) => cluster,
+            Ended::By(death) => panic!("the connection did not finish: {death:?}"),
+        }
+    }
+
     /// Lets time pass without a baoctl process.
     pub(super) fn wait(&self, duration: Duration) {
         let mut world = self.world.lock();

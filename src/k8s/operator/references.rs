@@ -54,6 +54,17 @@ const CLOUD_IDENTITIES: &[&str] = &[
     "/backup/target/workloadIdentity/podLabels",
 ];
 
+/// It selects a cloud identity even if it is empty.
+const SEAL_IDENTITY: &str = "/unseal/azureKeyVault/workloadIdentity";
+
+/// The labels and annotations of the voters' and the read replicas' pods.
+const POD_METADATA: [&str; 4] = [
+    "/podMetadata/labels",
+    "/podMetadata/annotations",
+    "/readReplicas/template/metadata/labels",
+    "/readReplicas/template/metadata/annotations",
+];
+
 /// Prefixes of the pod labels and annotations that select a cloud identity.
 const CLOUD_KEYS: &[&str] = &[
     "eks.amazonaws.com/",
@@ -118,9 +129,10 @@ pub(crate) fn of(spec: &Value, cluster: &str) -> Vec<Reference> {
 }
 
 fn has_cloud_identity(spec: &Value) -> bool {
-    let maps = ["labels", "annotations"].map(|map| spec["podMetadata"][map].as_object());
+    let maps = POD_METADATA.map(|field| spec.pointer(field).and_then(Value::as_object));
     let mut keys = maps.into_iter().flatten().flat_map(|map| map.keys());
     any_set(spec, CLOUD_IDENTITIES)
+        || spec.pointer(SEAL_IDENTITY).is_some_and(Value::is_object)
         || keys.any(|key| CLOUD_KEYS.iter().any(|prefix| key.starts_with(prefix)))
 }
 
@@ -219,6 +231,8 @@ mod tests {
             "ingress": { "enabled": false, "className": "nginx" },
             "imageVerification": { "publicKey": "key", "imagePullSecrets": [{ "name": "a" }] },
             "upgrade": { "image": "" },
+            "unseal": { "azureKeyVault": { "keyName": "bao" } },
+            "readReplicas": { "template": { "metadata": { "labels": { "team": "a" } } } },
         });
         assert_eq!(listed(&spec), [""; 0]);
     }

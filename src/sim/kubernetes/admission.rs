@@ -22,11 +22,11 @@ pub enum Lock {
     /// That of operators before 0.4.
     #[serde(rename = "before0.4", alias = "january")]
     Before0_4,
-    /// That of later ones: budgets, ServiceAccounts and volume claims too, and the verb
-    /// `maintenance`.
+    /// That of later ones: it also covers budgets, ServiceAccounts and volume claims, accepts the
+    /// verb `maintenance`, and reserves the annotation `openbao.org/owner-uid`.
     #[serde(rename = "since0.4", alias = "today")]
     Since0_4,
-    /// That of operators from 0.6, which also reserves the annotation `openbao.org/owner-uid`.
+    /// That of operators from 0.6. It is simulated like `Since0_4`.
     #[serde(rename = "since0.6")]
     Since0_6,
 }
@@ -126,7 +126,7 @@ impl Lock {
             .user
             .starts_with("system:serviceaccount:kube-system:");
         // This applies to unmanaged objects too, and maintenance is no exception.
-        if self == Self::Since0_6 && !is_kubernetes && attempt.changes_owner_uid() {
+        if self != Self::Before0_4 && !is_kubernetes && attempt.changes_owner_uid() {
             return denied("lock-managed-resource-mutations", RESERVED);
         }
         let either = |test: &dyn Fn(&Value) -> bool| {

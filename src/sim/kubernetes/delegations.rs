@@ -36,7 +36,7 @@ const EXECUTABLES: &[&str] = &["usecustomexecutables", "usehelperimages"];
 
 /// Fields that name an object: the path, the verbs, the API group and the resource.
 #[rustfmt::skip]
-const REFERENCES: [(&str, &[&str], &str, &str); 14] = [
+const REFERENCES: [(&str, &[&str], &str, &str); 19] = [
     ("serviceAccount.name", USE, "", "serviceaccounts"),
     ("imagePullSecrets.name", USE_OR_GET, "", "secrets"),
     ("ingress.className", USE, "networking.k8s.io", "ingressclasses"),
@@ -47,7 +47,12 @@ const REFERENCES: [(&str, &[&str], &str, &str); 14] = [
     ("storage.storageClassName", USE, "storage.k8s.io", "storageclasses"),
     ("readReplicas.storage.storageClassName", USE, "storage.k8s.io", "storageclasses"),
     ("auditFileStorage.storageClassName", USE, "storage.k8s.io", "storageclasses"),
+    ("tls.acme.sharedCache.storageClassName", USE, "storage.k8s.io", "storageclasses"),
+    ("observability.metrics.serviceMonitor.tlsConfig.caSecret.name", USE_OR_GET, "", "secrets"),
+    ("observability.metrics.serviceMonitor.tlsConfig.caConfigMap.name", USE_OR_GET, "", "configmaps"),
+    ("observability.metrics.serviceMonitor.authorization.credentialsSecret.name", GET, "", "secrets"),
     ("imageVerification.imagePullSecrets.name", GET, "", "secrets"),
+    ("operatorImageVerification.imagePullSecrets.name", GET, "", "secrets"),
     ("unseal.credentialsSecretRef.name", GET, "", "secrets"),
     ("backup.target.credentialsSecretRef.name", GET, "", "secrets"),
     ("backup.tokenSecretRef.name", GET, "", "secrets"),
@@ -55,7 +60,7 @@ const REFERENCES: [(&str, &[&str], &str, &str); 14] = [
 
 /// Fields that require a custom verb on the OpenBaoCluster itself.
 #[rustfmt::skip]
-const CONTROLS: [(&str, &[&str]); 16] = [
+const CONTROLS: [(&str, &[&str]); 21] = [
     ("initContainer.image", EXECUTABLES),
     ("backup.image", EXECUTABLES),
     ("upgrade.image", EXECUTABLES),
@@ -68,6 +73,11 @@ const CONTROLS: [(&str, &[&str]); 16] = [
     ("imageVerification.ignoreTlog", &["useimagetrustroots"]),
     ("serviceAccount.annotations", &["usecloudidentities"]),
     ("backup.target.workloadIdentity", &["usecloudidentities"]),
+    ("unseal.azureKeyVault.workloadIdentity", &["usecloudidentities"]),
+    ("podMetadata.labels", &["usecloudidentities"]),
+    ("podMetadata.annotations", &["usecloudidentities"]),
+    ("readReplicas.template.metadata.labels", &["usecloudidentities"]),
+    ("readReplicas.template.metadata.annotations", &["usecloudidentities"]),
     ("service.type", &["publishnetworking"]),
     ("service.annotations", &["publishnetworking"]),
     ("ingress.enabled", &["publishnetworking"]),
@@ -82,7 +92,7 @@ pub(super) fn delegations(kind: Kind, cluster: &Value) -> Vec<Delegation<'_>> {
     for (path, verbs) in CONTROLS {
         let is_trust_root = path.starts_with("imageVerification.");
         let applies = !is_trust_root || spec["profile"] == "Hardened";
-        if applies && values(spec, path).into_iter().any(is_set) {
+        if applies && values(spec, path).into_iter().any(|it| is_used(path, it)) {
             all.push(Delegation {
                 field: format!("spec.{path}"),
                 verbs,
@@ -96,7 +106,10 @@ pub(super) fn delegations(kind: Kind, cluster: &Value) -> Vec<Delegation<'_>> {
     }
     for (path, verbs, group, resource) in REFERENCES {
         let section = path.split('.').next().unwrap_or_default();
-        let is_optional = matches!(section, "ingress" | "gateway" | "imageVerification");
+        let is_optional = matches!(
+            section,
+            "ingress" | "gateway" | "imageVerification" | "operatorImageVerification"
+        );
         if is_optional && spec[section]["enabled"] != true {
             continue;
         }
@@ -133,6 +146,22 @@ fn values<'a>(spec: &'a Value, path: &str) -> Vec<&'a Value> {
             })
             .collect()
     })
+}
+
+/// Whether the value of one of the `CONTROLS` requires its verb.
+fn is_used(path: &str, value: &Value) -> bool {
+    const AZURE: &str = "azure.workload.identity/";
+    const OTHERS: [&str; 3] = ["eks.amazonaws.com/", "iam.amazonaws.com/", "iam.gke.io/"];
+    let mut keys = value.as_object().into_iter().flat_map(|map| map.keys());
+    match path.rsplit_once('.') {
+        Some(("unseal.azureKeyVault", _)) => value.is_object(),
+        Some(("podMetadata" | "readReplicas.template.metadata", map)) => keys.any(|key| {
+            key.starts_with(AZURE)
+                || map == "labels" && key == "aadpodidbinding"
+                || map == "annotations" && OTHERS.iter().any(|it| key.starts_with(it))
+        }),
+        _ => is_set(value),
+    }
 }
 
 /// Whether a value differs from its default. A `ClusterIP` Service publishes nothing.

@@ -56,14 +56,14 @@ const BEFORE_0_4: Profile = Profile {
 
 const SINCE_0_4: Profile = Profile {
     since_0_4: true,
+    validates: true,
+    marks_owner: true,
     ..BEFORE_0_4
 };
 
 const V0_6: Profile = Profile {
     upgrade_image: "ghcr.io/dc-tec/openbao-upgrade:0.6.3",
     schema_0_6: true,
-    validates: true,
-    marks_owner: true,
     renders_0_6: true,
     guards_voters: true,
     ..SINCE_0_4

@@ -1,4 +1,4 @@
-//! The admission policies of operators from 0.6, other than the lock.
+//! The admission policies of operators from 0.4, other than the lock.
 
 use serde_json::Value;
 

@@ -57,6 +57,16 @@ def rolling(ctx: Context, operator: str) -> dict[str, Any]:
     return entry(FROM, TO, [run], beside, denied=denied(beside.audit))
 
 
+def rolling_before_0_6(ctx: Context) -> dict[str, Any]:
+    """Operators 0.4 and 0.5 already require permissions on what the spec names, and mark their objects."""
+    cluster, _ = built(ctx, FROM, TO, shape="since0.4", read_replicas=0)
+    with _restricted(ctx, cluster, AS_OPERATOR) as kubeconfig, watched(ctx, cluster, TO) as beside:
+        beside.audit = Audit(ctx.stack, USER)
+        run = upgrade(ctx, TO, AS_OPERATOR, kubeconfig=kubeconfig).finish()
+    _check_migratable(cluster)
+    return entry(FROM, TO, [run], beside, denied=denied(beside.audit))
+
+
 def rollback(ctx: Context) -> dict[str, Any]:
     """Admission denies a lower spec.version while the status records progress. Only the new group is served."""
     cluster, _ = built(ctx, FROM, TO, shape="0.7", old_group=False)
@@ -212,6 +222,7 @@ def _check_migratable(cluster: OpenBaoCluster) -> None:
 SCENARIOS = [
     Scenario("kubebao-rolling", 12, "operator 0.7: no rollout is left", partial(rolling, operator="0.7"), ci=True),
     Scenario("kubebao-0.6-rolling", 12, "operator 0.6: 2.6 to 2.7 leaves no rollout", partial(rolling, operator="0.6")),
+    Scenario("kubebao-0.5-rolling", 12, "operator 0.4 and 0.5: the printed Role is enough", rolling_before_0_6),
     Scenario("kubebao-rollback", 12, "operator 0.7: rollback from the point of no return", rollback),
     Scenario("kubebao-take-over", 12, "operator 0.7: take over its failed upgrade", take_over),
     Scenario(

@@ -1,4 +1,4 @@
-//! The admission policies of operators 0.6 and 0.7.
+//! The admission policies of operators from 0.4.
 
 use serde_json::{Value, json};
 
@@ -56,8 +56,8 @@ fn the_version_cannot_be_lowered_until_the_stored_progress_is_rewritten() {
 }
 
 #[test]
-fn a_version_below_the_current_one_blocks_every_update_from_0_6() {
-    for (operator, is_admitted) in [("since0.4", true), ("0.6", false)] {
+fn a_version_below_the_current_one_blocks_every_update_from_0_4() {
+    for (operator, is_admitted) in [("before0.4", true), ("since0.4", false), ("0.6", false)] {
         let mut bench = Bench::of(&format!("operator: {operator}"));
         let status = json!({ "status": { "currentVersion": "2.6.3" } });
         bench
