@@ -34,7 +34,7 @@ use super::{
     first_reads::FirstReads,
     flags::with_flags,
     outdated_config::OutdatedConfig,
-    preflight_evaluation::evaluated,
+    preflight_evaluation::{evaluated, supplement},
     reach::{Reach, Side},
     refusal::{refusal, warns},
     reports,
@@ -141,7 +141,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         if !resuming && run.blue_green.is_none() {
             run.order = order_choice::choose(intent.order, run, survey).0;
         }
-        preflight::check(&Preflight {
+        let preflight = Preflight {
             intent: &intent,
             run,
             resuming,
@@ -152,7 +152,8 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
                 user: &user,
                 asked: false,
             },
-        })
+        };
+        preflight::check_with(&preflight, &supplement(reach))
     });
     let (_, mut findings) = Box::pin(evaluation).await;
     checks::all_found(&findings, &arguments.only)?;

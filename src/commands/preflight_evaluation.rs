@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::{
     bao::Transport,
-    decide::preflight::only_unknown,
+    decide::preflight::{Supplement, only_unknown},
     engine,
     model::{finding::Finding, observation::Observation, record::RunRecord, survey::Survey},
     ports::{Clock, Freshness},
@@ -14,6 +14,13 @@ use super::{
     first_reads::{PATIENCE, PAUSE},
     reach::Reach,
 };
+
+/// The inputs of the checks that the survey does not carry.
+pub(super) fn supplement<T, C: Clock + 'static>(reach: &Reach<T, C>) -> Supplement {
+    Supplement {
+        image_failure_policy: reach.side.kube.image_failure_policy(),
+    }
+}
 
 /// Surveys and judges, again for as long as `patience` while some check could not be
 /// evaluated and none has failed. `judge` may fit the record to what is seen.

@@ -39,7 +39,7 @@ use super::{
     first_reads::PATIENCE,
     flags::with_flags,
     outdated_config::OutdatedConfig,
-    preflight_evaluation::{caught_up, evaluated},
+    preflight_evaluation::{caught_up, evaluated, supplement},
     reach::{Reach, refuse_migration},
     refusal::{completed, refusal, refusal_with, without_trust},
     request::Request,
@@ -257,14 +257,14 @@ fn intent(request: &Request<'_>, cluster: &Cluster, record: &RunRecord) -> Inten
     }
 }
 
-fn judge<T, C>(
+fn judge<T, C: Clock + 'static>(
     reach: &Reach<T, C>,
     intent: &Intent,
     (run, resuming): (&RunRecord, bool),
     invoker: Invoker<'_>,
     survey: &Survey,
 ) -> Vec<Finding> {
-    preflight::check(&Preflight {
+    let preflight = Preflight {
         intent,
         run,
         // An upgrade that is taken over is judged like one that baoctl left unfinished.
@@ -273,7 +273,8 @@ fn judge<T, C>(
         as_operator: reach.as_operator(),
         maintenance: reach.maintenance(),
         invoker,
-    })
+    };
+    preflight::check_with(&preflight, &supplement(reach))
 }
 
 /// Tells of the checks, and of the plan where they allow it.

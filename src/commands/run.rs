@@ -227,7 +227,8 @@ fn ended<T: Transport, C: Clock + 'static>(
         show.result.warnings.extend(to_change);
     }
     if code == ExitCode::Ok {
-        let pending = rendering::consequence_of_waiver(&outcome.run, &reach.cluster);
+        let policy = reach.side.kube.image_failure_policy();
+        let pending = rendering::pending_rollout(&outcome.run, &reach.cluster, policy);
         show.result.warnings.extend(pending);
     }
     // A resumed run took its snapshot in an earlier invocation.

@@ -28,7 +28,7 @@ use crate::{
     },
     model::{
         chart::Chart,
-        cluster::Cluster,
+        cluster::{Cluster, ImageFailurePolicy},
         names::ClusterRef,
         platform::{ApiGroup, OperatorProfile, Platform},
     },
@@ -340,6 +340,15 @@ impl<C: Clock + 'static> Kube<C> {
     pub(super) fn last_read(&self) -> Option<Cluster> {
         let read = self.read.borrow();
         read.as_ref().map(|(_, cluster)| cluster.clone())
+    }
+
+    /// The policy of the OpenBaoCluster that was read last.
+    pub(crate) fn image_failure_policy(&self) -> ImageFailurePolicy {
+        let read = self.read.borrow();
+        let object = read.as_ref().map(|(object, _)| &**object);
+        object
+            .map(cluster::image_failure_policy)
+            .unwrap_or_default()
     }
 
     /// The resource in the model.

@@ -191,6 +191,17 @@ pub struct ClusterSpec {
     pub references: Vec<Reference>,
 }
 
+/// `spec.imageVerification.failurePolicy`: what the operator does with an image that fails
+/// verification.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub(crate) enum ImageFailurePolicy {
+    /// It renders nothing.
+    #[default]
+    Block,
+    /// It emits a warning event and uses the image without pinning a digest.
+    Warn,
+}
+
 /// The parts of `status` that matter.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]

@@ -1,6 +1,7 @@
 //! Runs under operators 0.6 and 0.7.
 
 mod before_2_6;
+mod failure_policy;
 mod printed_role;
 
 use std::time::Duration;

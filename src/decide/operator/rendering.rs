@@ -14,7 +14,7 @@ use crate::{
     model::{
         action::{Action, Hold},
         blocker::Blocker,
-        cluster::Cluster,
+        cluster::{Cluster, ImageFailurePolicy},
         fact::Fact,
         halt::{Halt, HaltReason},
         intent::DriverChange,
@@ -107,13 +107,33 @@ fn reason(run: &RunRecord, cluster: &Cluster, to: DriverChange) -> Option<Reason
     }
 }
 
-/// What the waiver leads to, for a run on this cluster that set the image itself.
-pub(crate) fn consequence_of_waiver(run: &RunRecord, cluster: &Cluster) -> Option<String> {
-    let reason = reason(run, cluster, DriverChange::None).filter(|_| is_waived(run))?;
-    Some(format!(
-        "you waived {CHECK}: when the operator next reconciles the cluster, it {reason}, and \
-         can restart every pod again without a step-down"
-    ))
+/// The warning for a finished run after which the operator may still change the template.
+pub(crate) fn pending_rollout(
+    run: &RunRecord,
+    cluster: &Cluster,
+    policy: ImageFailurePolicy,
+) -> Option<String> {
+    let reason = reason(run, cluster, DriverChange::None)?;
+    if is_waived(run) {
+        return Some(format!(
+            "you waived {CHECK}: when the operator next reconciles the cluster, it {reason}, and \
+             can restart every pod again without a step-down"
+        ));
+    }
+    // The operator pins every image that passes verification.
+    let image = run
+        .target
+        .admitted_image
+        .as_ref()
+        .unwrap_or(&run.target.image);
+    let is_unverified = reason == Reason::Verification && !image.contains('@');
+    (is_unverified && policy == ImageFailurePolicy::Warn).then(|| {
+        format!(
+            "the operator could not verify {image} and used it anyway, because \
+             spec.imageVerification.failurePolicy is Warn. If a later verification succeeds, the \
+             operator pins the digest and restarts every pod without a step-down"
+        )
+    })
 }
 
 /// The step in the plan.

@@ -33,7 +33,7 @@ pub use catalog::CHECKS;
 use crate::{
     decide::one_way_door,
     model::{
-        cluster::Cluster,
+        cluster::{Cluster, ImageFailurePolicy},
         command::Command,
         fact::Fact,
         finding::{Finding, Verdict},
@@ -73,14 +73,25 @@ pub struct Invoker<'a> {
     pub asked: bool,
 }
 
+/// Further inputs of the checks. [`Preflight`] is public, so it cannot gain fields.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Supplement {
+    pub(crate) image_failure_policy: ImageFailurePolicy,
+}
+
 /// Evaluates every check.
 #[must_use]
 pub fn check(preflight: &Preflight<'_>) -> Vec<Finding> {
+    check_with(preflight, &Supplement::default())
+}
+
+/// Evaluates every check, with the inputs that only this crate can provide.
+pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> Vec<Finding> {
     let mut findings = Vec::new();
     access::check(preflight, &mut findings);
     cluster::check(preflight, &mut findings);
     ownership_marks::check(preflight, &mut findings);
-    operator::check(preflight, &mut findings);
+    operator::check(preflight, supplement.image_failure_policy, &mut findings);
     version::check(preflight, &mut findings);
     workload::check(preflight, &mut findings);
     findings.push(storage::check(preflight));
@@ -199,7 +210,7 @@ fn if_applicable(
 fn of_cluster(
     preflight: &Preflight<'_>,
     id: &str,
-    question: fn(&Preflight<'_>, &Cluster) -> Finding,
+    question: impl FnOnce(&Preflight<'_>, &Cluster) -> Finding,
 ) -> Finding {
     let fact = &preflight.survey.observed.cluster;
     if_applicable(preflight, id, || {

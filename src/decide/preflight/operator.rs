@@ -6,7 +6,12 @@ use crate::{
         operation_lock::paused_before,
         rendering::{self, CHECK},
     },
-    model::{cluster::Cluster, finding::Finding, intent::DriverChange, run_kind::RunKind},
+    model::{
+        cluster::{Cluster, ImageFailurePolicy},
+        finding::{Finding, Verdict},
+        intent::DriverChange,
+        run_kind::RunKind,
+    },
 };
 
 use super::{Preflight, of_cluster, refused_template};
@@ -14,12 +19,20 @@ use super::{Preflight, of_cluster, refused_template};
 pub(super) const VERIFICATION: &str = "image.verification";
 const PINNED: &str = "image.pinned";
 
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
+pub(super) fn check(
+    preflight: &Preflight<'_>,
+    policy: ImageFailurePolicy,
+    findings: &mut Vec<Finding>,
+) {
     findings.extend([
         of_cluster(preflight, migration::CHECK, no_migration),
         of_cluster(preflight, CHECK, template),
-        of_cluster(preflight, VERIFICATION, verification),
-        of_cluster(preflight, PINNED, pinned),
+        of_cluster(preflight, VERIFICATION, |preflight, cluster| {
+            verification(preflight, cluster, policy)
+        }),
+        of_cluster(preflight, PINNED, |preflight, cluster| {
+            pinned(preflight, cluster, policy)
+        }),
     ]);
 }
 
@@ -98,9 +111,32 @@ fn without_unverified_write(
     Some(Finding::pass(id, why))
 }
 
-fn verification(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+fn verification(
+    preflight: &Preflight<'_>,
+    cluster: &Cluster,
+    policy: ImageFailurePolicy,
+) -> Finding {
+    let image = &preflight.run.target.image;
+    let only_warns = cluster.spec.verifies_images && policy == ImageFailurePolicy::Warn;
+    if only_warns && is_rendered_by_operator(preflight, cluster) {
+        let message = format!(
+            "the operator checks the signature of {image}, but the upgrade continues if that \
+             fails, because spec.imageVerification.failurePolicy is Warn"
+        );
+        return Finding::warn(VERIFICATION, message)
+            .remedy("To halt on a failed verification, set the policy to Block");
+    }
     without_unverified_write(VERIFICATION, preflight, cluster).unwrap_or_else(|| {
-        let image = &preflight.run.target.image;
+        if only_warns {
+            let message = format!(
+                "this run writes {image} to a StatefulSet without checking its signature, which \
+                 spec.imageVerification.failurePolicy: Warn allows"
+            );
+            return Finding::warn(VERIFICATION, message).remedy(
+                "To check the image, use `cosign verify` and the key or identity of \
+                 spec.imageVerification",
+            );
+        }
         let message = format!(
             "the cluster requires image verification, but this run writes {image} to a \
              StatefulSet without the operator, and baoctl does not verify signatures"
@@ -113,7 +149,7 @@ fn verification(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     })
 }
 
-fn pinned(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+fn pinned(preflight: &Preflight<'_>, cluster: &Cluster, policy: ImageFailurePolicy) -> Finding {
     without_unverified_write(PINNED, preflight, cluster).unwrap_or_else(|| {
         let image = &preflight.run.target.image;
         if image.contains("@sha256:") {
@@ -123,6 +159,14 @@ fn pinned(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
             "{image} has no digest. The operator would pin one after the run, which changes the \
              pod template again"
         );
-        Finding::fail(PINNED, message).remedy("Pass --image REPOSITORY@sha256:DIGEST")
+        // Warn makes the digest optional, unless pinning it starts a rollout that the user has
+        // not accepted. Green's StatefulSet has `OnDelete`.
+        let is_harmless = preflight.run.kind() == RunKind::BlueGreen || is_waived(preflight);
+        let verdict = if policy == ImageFailurePolicy::Warn && is_harmless {
+            Verdict::Warn
+        } else {
+            Verdict::Fail
+        };
+        Finding::new(PINNED, verdict, message).remedy("Pass --image REPOSITORY@sha256:DIGEST")
     })
 }

@@ -16,8 +16,8 @@ use crate::{
     },
     model::{
         cluster::{
-            Backup, Cluster, ClusterSpec, ClusterStatus, Condition, OperationLock, OwnershipMarks,
-            UpgradeStatus,
+            Backup, Cluster, ClusterSpec, ClusterStatus, Condition, ImageFailurePolicy,
+            OperationLock, OwnershipMarks, UpgradeStatus,
         },
         fact::Fact,
         names::{ClusterRef, ResourceVersion},
@@ -110,6 +110,13 @@ fn spec_of(spec: &Value, name: &str) -> Option<ClusterSpec> {
         },
         references: references::of(spec, name),
     })
+}
+
+pub(crate) fn image_failure_policy(object: &DynamicObject) -> ImageFailurePolicy {
+    match text(&object.data, "/spec/imageVerification/failurePolicy").as_deref() {
+        Some("Warn") => ImageFailurePolicy::Warn,
+        _ => ImageFailurePolicy::Block,
+    }
 }
 
 fn status_of(status: &Value) -> Result<ClusterStatus, PortError> {

@@ -46,6 +46,13 @@ pub(super) fn requested_image(shape: &Shape, spec: &Value) -> String {
     image.map_or_else(|| format!("{}:{version}", shape.repository), str::to_owned)
 }
 
+/// Whether the image passes verification, if the operator verifies it. Simulated images have the
+/// official signature, so they fail with a custom key.
+pub(super) fn verification(spec: &Value) -> Option<bool> {
+    let settings = &spec["imageVerification"];
+    (settings["enabled"] == true).then(|| settings["publicKey"].is_null())
+}
+
 pub(super) fn startup_failures(spec: &Value) -> u64 {
     let threshold = spec["probes"]["startup"]["failureThreshold"].as_u64();
     threshold.filter(|it| *it > 0).unwrap_or(STARTUP_FAILURES)
@@ -71,7 +78,7 @@ fn stateful_set(shape: &Shape, resource: &Value, set: &mut Value) {
     let template = &mut set["spec"]["template"];
     let hash = sha256(&config(spec, &base_config(shape)));
     template["metadata"]["annotations"][CONFIG_HASH] = json!(hash);
-    if spec["imageVerification"]["enabled"] == true {
+    if verification(spec) == Some(true) {
         pin_images(&mut template["spec"]);
     }
     let server = &mut template["spec"]["containers"][0];

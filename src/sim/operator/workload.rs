@@ -76,9 +76,9 @@ pub(super) fn pass(client: &mut Client<'_>, shape: &Shape) -> Result<bool, Refus
         return Ok(false);
     };
     let resource = resource.clone();
-    if let Some(message) = limits::incompatibility(shape, &resource) {
+    if let Some((reason, message)) = obstacle(shape, &resource) {
         let at = client.now.wall().strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
-        let error = json!({ "reason": "UpgradeVersionIncompatible", "message": message, "at": at });
+        let error = json!({ "reason": reason, "message": message, "at": at });
         return report(client, &resource, json!({ "lastError": error })).map(|()| true);
     }
     if shape.is_blue_green() {
@@ -100,6 +100,17 @@ pub(super) fn pass(client: &mut Client<'_>, shape: &Shape) -> Result<bool, Refus
     }
     report(client, &resource, json!({}))?;
     Ok(!is_admitted)
+}
+
+/// The reason and the message with which the controller refuses to render anything.
+fn obstacle(shape: &Shape, resource: &Value) -> Option<(&'static str, String)> {
+    if let Some(message) = limits::incompatibility(shape, resource) {
+        return Some(("UpgradeVersionIncompatible", message));
+    }
+    let spec = &resource["spec"];
+    let is_blocked = rendering::verification(spec) == Some(false)
+        && spec["imageVerification"]["failurePolicy"] != "Warn";
+    is_blocked.then(|| ("ImageVerificationFailed", "no signature matches".to_owned()))
 }
 
 /// The StatefulSet of the voters or of the read replicas, as rendered from the spec.
