@@ -10,6 +10,8 @@ export PYTHONDONTWRITEBYTECODE=1
 # With these set, tests would rewrite their expectations or run another binary.
 unset BLESS BAOCTL
 timings=()
+# The latest release. The library must keep its public API.
+release=a8f8254bd72877361a3349d04d83c93a604ae8db
 
 # Reserves the cache for this checkout until the script exits.
 open_cache() {
@@ -47,6 +49,18 @@ print_timings() {
 	printf '%s\n' "" "${timings[@]}"
 	[ -z "${running:-}" ] || printf '  FAILED  %s\n' "$running"
 	printf '%6d s  total\n' "$SECONDS"
+}
+
+# Extracts the latest release from Git history into $cache/release.
+extract_release() {
+	if ! git cat-file -e "$release^{commit}" 2>/dev/null; then
+		echo "Cannot check the public API: the release commit $release is not in this checkout." >&2
+		echo "Use a clone with the full history. In a shallow clone, run: git fetch --unshallow" >&2
+		return 1
+	fi
+	rm -rf "$cache/release"
+	mkdir "$cache/release"
+	git archive "$release" | tar --extract --touch --directory "$cache/release"
 }
 
 rehearse() {
