@@ -2,7 +2,10 @@
 # version. Without this Job, the sync finishes as soon as the pod template changes, and
 # no pod is upgraded.
 #
-# Add this file next to the chart in the Application, or to the chart's `extraObjects`.
+# After you initialize the cluster, add this file next to the chart in the Application, or
+# to the chart's `extraObjects`. Turn off sync retries, as in argo-cd-application.yaml.
+# See docs/gitops.md for failures and limits.
+#
 # The cluster is the StatefulSet `prod` in the namespace `vault`. You need:
 # - Your own image with baoctl, preferably pinned by digest.
 # - The Role, which you create once:
@@ -24,7 +27,10 @@ metadata:
   name: baoctl
   namespace: vault
   annotations:
-    argocd.argoproj.io/hook: PostSync
+    # Keep the Job in the StatefulSet's sync wave. Argo CD applies the StatefulSet first, and
+    # then creates the Job without a health check. A PostSync hook or a later wave would wait
+    # for all pods to be Ready, so baoctl could never replace a broken pod.
+    argocd.argoproj.io/hook: Sync
     argocd.argoproj.io/hook-delete-policy: BeforeHookCreation
 spec:
   # After a lost pod or these exit codes, the next pod finishes the upgrade. Any other

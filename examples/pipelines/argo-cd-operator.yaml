@@ -1,5 +1,6 @@
 # Argo CD hooks for the OpenBaoCluster `prod` in the namespace `vault`. Put them in the same
 # Application. Each sync pauses the operator, applies the spec, and then upgrades to it.
+# Turn off sync retries, as in argo-cd-application.yaml.
 #
 # Before you add these Jobs, create the cluster, build an image that contains baoctl, and create
 # the ServiceAccount. Both Jobs must use the same one, because a pause belongs to its user:
@@ -42,6 +43,8 @@ metadata:
   name: baoctl-upgrade
   namespace: vault
   annotations:
+    # Do not use a Sync hook here. Within a wave, Argo CD creates Jobs before it applies custom
+    # resources, so baoctl could read the old spec and end the pause.
     argocd.argoproj.io/hook: PostSync
     argocd.argoproj.io/hook-delete-policy: BeforeHookCreation
 spec:

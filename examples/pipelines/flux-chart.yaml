@@ -5,6 +5,8 @@
 # `./openbao` contains the HelmRelease, and `./openbao-pods` contains the Job at the end
 # of this file. The Job needs an image, a ServiceAccount, a token and a CA certificate,
 # as described in argo-cd-chart.yaml.
+#
+# Flux does not rerun a failed Job. See docs/gitops.md for failures and limits.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata:
@@ -54,7 +56,11 @@ spec:
       serviceAccountName: baoctl
       automountServiceAccountToken: true
       terminationGracePeriodSeconds: 900
-      securityContext: { runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532 }
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        fsGroup: 65532
+        seccompProfile: { type: RuntimeDefault }
       containers:
         - name: baoctl
           image: registry.example.com/baoctl:0.1.0
@@ -74,4 +80,8 @@ spec:
             # If the servers have no TLS, pass --allow-plain-http instead.
             - --ca-cert=/run/secrets/openbao/ca.crt
           volumeMounts: [{ name: token, mountPath: /run/secrets/openbao, readOnly: true }]
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
       volumes: [{ name: token, secret: { secretName: baoctl-token } }]

@@ -3,7 +3,8 @@
 # To upgrade, open a merge request that changes UPGRADE below. Preflight runs on the
 # merge request. After the merge, start the upgrade job manually.
 #
-# Save this file as .gitlab-ci.yml. You need GitLab 16.11 or later, and:
+# Save this file as .gitlab-ci.yml. You need:
+# - GitLab 16.11 or later. Not every version has all the `retry` reasons below.
 # - Your own image with baoctl and a shell, preferably pinned by digest.
 # - A runner that can reach the API server.
 # - The protected environments `openbao-preflight` and `openbao`. Preflight tests every
@@ -59,7 +60,13 @@ preflight:
   # any other exit code first (docs/runbook.md).
   retry:
     max: 2
-    when: [runner_system_failure, stuck_or_timeout_failure]
+    # If your GitLab version rejects one of these reasons, remove it. Before GitLab 19.0,
+    # also add stuck_or_timeout_failure.
+    when:
+      - runner_system_failure
+      - runner_external_dependency_failure
+      - runner_interrupted
+      - no_updates_running
     exit_codes: [10, 124, 137, 143]
   artifacts:
     when: always

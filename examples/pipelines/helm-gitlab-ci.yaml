@@ -31,7 +31,13 @@ upgrade:
       changes: [values.yaml]
   retry:
     max: 2
-    when: [runner_system_failure, stuck_or_timeout_failure]
+    # If your GitLab version rejects one of these reasons, remove it. Before GitLab 19.0,
+    # also add stuck_or_timeout_failure.
+    when:
+      - runner_system_failure
+      - runner_external_dependency_failure
+      - runner_interrupted
+      - no_updates_running
     exit_codes: [10, 124, 137, 143]
   script:
     - helm repo add openbao https://openbao.github.io/openbao-helm

@@ -83,6 +83,8 @@ fn texts(value: &Value, found: &mut Vec<String>) {
 #[test]
 fn every_command_line_of_the_pipelines_is_accepted() {
     let mut files = files("examples/pipelines", "yaml");
+    // The Application runs no command itself.
+    files.retain(|file| !file.ends_with("argo-cd-application.yaml"));
     files.push(root().join("examples/job.yaml"));
     for file in files {
         let name = file.display();

@@ -44,6 +44,7 @@ mod layering; // the import arrows
 mod live; // the view of a run on a terminal
 mod mock_api; // a scripted API server with TLS
 mod packaging; // what packagers start from
+mod pipelines; // the examples fit the rules of Argo CD, GitLab and Pod Security
 mod program; // the program as a test runs it
 mod proxies; // what stands between this machine and the API server
 mod rbac; // the least Role is enough, and is taken

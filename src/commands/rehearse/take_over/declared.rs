@@ -4,11 +4,14 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::{BLUE_GREEN, Cluster, NEW, OLD, RESOURCE, ROLLING, cluster};
+use super::{BLUE_GREEN, Cluster, NEW, OLD, RESOURCE, ROLLING, cluster, image};
 use crate::{
     commands::rehearse::{process::USER, test_cluster::DONE, two_colours::on_a_thread},
-    model::{finding::Verdict, pause::PauseRequest},
+    model::{exit_code::ExitCode, finding::Verdict, pause::PauseRequest},
+    sim::{executor::Ended, kubernetes::Kind},
 };
+
+const HALTED: Ended<ExitCode> = Ended::With(ExitCode::Halted);
 
 const STRATEGIES: [(&str, &str); 2] = [
     (ROLLING, "baoctl upgrade rolling prod -n vault"),
@@ -169,5 +172,70 @@ fn the_gitops_examples_upgrade_a_changed_spec_and_unpause_an_unchanged_one() {
             cluster.declare(NEW);
             cluster.assert_finishes(&upgrade, NEW);
         }
+    });
+}
+
+/// The upgrade command of an example, without the flags that the test harness adds or that name
+/// a file in the pod.
+fn upgrade_command(example: &str) -> String {
+    let (_, command) = jobs(example).pop().expect("a Job");
+    let words = command.split(' ');
+    let words = words.filter(|word| *word != "--yes" && !word.contains("=/run/secrets/"));
+    words.collect::<Vec<_>>().join(" ")
+}
+
+fn set_template_image(cluster: &Cluster, image: &str) {
+    let set = (Kind::StatefulSet, "prod");
+    let mut containers = cluster.object(set)["spec"]["template"]["spec"]["containers"].take();
+    containers[0]["image"] = json!(image);
+    let patch = json!({ "spec": { "template": { "spec": { "containers": containers } } } });
+    cluster.patch(set, patch, "argocd-controller");
+    cluster.wait(Duration::from_secs(1));
+}
+
+#[test]
+fn the_chart_hook_replaces_a_broken_pod_after_a_commit_corrects_or_reverts_the_image() {
+    on_a_thread(|| {
+        let example = include_str!("../../../../examples/pipelines/argo-cd-chart.yaml");
+        let upgrade = upgrade_command(example);
+        for image in [format!("mirror.example/openbao:{NEW}"), image(OLD)] {
+            let mut cluster = cluster("strategy: chart", Some("imageMissing"));
+            assert_eq!(cluster.paste(&upgrade), HALTED, "{}", cluster.report());
+            assert!(cluster.status().pods.iter().any(|pod| !pod.ready));
+            set_template_image(&cluster, &image);
+            assert_eq!(cluster.paste(&upgrade), DONE, "{}", cluster.report());
+            let pods = cluster.status().pods;
+            assert_eq!(pods.len(), 3);
+            for pod in pods {
+                assert!(pod.ready && pod.image.as_ref() == Some(&image), "{pod:?}");
+            }
+        }
+    });
+}
+
+#[test]
+fn the_operator_hook_needs_the_image_flag_to_correct_a_halted_run() {
+    on_a_thread(|| {
+        let example = include_str!("../../../../examples/pipelines/argo-cd-operator.yaml");
+        let upgrade = upgrade_command(example);
+        let mut cluster = cluster("lock: january", Some("imageMissing"));
+        pause(&cluster, USER);
+        cluster.declare(NEW);
+        assert_eq!(cluster.paste(&upgrade), HALTED, "{}", cluster.report());
+        let corrected = format!("mirror.example/openbao:{NEW}");
+        let spec = json!({ "spec": { "image": corrected } });
+        pause(&cluster, USER);
+        cluster.patch(RESOURCE, spec, "argocd-controller");
+        assert_eq!(cluster.paste(&upgrade), HALTED, "{}", cluster.report());
+        pause(&cluster, USER);
+        let command = format!("{upgrade} --to={NEW} --image={corrected}");
+        assert_eq!(cluster.paste(&command), DONE, "{}", cluster.report());
+        for pod in cluster.status().pods {
+            assert!(
+                pod.ready && pod.image.as_ref() == Some(&corrected),
+                "{pod:?}"
+            );
+        }
+        assert!(!is_paused(&cluster));
     });
 }

@@ -1,0 +1,27 @@
+# The Argo CD Application for argo-cd-chart.yaml or argo-cd-operator.yaml. The directory
+# `openbao` contains the hooks from one of those files, and the chart or the OpenBaoCluster.
+# Do not put this file in that directory.
+#
+# Keep other workloads, hooks and sync waves out of this Application, because their health
+# can block the sync. See docs/gitops.md for failures and limits.
+apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata:
+  name: openbao
+  namespace: argocd
+spec:
+  project: default
+  source:
+    repoURL: https://git.example.com/platform.git
+    targetRevision: main
+    path: openbao
+  destination:
+    server: https://kubernetes.default.svc
+    namespace: vault
+  syncPolicy:
+    automated: {}
+    # By default, Argo CD retries a failed automated sync five times. Each retry would delete
+    # the failed Job with its log, and resume a halted upgrade. The Job has its own retries
+    # for the failures that are safe to retry.
+    retry:
+      limit: 0

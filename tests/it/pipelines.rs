@@ -1,0 +1,100 @@
+//! Settings of the pipeline examples that depend on how Argo CD, GitLab and Kubernetes behave.
+
+use std::{fs, path::Path};
+
+use serde_json::{Value, json};
+
+const HOOK: &str = "argocd.argoproj.io/hook";
+
+fn manifests(name: &str) -> Vec<Value> {
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("examples/{name}.yaml"));
+    serde_yaml::from_multiple(&fs::read_to_string(file).expect(name)).expect(name)
+}
+
+fn jobs(name: &str) -> Vec<Value> {
+    let mut jobs = manifests(name);
+    jobs.retain(|manifest| manifest["kind"] == "Job");
+    assert!(!jobs.is_empty(), "{name} has no Job");
+    jobs
+}
+
+#[test]
+fn every_job_has_the_settings_that_restricted_pod_security_requires() {
+    for name in [
+        "job",
+        "pipelines/argo-cd-chart",
+        "pipelines/argo-cd-operator",
+        "pipelines/flux-chart",
+        "pipelines/flux-operator",
+    ] {
+        for job in jobs(name) {
+            let pod = &job["spec"]["template"]["spec"];
+            let context = &pod["securityContext"];
+            assert_eq!(context["runAsNonRoot"], true, "{name}");
+            assert_eq!(
+                context["seccompProfile"]["type"], "RuntimeDefault",
+                "{name}"
+            );
+            for container in pod["containers"].as_array().expect("containers") {
+                let context = &container["securityContext"];
+                assert_eq!(context["allowPrivilegeEscalation"], false, "{name}");
+                assert_eq!(
+                    context["capabilities"],
+                    json!({ "drop": ["ALL"] }),
+                    "{name}"
+                );
+            }
+        }
+    }
+}
+
+/// Argo CD starts a later phase or wave only after the StatefulSet is healthy, which it never is
+/// while a broken pod waits for baoctl to replace it.
+#[test]
+fn the_argo_cd_chart_hook_runs_in_the_same_step_as_the_statefulset() {
+    let name = "pipelines/argo-cd-chart";
+    for job in jobs(name) {
+        assert_eq!(job["metadata"]["annotations"][HOOK], "Sync");
+    }
+    for manifest in manifests(name) {
+        let annotations = &manifest["metadata"]["annotations"];
+        assert_eq!(annotations.get("argocd.argoproj.io/sync-wave"), None);
+    }
+}
+
+/// Within one wave, Argo CD creates a Job before it applies a custom resource.
+#[test]
+fn the_argo_cd_operator_hooks_run_before_and_after_the_spec_is_applied() {
+    let jobs = jobs("pipelines/argo-cd-operator");
+    let steps = jobs.iter().map(|job| {
+        let container = &job["spec"]["template"]["spec"]["containers"][0];
+        json!([container["args"][0], job["metadata"]["annotations"][HOOK]])
+    });
+    assert_eq!(
+        steps.collect::<Value>(),
+        json!([["pause", "PreSync"], ["upgrade", "PostSync"]])
+    );
+}
+
+/// Without a limit, an automated sync is retried five times, and each retry resumes a halted run.
+#[test]
+fn argo_cd_does_not_retry_a_failed_sync() {
+    let application = &manifests("pipelines/argo-cd-application")[0];
+    assert_eq!(application["spec"]["syncPolicy"]["retry"]["limit"], 0);
+}
+
+/// A reason such as `script_failure` would also retry a halt.
+#[test]
+fn gitlab_retries_only_runner_failures_and_safe_exit_codes() {
+    for (name, job) in [("gitlab-ci", ".change"), ("helm-gitlab-ci", "upgrade")] {
+        let retry = &manifests(&format!("pipelines/{name}"))[0][job]["retry"];
+        let reasons = json!([
+            "runner_system_failure",
+            "runner_external_dependency_failure",
+            "runner_interrupted",
+            "no_updates_running",
+        ]);
+        assert_eq!(retry["when"], reasons, "{name}");
+        assert_eq!(retry["exit_codes"], json!([10, 124, 137, 143]), "{name}");
+    }
+}
