@@ -20,8 +20,14 @@ use serde_json::{Value, json};
 use crate::{
     at_rest::{edit, told},
     program::{baoctl, command},
+    schemas::{fits, schema},
     served::Server,
 };
+
+/// The releases whose commands, check ids, exit codes and event schema are recorded.
+const RELEASES: [&str; 2] = ["d775ce9", "a8f8254"];
+/// The releases that have fleet commands.
+const FLEET_RELEASES: [&str; 1] = ["a8f8254"];
 
 fn path(name: &str) -> PathBuf {
     let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/fixtures/released");
@@ -63,14 +69,16 @@ fn assert_kept<'a>(what: &str, released: impl Iterator<Item = &'a str>, now: &BT
 
 #[test]
 fn commands_flags_and_variables_are_kept() {
-    let released: BTreeMap<String, String> =
-        serde_yaml::from_str(&read("d775ce9/commands.yaml")).expect("YAML");
+    let released = RELEASES.iter().flat_map(|release| {
+        let text = read(&format!("{release}/commands.yaml"));
+        serde_yaml::from_str::<BTreeMap<String, String>>(&text).expect("YAML")
+    });
     let mut root = Cli::command();
     root.build();
-    for (line, flags) in &released {
+    for (line, flags) in released {
         let names = line.split(' ').skip(1);
         let command = names.fold(&root, |parent, name| {
-            parent.find_subcommand(name).expect(line)
+            parent.find_subcommand(name).expect(&line)
         });
         let mut now = BTreeSet::new();
         for argument in command.get_arguments() {
@@ -96,25 +104,28 @@ fn commands_flags_and_variables_are_kept() {
                 }
             }
         }
-        assert_kept(line, flags.split_whitespace(), &now);
+        assert_kept(&line, flags.split_whitespace(), &now);
     }
 }
 
 #[test]
 fn exit_codes_are_kept() {
     let now = ExitCode::ALL.map(|code| format!("{} {}", code.number(), code.outcome()));
-    assert_kept(
-        "exit codes",
-        read("d775ce9/exit-codes.txt").lines(),
-        &now.into(),
-    );
+    let now = now.into();
+    for release in RELEASES {
+        let released = read(&format!("{release}/exit-codes.txt"));
+        assert_kept("exit codes", released.lines(), &now);
+    }
 }
 
 #[test]
 fn check_ids_are_kept() {
     let now = stdout(baoctl("preflight --list-checks -o name"));
     let now = now.lines().map(str::to_owned).collect();
-    assert_kept("checks", read("d775ce9/check-ids.txt").lines(), &now);
+    for release in RELEASES {
+        let released = read(&format!("{release}/check-ids.txt"));
+        assert_kept("checks", released.lines(), &now);
+    }
 }
 
 /// Lists what a schema promises, by JSON path, so that Rust type names do not matter.
@@ -161,34 +172,62 @@ fn promises(root: &Value, schema: &Value, path: &str) -> BTreeSet<String> {
     found
 }
 
-/// The released and the current schema of the event stream, which includes every document.
-fn schemas() -> [Value; 2] {
-    let now = include_str!("../../docs/schema/event.json");
-    [parse(&read("d775ce9/event-schema.json")), parse(now)]
+/// A schema in `docs/schema`. That of the event stream includes every document.
+fn current_schema(name: &str) -> Value {
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("docs/schema/{name}.json"));
+    parse(&fs::read_to_string(file).expect(name))
+}
+
+/// The released and the current version of a schema.
+fn schemas(release: &str, name: &str) -> [Value; 2] {
+    let released = parse(&read(&format!("{release}/{name}-schema.json")));
+    [released, current_schema(name)]
+}
+
+/// Checks that the current schema promises all that the released one did, which includes `sample`.
+#[track_caller]
+fn assert_schema_kept(release: &str, name: &str, sample: &str) {
+    let [released, now] = schemas(release, name).map(|schema| promises(&schema, &schema, ""));
+    assert!(released.contains(sample), "{release}: {sample}");
+    assert_kept(name, released.iter().map(String::as_str), &now);
 }
 
 #[test]
 fn json_fields_and_halt_reasons_are_kept() {
-    let [released, now] = schemas().map(|schema| promises(&schema, &schema, ""));
-    assert!(released.contains(r#".result(UpgradeResult).halt.reason can be "CrashLoop""#));
-    assert_kept("the JSON output", released.iter().map(String::as_str), &now);
+    for release in RELEASES {
+        let sample = r#".result(UpgradeResult).halt.reason can be "CrashLoop""#;
+        assert_schema_kept(release, "event", sample);
+    }
 }
 
-/// A released baoctl ignores unknown fields of a v1 record and resumes the run without them.
+#[test]
+fn fleet_event_fields_are_kept() {
+    for release in FLEET_RELEASES {
+        let sample = r#"(waveStarted) always has "wave""#;
+        assert_schema_kept(release, "fleet-event", sample);
+    }
+}
+
+/// A released baoctl ignores unknown fields of a record and resumes the run without them.
 #[test]
 fn a_new_record_field_is_safe_to_ignore_or_raises_the_version() {
-    // List a new field here (as ".name") if a released baoctl can safely ignore it, or if
-    // every record that has it is written with a higher `v`.
-    const REVIEWED: &[&str] = &[".services", ".superseded", ".verify"];
-    let [released, now] =
-        schemas().map(|schema| promises(&schema, &schema["$defs"]["RunRecord"], ""));
-    assert!(now.contains(r#".target.image is "string""#));
-    let is_reviewed = |line: &&String| REVIEWED.iter().any(|field| line.starts_with(field));
-    let added: Vec<_> = now
-        .difference(&released)
-        .filter(|line| !is_reviewed(line))
-        .collect();
-    assert!(added.is_empty(), "see docs/compatibility.md: {added:#?}");
+    // List a new field (as ".name") for each release that can safely ignore it, or if every
+    // record that has it is written with a higher `v`.
+    const REVIEWED: [&[&str]; RELEASES.len()] = [&[".services", ".superseded", ".verify"], &[]];
+    for (release, reviewed) in RELEASES.into_iter().zip(REVIEWED) {
+        let [released, now] = schemas(release, "event")
+            .map(|schema| promises(&schema, &schema["$defs"]["RunRecord"], ""));
+        assert!(now.contains(r#".target.image is "string""#));
+        let is_reviewed = |line: &&String| reviewed.iter().any(|field| line.starts_with(field));
+        let added: Vec<_> = now
+            .difference(&released)
+            .filter(|line| !is_reviewed(line))
+            .collect();
+        assert!(
+            added.is_empty(),
+            "unknown to {release}; see docs/compatibility.md: {added:#?}"
+        );
+    }
 }
 
 #[test]
@@ -202,7 +241,7 @@ fn standing_is_written_beside_health_and_is_deprecated() {
         assert_eq!(object["standing"]["voters"], 3, "{object}");
         assert_eq!(object["standing"], object["health"]);
     }
-    let [_, schema] = schemas();
+    let schema = current_schema("event");
     for kind in ["UpgradeResult", "UpgradeStatus"] {
         assert_eq!(
             schema["$defs"][kind]["properties"]["standing"]["deprecated"],
@@ -332,6 +371,63 @@ fn released_scenarios_run() {
                 .cluster
         };
         assert_eq!(cluster(&old), cluster(&old.replace(alias, value)));
+    }
+}
+
+/// Rehearses a released fleet file, and returns the event stream.
+fn rehearse_fleet(name: &str) -> String {
+    let output = command("rehearse fleet -o ndjson").arg(path(name)).output();
+    stdout(output.expect("it runs"))
+}
+
+/// What a script reads from a fleet's event stream. It omits times, messages and the events of
+/// each upgrade, which change with the simulation. Parallel upgrades can finish in either order.
+fn fleet_outline(stream: &str) -> BTreeSet<String> {
+    let lines: Vec<Value> = stream.lines().map(parse).collect();
+    let result = &lines.last().expect("a result")["result"];
+    let clusters = result["clusters"].as_array().expect("clusters");
+    let mut outline = BTreeSet::new();
+    for object in lines.iter().chain([result]).chain(clusters) {
+        let subject = format!("{} {}", object["type"], object["cluster"]);
+        for (name, value) in object.as_object().expect("an object") {
+            let stable = ["schema", "kind", "wave", "state", "exitCode"];
+            let value = stable.contains(&name.as_str()).then(|| value.to_string());
+            outline.insert(format!("{subject} {name} {}", value.unwrap_or_default()));
+        }
+    }
+    outline
+}
+
+#[test]
+fn a_released_fleet_file_produces_the_released_event_stream() {
+    let schema = schema("fleet-event.json");
+    for release in FLEET_RELEASES {
+        let released = read(&format!("{release}/fleet/events.ndjson"));
+        for line in released.lines() {
+            fits(&schema, &parse(line), line);
+        }
+        let now = rehearse_fleet(&format!("{release}/fleet/fleet.yaml"));
+        let [released, now] = [released, now].map(|stream| fleet_outline(&stream));
+        assert_kept("fleet events", released.iter().map(String::as_str), &now);
+    }
+}
+
+/// Users keep these in a ConfigMap, and may run them with a later image.
+#[test]
+fn a_fleet_file_from_released_manifests_upgrades_the_same_clusters() {
+    for release in FLEET_RELEASES {
+        let result = |stream: String| parse(stream.lines().last().expect("a result"));
+        let clusters = |stream: String| {
+            let result = result(stream);
+            let clusters = result["result"]["clusters"].as_array().expect("clusters");
+            let fields = ["wave", "cluster", "state"];
+            let describe = |cluster: &Value| fields.map(|field| cluster[field].clone());
+            clusters.iter().map(describe).collect::<Vec<_>>()
+        };
+        assert_eq!(
+            clusters(rehearse_fleet(&format!("{release}/fleet/resolved.yaml"))),
+            clusters(read(&format!("{release}/fleet/events.ndjson")))
+        );
     }
 }
 

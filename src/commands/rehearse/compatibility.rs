@@ -36,6 +36,16 @@ struct Interrupted {
     record: String,
 }
 
+impl Interrupted {
+    /// Parses the record, and checks that writing it again loses nothing.
+    fn read_whole(&self) -> RunRecord {
+        let stored: Value = serde_json::from_str(&self.record).expect("JSON");
+        let record = RunRecord::deserialize(&stored).expect(&self.record);
+        assert_eq!(json!(record), stored);
+        record
+    }
+}
+
 impl Cluster {
     /// Runs the scenario until baoctl is killed, and swaps in the released record.
     fn interrupted(case: &Interrupted) -> Self {
@@ -89,11 +99,12 @@ fn each_kind_of_released_record_is_read_whole_and_resumed_to_the_end() {
         ("d775ce9/records/snapshot", ""),
         ("d775ce9/records/take-over", ""),
         ("d775ce9/records/until-point-of-no-return", ""),
+        ("a8f8254/records/blue-green", ""),
+        ("a8f8254/records/chart", ""),
+        ("a8f8254/records/rolling", ""),
     ] {
         let case: Interrupted = released(name);
-        let stored: Value = serde_json::from_str(&case.record).expect(name);
-        let record = RunRecord::deserialize(&stored).expect(name);
-        assert_eq!(json!(record), stored, "{name}");
+        let record = case.read_whole();
         let mut cluster = Cluster::interrupted(&case);
         if record.until_no_return {
             assert_eq!(cluster.resume(flags), Ended::With(ExitCode::Paused));
