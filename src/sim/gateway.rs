@@ -206,7 +206,7 @@ impl World {
             .servers
             .tokens(now)
             .iter()
-            .filter(|(_, valid)| *valid)
+            .filter(|(_, valid)| *valid && self.servers.allows_revocation())
             .count();
         self.oracle.tokens_left(valid, killed, now);
     }

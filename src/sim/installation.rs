@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     kubernetes::{Generation, Kind, Profile},
     scenario::{OperatorState, Shape},
+    token::TokenKind,
 };
 
 /// The stage of the move from `openbao.org` to `kubebao.org`. Both groups are served in
@@ -40,6 +41,16 @@ impl Shape {
             OperatorState::Since0_4 => Generation::Since0_4,
             OperatorState::V0_6 => Generation::V0_6,
             OperatorState::V0_7 => Generation::V0_7,
+        }
+    }
+
+    /// The token that baoctl gets. From 0.3, the operator's role leaves out the `default` policy
+    /// (`docs/facts/operator.md` P8).
+    pub(super) fn token_kind(&self) -> TokenKind {
+        let is_recent = !self.is_chart() && self.generation() != Generation::Before0_4;
+        match self.token {
+            TokenKind::Service if is_recent => TokenKind::Bare,
+            token => token,
         }
     }
 

@@ -6,12 +6,13 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum TokenKind {
-    /// It renews itself, and wraps.
+    /// The platform's usual token. It renews itself and wraps, unless a recent operator created
+    /// the role.
     #[default]
     Service,
     /// It cannot be renewed, and wraps.
     Batch,
-    /// Its role leaves out the policy `default`: neither.
+    /// It lacks the `default` policy, so it cannot look up, renew or revoke itself, or wrap.
     Bare,
 }
 

@@ -57,6 +57,11 @@ impl Asked<'_> {
         (!value.is_empty()).then_some(value)
     }
 
+    /// Whether it asks for a wrapped response.
+    pub(super) fn is_wrapped(&self) -> bool {
+        self.header("x-vault-wrap-ttl").is_some()
+    }
+
     /// The token it carries.
     pub(super) fn token(&self) -> Option<&str> {
         let bearer = self.header("authorization");
@@ -135,10 +140,9 @@ impl Servers {
             return Outcome::quick(self.bare(node, 204));
         }
         let local = release.from(5) && !one.forwarding_only && LOCAL.contains(&asked.path);
-        let may = asked.path == MOUNTS
-            || asked
-                .token()
-                .is_some_and(|token| self.knows_token(node, token, asked.at));
+        let may = asked.token().map_or(asked.path == MOUNTS, |token| {
+            self.knows_token(node, token, asked.at)
+        });
         if local && may {
             return self.operate(node, asked);
         }

@@ -14,9 +14,6 @@ use super::{
     refusal,
 };
 
-/// A standby silent for longer is no longer listed
-/// (`docs/facts/openbao.md` O16).
-const SILENT: Duration = Duration::from_secs(15);
 /// From a step-down's request to its 204 (O9).
 const QUEUED_MS: (u64, u64) = (2, 27);
 /// From a step-down's request until the leader lets go (O9).
@@ -40,13 +37,17 @@ impl Servers {
                 Outcome::quick(self.refuse(node, 403, refusal::DENIED))
             };
         }
-        if asked.path == MOUNTS && asked.verb == Verb::Read {
-            let shown = json!({ "auth": {}, "secret": {} });
-            return Outcome::quick(self.logical(node, shown, Value::Null));
-        }
         let token = asked
             .token()
             .and_then(|token| self.token(node, token, asked.at));
+        // This path needs no token, but refuses an invalid one (O22).
+        if asked.path == MOUNTS
+            && asked.verb == Verb::Read
+            && token.is_some() == asked.token().is_some()
+        {
+            let shown = json!({ "auth": {}, "secret": {} });
+            return Outcome::quick(self.logical(node, shown, Value::Null));
+        }
         let Some((token, end)) = token else {
             return Outcome::quick(self.refuse(node, 403, refusal::DENIED));
         };
@@ -72,16 +73,14 @@ impl Servers {
             "sys/capabilities-self" => return self.capabilities_self(node, asked),
             AUTH | SECRETS | CATALOG | NAMESPACES => return self.list_mounts(node, asked.path),
             "sys/storage/raft/configuration" => self.raft_configuration(node),
+            "sys/storage/raft/autopilot/state" if asked.is_wrapped() => {
+                return self.wrap(node, asked.at);
+            }
             "sys/storage/raft/autopilot/state" => {
                 let state = self.autopilot_state(node);
                 return Outcome::quick(self.logical(node, state, Value::Null));
             }
             "sys/storage/raft/snapshot" => return self.send_snapshot(node, asked),
-            "sys/ha-status" => {
-                let nodes = self.ha_status(node, asked);
-                let answer = self.logical_with(node, nodes.clone(), nodes);
-                return Outcome::quick(answer);
-            }
             "sys/step-down" => {
                 self.within(asked.at, TAKEN_UP_MS, Event::StepDown(node));
                 return Outcome::Answer(self.bare(node, 204), QUEUED_MS);
@@ -119,30 +118,6 @@ impl Servers {
             .collect();
         // The index is 0 in every reply (O16).
         json!({ "config": { "servers": servers, "index": 0 } })
-    }
-
-    /// `sys/ha-status`: whoever has echoed lately, removed or not.
-    fn ha_status(&self, node: usize, asked: &Asked<'_>) -> Value {
-        let one = &self.nodes[node];
-        let row = |pod: &str, active: bool, echo: Value, version: String| {
-            json!({
-                "hostname": pod,
-                "api_address": self.shape.api(pod),
-                "cluster_address": format!("https://{}", self.shape.raft(pod)),
-                "active_node": active,
-                "last_echo": echo,
-                "version": version,
-                "upgrade_version": version,
-            })
-        };
-        let mut nodes = vec![row(&one.pod, true, Value::Null, one.release.to_string())];
-        for (pod, echo) in one.active.iter().flat_map(|active| &active.echoes) {
-            if asked.at.since(echo.at) <= SILENT {
-                let at = json!(echo.at.wall().to_string());
-                nodes.push(row(pod, false, at, echo.release.to_string()));
-            }
-        }
-        json!({ "nodes": nodes })
     }
 
     fn change(&mut self, node: usize, asked: &Asked<'_>) -> Outcome {

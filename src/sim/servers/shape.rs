@@ -58,6 +58,14 @@ pub struct Rights {
     pub wraps: bool,
 }
 
+impl Rights {
+    /// Whether tokens have the `default` policy, which also lets them look themselves up, list
+    /// their capabilities and revoke themselves.
+    pub(super) const fn has_default_policy(self) -> bool {
+        self.renews || self.wraps
+    }
+}
+
 /// A cluster at rest: everybody unsealed and caught up.
 #[derive(Debug, Clone)]
 pub struct Formed {

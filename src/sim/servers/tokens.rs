@@ -19,8 +19,8 @@ use super::{
 };
 use crate::sim::sim_time::SimTime;
 
-/// A token's life.
-const TTL: Duration = Duration::from_secs(900);
+/// The lifetime that the operator's roles give a token (`docs/facts/operator.md` P8).
+const TTL: Duration = Duration::from_secs(3600);
 /// One that an administrator has made, for clusters whose role nobody logs in to.
 pub const GIVEN: &str = "s.given00000000000000000000";
 /// Its life: the longest that OpenBao allows by default.
@@ -107,8 +107,8 @@ impl Servers {
         .collect()
     }
 
-    /// Whether the active node knows the token of a request; where nobody is
-    /// active, nobody can tell.
+    /// Whether the active server would authorize a write. Without an active server, any write
+    /// may take effect.
     #[must_use]
     pub fn lets_in(&self, request: &Request<Bytes>, at: SimTime) -> bool {
         let Some(node) = self.serving() else {
@@ -116,7 +116,20 @@ impl Servers {
         };
         let token = request.headers().get("x-vault-token");
         let token = token.and_then(|token| token.to_str().ok());
+        let path = request.uri().path().trim_start_matches("/v1/");
         token.is_some_and(|token| self.knows_token(node, token, at))
+            && self.capabilities(path).contains(&"update")
+    }
+
+    /// Whether a token can revoke itself.
+    pub(in crate::sim) const fn allows_revocation(&self) -> bool {
+        self.shape.rights.has_default_policy()
+    }
+
+    /// The role and its policy, for tests that change them as an administrator would.
+    #[cfg(test)]
+    pub(crate) const fn shape_mut(&mut self) -> &mut super::ServersShape {
+        &mut self.shape
     }
 
     /// Whether a node knows a token; one it does not know it asks the active
@@ -126,7 +139,8 @@ impl Servers {
     }
 
     fn policies(&self) -> Value {
-        let mut policies = ["default", self.shape.role.as_str()];
+        let mut policies = vec![self.shape.role.as_str()];
+        policies.extend(self.shape.rights.has_default_policy().then_some("default"));
         policies.sort_unstable();
         json!(policies)
     }
@@ -153,6 +167,7 @@ impl Servers {
         let Ok(login) = serde_json::from_slice::<Login>(asked.request.body()) else {
             return Outcome::quick(self.refuse(node, 400, "failed to parse JSON input"));
         };
+        let account = format!("{}-upgrade-serviceaccount", self.shape.cluster);
         let text = if login.role.is_empty() {
             Some("missing role".to_owned())
         } else if login.role != self.shape.role {
@@ -162,6 +177,8 @@ impl Servers {
         } else if login.jwt.len() <= JWT.len() || !login.jwt.starts_with(JWT) {
             let why = "error verifying token signature: no known key successfully validated";
             Some(format!("error validating token: {why} the token signature"))
+        } else if login.jwt[JWT.len()..].split('.').next() != Some(&account) {
+            Some("error validating token: invalid subject (sub) claim".to_owned())
         } else {
             None
         };
@@ -231,8 +248,8 @@ impl Servers {
         }
     }
 
-    /// `sys/wrapping/wrap`: five entries on 2.6.2 and 2.7.2. Those of its end are
-    /// not part of this world.
+    /// A wrapped response commits five entries on 2.6.2 and 2.7.2. The entries of its expiry are
+    /// not simulated.
     pub(super) fn wrap(&mut self, node: usize, at: SimTime) -> Outcome {
         for _ in 1..5 {
             self.commit(node, Entry::Wrapped, at);
@@ -290,14 +307,14 @@ impl Servers {
             {
                 &["update"]
             }
-            "sys/storage/raft/autopilot/state"
-            | "sys/health"
-            | "sys/ha-status"
-            | "auth/token/lookup-self" => &["read"],
+            "sys/storage/raft/autopilot/state" | "sys/health" => &["read"],
+            "auth/token/lookup-self" if rights.has_default_policy() => &["read"],
             AUTH | SECRETS | CATALOG | NAMESPACES if self.mounts.is_some() => &["read"],
             "auth/token/renew-self" if rights.renews => &["update"],
             "sys/wrapping/wrap" if rights.wraps => &["update"],
-            "auth/token/revoke-self" | "sys/capabilities-self" => &["update"],
+            "auth/token/revoke-self" | "sys/capabilities-self" if rights.has_default_policy() => {
+                &["update"]
+            }
             _ => &["deny"],
         }
     }

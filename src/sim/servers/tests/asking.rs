@@ -87,9 +87,6 @@ fn the_logical_endpoints_have_the_recorded_keys() {
                   explicit_max_ttl id issue_time meta num_uses orphan path policies renewable \
                   ttl type";
     assert_eq!(keys(&answer.body["data"]), lookup);
-    let answer = bench.get("prod-1", "sys/ha-status").expect("an answer");
-    let row = "active_node api_address cluster_address hostname last_echo upgrade_version version";
-    assert_eq!(keys(&answer.body["data"]["nodes"][1]), row);
     let paths = r#"{"paths":["sys/step-down","sys/seal"]}"#;
     let answer = bench
         .ask("prod-0", "POST", "sys/capabilities-self", paths)
@@ -114,6 +111,10 @@ fn a_token_lives_from_its_login_to_its_end() {
             "error validating token",
         ),
         (r#"{"jwt":"sim-jwt.x"}"#, "missing role"),
+        (
+            r#"{"role":"upgrade","jwt":"sim-jwt.x"}"#,
+            "error validating token: invalid subject (sub) claim",
+        ),
     ] {
         let answer = bench.ask("prod-0", "POST", "auth/jwt-operator/login", body);
         let answer = answer.expect("an answer");
@@ -133,7 +134,7 @@ fn a_token_lives_from_its_login_to_its_end() {
     let renewed = bench
         .ask("prod-0", "PUT", "auth/token/renew-self", "")
         .expect("an answer");
-    assert_eq!(renewed.body["auth"]["lease_duration"], 900);
+    assert_eq!(renewed.body["auth"]["lease_duration"], 3600);
     assert!(bench.servers.truth().committed > before);
     bench.wait(840_000);
     let alive = bench
@@ -153,7 +154,7 @@ fn a_token_lives_from_its_login_to_its_end() {
         (403, "permission denied".to_owned())
     );
     bench.log_in("prod-0");
-    bench.wait(901_000);
+    bench.wait(3_601_000);
     let ended = bench
         .get("prod-0", "auth/token/lookup-self")
         .expect("an answer");
@@ -318,7 +319,7 @@ fn a_write_without_a_majority_fails_when_its_leader_gives_up() {
 }
 
 #[test]
-fn a_token_without_the_policy_default_commits_nothing() {
+fn a_token_without_the_default_policy_cannot_manage_itself() {
     let mut shape = shape(&[OLD; 3], 0);
     shape.rights.renews = false;
     let mut bench = Bench::of(shape.clone(), 1);
@@ -335,5 +336,15 @@ fn a_token_without_the_policy_default_commits_nothing() {
     shape.rights.wraps = false;
     let mut bare = Bench::of(shape, 1);
     bare.log_in("prod-0");
-    assert_eq!(ask(&mut bare, "sys/wrapping/wrap").0, 403);
+    for path in [
+        "sys/wrapping/wrap",
+        "sys/capabilities-self",
+        "auth/token/renew-self",
+        "auth/token/revoke-self",
+    ] {
+        assert_eq!(ask(&mut bare, path), (403, 0), "{path}");
+    }
+    let mut status = |path| bare.get("prod-0", path).expect("an answer").status;
+    assert_eq!(status("auth/token/lookup-self"), 403);
+    assert_eq!(status("sys/internal/ui/mounts"), 200);
 }

@@ -217,7 +217,7 @@ impl Bench {
     }
 
     pub(super) fn log_in(&mut self, pod: &str) {
-        let body = r#"{"role":"upgrade","jwt":"sim-jwt.x"}"#;
+        let body = r#"{"role":"upgrade","jwt":"sim-jwt.prod-upgrade-serviceaccount"}"#;
         let answer = self.ask(pod, "POST", "auth/jwt-operator/login", body);
         let answer = answer.expect("a login's answer");
         assert_eq!(answer.status, 200, "{}", answer.body);

@@ -38,11 +38,8 @@ fn a_removed_follower_looks_perfectly_healthy() {
         "https://prod-0.prod.vault.svc:8200"
     );
     assert_eq!(bench.node("prod-2").last_index, frozen);
-    let nodes = bench
-        .get("prod-2", "sys/ha-status")
-        .expect("forwarded")
-        .body;
-    assert_eq!(nodes["nodes"].as_array().map(Vec::len), Some(3));
+    let forwarded = bench.get("prod-2", "sys/storage/raft/autopilot/state");
+    assert_eq!(forwarded.expect("forwarded").status, 200);
     let path = "sys/storage/raft/configuration";
     for pod in ["prod-0", "prod-2"] {
         let list = bench.get(pod, path).expect("an answer").body;
