@@ -9,16 +9,16 @@ use std::{
 
 use http::StatusCode;
 use secrecy::{ExposeSecret, SecretString};
-use serde::Serialize;
 
 use crate::{
     bao::{
-        call::{Call, Caller, data, refusal, whole},
+        call::{Call, Caller, MOUNTS, data, refusal, whole},
+        login::{NoToken, log_in},
         transport::Transport,
         wire::{LoginBody, LookupBody, clean},
     },
     input,
-    model::workload::Pod,
+    model::{login_failure::LoginFailure, workload::Pod},
     ports::{Clock, PortError},
 };
 
@@ -26,6 +26,8 @@ use crate::{
 const RENEWAL_MARGIN: Duration = Duration::from_secs(600);
 /// The lifetime that such a renewal asks for.
 const EXTENSION_S: u64 = 3600;
+/// How long a token is kept if it was denied the same request as the token that it replaced.
+const BETWEEN_LOGINS: Duration = Duration::from_secs(60);
 
 /// Obtains the JWT a login presents, a fresh one every time it is asked.
 #[expect(
@@ -61,7 +63,7 @@ pub enum TokenSource<J> {
     /// None is used, by the user's own word: what only a token may ask is assumed.
     None,
     /// A login with a JWT, repeated when the token comes to its end. The
-    /// tokens are revoked when the work is done.
+    /// tokens are revoked when the work is done, if their policy allows it.
     Jwt {
         /// The JWT's source.
         jwt: J,
@@ -76,19 +78,63 @@ pub enum TokenSource<J> {
 pub(super) struct Session {
     /// The token.
     pub(super) token: SecretString,
-    /// Its policies.
+    /// Its policies; empty if a given token may not look itself up.
     pub(super) policies: Vec<String>,
     /// Seconds it lived when it was obtained; 0 without end.
     pub(super) ttl_s: u64,
     /// Whether it may read the raft configuration, once that is known.
     pub(super) reads_configuration: Cell<Option<bool>>,
+    /// The first method of committing an entry that OpenBao has not refused.
+    pub(super) entry_method: Cell<EntryMethod>,
+    /// Until this time, a denial does not cause another login.
+    kept_until: Cell<Duration>,
     /// The increment for renewals, if the token's own TTL is too short to rely on.
     increment: Option<u64>,
     /// Moments of the monotonic clock; `None` for a token without end.
     lease: Option<Lease>,
 }
 
+/// Requests that commit a Raft entry and change no data, cheapest first
+/// (`docs/facts/openbao.md` O22).
+#[derive(Clone, Copy, Default)]
+pub(super) enum EntryMethod {
+    #[default]
+    Renewal,
+    /// Wraps an empty value for one second.
+    Wrap,
+    /// Wraps the autopilot state for one second, which needs only the permission to read it. A
+    /// login would also commit an entry, but would leave a token that may not be revocable.
+    WrappedRead,
+}
+
+impl EntryMethod {
+    pub(super) const fn next(self) -> Option<Self> {
+        match self {
+            Self::Renewal => Some(Self::Wrap),
+            Self::Wrap => Some(Self::WrappedRead),
+            Self::WrappedRead => None,
+        }
+    }
+}
+
 impl Session {
+    fn new(token: SecretString, policies: &[String], ttl_s: u64) -> Self {
+        Self {
+            token,
+            policies: policies.iter().map(|policy| clean(policy)).collect(),
+            ttl_s,
+            reads_configuration: Cell::default(),
+            entry_method: Cell::default(),
+            kept_until: Cell::default(),
+            increment: None,
+            lease: None,
+        }
+    }
+
+    pub(super) fn has_policy(&self, name: &str) -> bool {
+        self.policies.iter().any(|policy| policy == name)
+    }
+
     /// The request that renews it.
     pub(super) fn renewal(&self) -> Result<Call, PortError> {
         let call = Call::put("auth/token/renew-self");
@@ -113,6 +159,8 @@ pub(super) struct Tokens<J, C> {
     choice: Cell<Choice>,
     /// The last token that was tried is a root token.
     pub(super) is_root: Cell<bool>,
+    /// Why the last attempt gave no token, or why the spare token is in use.
+    pub(super) failure: RefCell<Option<LoginFailure>>,
     clock: C,
     current: RefCell<Option<Rc<Session>>>,
     /// Own tokens that were replaced and are still to be revoked.
@@ -128,12 +176,6 @@ enum Choice {
     Spare,
 }
 
-#[derive(Serialize)]
-struct LoginRequest<'a> {
-    role: &'a str,
-    jwt: &'a str,
-}
-
 impl<J: Jwt, C: Clock> Tokens<J, C> {
     /// No token obtained yet.
     pub(super) fn new(source: TokenSource<J>, clock: C) -> Self {
@@ -142,6 +184,7 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
             spare: None,
             choice: Cell::new(Choice::Open),
             is_root: Cell::new(false),
+            failure: RefCell::default(),
             clock,
             current: RefCell::default(),
             replaced: RefCell::default(),
@@ -233,31 +276,33 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         let is_replaced = self
             .reread()
             .is_some_and(|it| it.expose_secret() != denied.token.expose_secret());
-        let gone = is_replaced || {
-            let lookup = Call::read("auth/token/lookup-self").forwarded();
-            let answer = caller.send(pod, lookup, Some(&denied.token)).await;
-            answer.is_ok_and(|answer| answer.status() == StatusCode::FORBIDDEN)
-        };
+        let gone = is_replaced
+            || (self.clock.monotonic() >= denied.kept_until.get()
+                && is_valid(caller, pod, &denied.token).await == Ok(false));
         if gone {
             let mut current = self.current.borrow_mut();
-            if current.as_ref().is_some_and(|now| Rc::ptr_eq(now, denied)) {
-                // Where it may not look itself up it has not ended.
-                self.replaced.borrow_mut().extend(current.take());
-            }
+            current.take_if(|current| Rc::ptr_eq(current, denied));
         }
         gone
     }
 
-    /// Revokes what was obtained by login. Failures are logged: the tokens
-    /// also end by themselves.
+    /// Postpones the next login after one that did not help. Otherwise a role whose tokens are
+    /// unusable, for example from this address, would issue a token for each request.
+    pub(super) fn keep(&self, session: &Session) {
+        let until = self.clock.monotonic().saturating_add(BETWEEN_LOGINS);
+        session.kept_until.set(until);
+    }
+
+    /// Revokes the tokens of logins. Failures are only logged, because the tokens also expire. If
+    /// the current token may not revoke itself, it stays in use, so that later work needs no login.
     pub(super) async fn revoke<T: Transport>(&self, caller: &Caller<T>, pod: &Pod) {
         let current = self.current.borrow_mut().take();
-        let obtained = self.replaced.take().into_iter().chain(current);
+        let replaced = self.replaced.take();
         if !self.come_from_logins() {
             return;
         }
         let now = self.clock.monotonic();
-        for session in obtained {
+        for session in replaced.iter().chain(&current) {
             // An entry on an idle cluster may have renewed it until it was replaced.
             let renewed = Duration::from_secs(session.ttl_s);
             if session
@@ -266,17 +311,12 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
             {
                 continue;
             }
-            let answer = match Call::post("auth/token/revoke-self", None::<&()>) {
-                Ok(call) => caller.send(pod, call, Some(&session.token)).await,
-                Err(error) => Err(error),
-            };
-            match answer {
-                Ok(answer) if answer.status().is_success() => {}
-                Ok(answer) => {
-                    let error = refusal(answer.status(), answer.body());
-                    tracing::debug!("could not revoke the token: {error}");
+            if let Err(error) = revoke_self(caller, pod, &session.token).await {
+                tracing::debug!("could not revoke the token: {error}");
+                let is_current = current.as_ref().is_some_and(|it| Rc::ptr_eq(it, session));
+                if is_current && matches!(error, PortError::Forbidden(_)) {
+                    self.current.replace(Some(Rc::clone(session)));
                 }
-                Err(error) => tracing::debug!("could not revoke the token: {error}"),
             }
         }
     }
@@ -286,34 +326,36 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         caller: &Caller<T>,
         pod: &Pod,
     ) -> Result<Session, PortError> {
-        let is_open = self.choice.get() == Choice::Open;
+        let choice = self.choice.get();
+        let NoToken { error, failure } = match self.obtain(caller, pod).await {
+            Ok(session) => {
+                if choice != Choice::Spare {
+                    self.choice.set(Choice::First);
+                    self.failure.take();
+                }
+                return Ok(session);
+            }
+            Err(no_token) => no_token,
+        };
+        self.failure.replace(failure.map(|failure| *failure));
+        let is_refused = matches!(error, PortError::Forbidden(_) | PortError::Invalid(_));
+        if !is_refused || choice != Choice::Open || self.spare.is_none() {
+            return Err(error);
+        }
+        self.choice.set(Choice::Spare);
+        let source = self.source().unwrap_or_default();
         match self.obtain(caller, pod).await {
-            Ok(session) if is_open => {
-                self.choice.set(Choice::First);
+            Ok(session) => {
+                tracing::warn!("the login failed ({error}); using the token from {source}");
                 Ok(session)
             }
-            Err(refused @ (PortError::Forbidden(_) | PortError::Invalid(_)))
-                if is_open && self.spare.is_some() =>
-            {
-                self.choice.set(Choice::Spare);
-                let source = self.source().unwrap_or_default();
-                match self.obtain(caller, pod).await {
-                    Ok(session) => {
-                        tracing::warn!(
-                            "the login failed ({refused}); using the token from {source}"
-                        );
-                        Ok(session)
-                    }
-                    // The login may work on the next attempt, and its error is the one to fix.
-                    Err(error) => {
-                        tracing::info!("the token from {source} does not work either: {error}");
-                        self.choice.set(Choice::Open);
-                        self.is_root.set(false);
-                        Err(refused)
-                    }
-                }
+            // The login may work on the next attempt, and its error is the one to fix.
+            Err(NoToken { error: spare, .. }) => {
+                tracing::info!("the token from {source} does not work either: {spare}");
+                self.choice.set(Choice::Open);
+                self.is_root.set(false);
+                Err(error)
             }
-            result => result,
         }
     }
 
@@ -321,77 +363,37 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         &self,
         caller: &Caller<T>,
         pod: &Pod,
-    ) -> Result<Session, PortError> {
+    ) -> Result<Session, NoToken> {
         self.is_root.set(false);
+        let refuse = |why: &str| Err(PortError::Forbidden(why.to_owned()).into());
         let session = match self.chosen() {
             TokenSource::Given { token, .. } | TokenSource::File { token, .. } => {
                 let token = self.reread().unwrap_or_else(|| token.clone());
-                self.look_up(caller, pod, token).await.map_err(|error| match error {
-                    PortError::Forbidden(_) => PortError::Forbidden(format!(
-                        "the token ({}) is invalid, has expired, or lacks permission to look itself up",
-                        self.source().unwrap_or_default()
-                    )),
-                    error => error,
-                })?
+                self.look_up(caller, pod, token).await?
             }
-            TokenSource::Withheld(why) => return Err(PortError::Forbidden(why.clone())),
-            TokenSource::None => {
-                return Err(PortError::Forbidden("no token is used (--no-token)".into()));
-            }
+            TokenSource::Withheld(why) => return refuse(why),
+            TokenSource::None => return refuse("no token is used (--no-token)"),
             TokenSource::Jwt { jwt, mount, role } => {
-                self.log_in(caller, pod, &jwt.jwt().await?, mount, role)
-                    .await?
+                let asked_at = self.clock.monotonic();
+                let auth = Box::pin(log_in(caller, pod, jwt, mount, role)).await?;
+                let ttl = Duration::from_secs(auth.lease_duration);
+                let token = SecretString::from(auth.client_token);
+                Session {
+                    lease: (!ttl.is_zero()).then(|| Lease {
+                        renew_at: asked_at.saturating_add(ttl / 3 * 2),
+                        ends_at: asked_at.saturating_add(ttl),
+                    }),
+                    ..Session::new(token, &auth.policies, auth.lease_duration)
+                }
             }
         };
-        if session.policies.iter().any(|policy| policy == "root") {
+        if session.has_policy("root") {
             self.is_root.set(true);
-            return Err(PortError::Forbidden(
-                "baoctl does not accept a root token; use a token with the upgrade policy"
-                    .to_owned(),
-            ));
+            return refuse(
+                "baoctl does not accept a root token; use a token with the upgrade policy",
+            );
         }
         Ok(session)
-    }
-
-    async fn log_in<T: Transport>(
-        &self,
-        caller: &Caller<T>,
-        pod: &Pod,
-        jwt: &SecretString,
-        mount: &str,
-        role: &str,
-    ) -> Result<Session, PortError> {
-        let asked_at = self.clock.monotonic();
-        let body = LoginRequest {
-            role,
-            jwt: jwt.expose_secret(),
-        };
-        let path = format!("auth/{}/login", mount.trim_matches('/'));
-        let answer = caller
-            .send(pod, Call::post(&path, Some(&body))?, None)
-            .await?;
-        let auth = whole::<LoginBody>(&answer)?
-            .auth
-            .filter(|auth| !auth.client_token.is_empty())
-            .ok_or_else(|| {
-                PortError::Forbidden(
-                    "the login returned no token; check whether it requires multi-factor \
-                     authentication"
-                        .into(),
-                )
-            })?;
-        let ttl = Duration::from_secs(auth.lease_duration);
-        Ok(Session {
-            token: SecretString::from(auth.client_token),
-            policies: cleaned(&auth.policies),
-            ttl_s: auth.lease_duration,
-            reads_configuration: Cell::default(),
-            increment: None,
-            lease: (!ttl.is_zero()).then(|| Lease {
-                renew_at: asked_at.saturating_add(ttl / 3 * 2),
-                ends_at: asked_at.saturating_add(ttl),
-            }),
-        })
     }
 
     /// Looks a given token up, and renews it if it is about to expire.
@@ -400,21 +402,27 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         caller: &Caller<T>,
         pod: &Pod,
         token: SecretString,
-    ) -> Result<Session, PortError> {
+    ) -> Result<Session, NoToken> {
         let asked_at = self.clock.monotonic();
         let lookup = Call::read("auth/token/lookup-self").forwarded();
-        let found: LookupBody = data(&caller.send(pod, lookup, Some(&token)).await?)?;
+        let answer = caller.send(pod, lookup, Some(&token)).await?;
+        if answer.status() == StatusCode::FORBIDDEN {
+            // A root token can always look itself up, so this is not one.
+            if is_valid(caller, pod, &token).await? {
+                return Ok(Session::new(token, &[], 0));
+            }
+            let source = self.source().unwrap_or_default();
+            let failure = LoginFailure::InvalidToken { source };
+            return Err(NoToken::because(failure, PortError::Forbidden));
+        }
+        let found: LookupBody = data(&answer)?;
         let is_short = |seconds: u64| (1..=RENEWAL_MARGIN.as_secs()).contains(&seconds);
         let mut session = Session {
-            token,
-            policies: cleaned(&found.policies),
-            ttl_s: found.ttl,
-            reads_configuration: Cell::default(),
             // A renewal without an increment resets the TTL to the original one.
             increment: is_short(found.creation_ttl).then_some(EXTENSION_S),
-            lease: None,
+            ..Session::new(token, &found.policies, found.ttl)
         };
-        if is_short(found.ttl) && found.renewable && !found.policies.iter().any(|it| it == "root") {
+        if is_short(found.ttl) && found.renewable && !session.has_policy("root") {
             let answer = caller
                 .send(pod, session.renewal()?.forwarded(), Some(&session.token))
                 .await?;
@@ -432,6 +440,35 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
     }
 }
 
-fn cleaned(texts: &[String]) -> Vec<String> {
-    texts.iter().map(|text| clean(text)).collect()
+/// Whether OpenBao knows a token. Unlike a lookup, this needs no permission
+/// (`docs/facts/openbao.md` O22).
+async fn is_valid<T: Transport>(
+    caller: &Caller<T>,
+    pod: &Pod,
+    token: &SecretString,
+) -> Result<bool, PortError> {
+    // OpenBao would answer the request as one without a token.
+    if token.expose_secret().is_empty() {
+        return Ok(false);
+    }
+    let call = Call::read(MOUNTS).forwarded();
+    let answer = caller.send(pod, call, Some(token)).await?;
+    match answer.status() {
+        StatusCode::OK => Ok(true),
+        StatusCode::FORBIDDEN => Ok(false),
+        status => Err(refusal(status, answer.body())),
+    }
+}
+
+async fn revoke_self<T: Transport>(
+    caller: &Caller<T>,
+    pod: &Pod,
+    token: &SecretString,
+) -> Result<(), PortError> {
+    let call = Call::post("auth/token/revoke-self", None::<&()>)?;
+    let answer = caller.send(pod, call, Some(token)).await?;
+    if answer.status().is_success() {
+        return Ok(());
+    }
+    Err(refusal(answer.status(), answer.body()))
 }

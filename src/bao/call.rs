@@ -21,6 +21,10 @@ const NO_FORWARDING: HeaderName = HeaderName::from_static("x-vault-no-request-fo
 const TOKEN: HeaderName = HeaderName::from_static("x-vault-token");
 const WRAP_TTL: HeaderName = HeaderName::from_static("x-vault-wrap-ttl");
 
+/// Needs no token, but refuses an invalid one. A standby that could not lead forwards even this
+/// read (`docs/facts/openbao.md` O2, O22).
+pub(super) const MOUNTS: &str = "sys/internal/ui/mounts";
+
 /// What is asked. Not `Debug`: a login's body carries a token.
 #[derive(Clone)]
 pub(super) struct Call {

@@ -14,9 +14,10 @@ use hyper::body::Bytes;
 use crate::{
     bao::{
         auth::{Jwt, Session, TokenSource, Tokens},
-        call::{Call, Caller, accepted, data, not_active, refusal, whole},
+        call::{Call, Caller, MOUNTS, accepted, data, not_active, refusal, whole},
         membership_changes::Change,
         peers::{AutopilotBody, ConfigurationBody, Members},
+        rights::name_missing_rule,
         snapshot,
         transport::{Chunks, Transport},
         wire::{Errors, HealthBody, LeaderBody, SealBody, clean, parse},
@@ -25,6 +26,7 @@ use crate::{
         backends::Backends,
         certificate::ServerCertificate,
         fact::Fact,
+        login_failure::LoginFailure,
         names::PodName,
         node::{Health, LeaderAnswer, NodeView},
         raft::{Autopilot, Membership},
@@ -37,10 +39,8 @@ use crate::{
 };
 
 pub(super) const CONFIGURATION: &str = "sys/storage/raft/configuration";
-const AUTOPILOT: &str = "sys/storage/raft/autopilot/state";
-/// Anybody may read it. A standby that could not lead sends even this on
-/// (`docs/facts/openbao.md` O2).
-const MOUNTS: &str = "sys/internal/ui/mounts";
+pub(super) const AUTOPILOT: &str = "sys/storage/raft/autopilot/state";
+const STEP_DOWN: &str = "sys/step-down";
 const SNAPSHOT: &str = "sys/storage/raft/snapshot";
 
 /// The nodes of one cluster.
@@ -50,8 +50,6 @@ pub struct BaoClient<T, J, C> {
     /// The pod last known to be active: where tokens are revoked.
     active: RefCell<Option<Pod>>,
     overwrites: Cell<bool>,
-    /// The token in use cannot be renewed.
-    pub(super) unrenewable: Cell<bool>,
 }
 
 impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
@@ -63,7 +61,6 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             tokens: Tokens::new(source, clock),
             active: RefCell::default(),
             overwrites: Cell::new(false),
-            unrenewable: Cell::new(false),
         }
     }
 
@@ -80,6 +77,11 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
     /// Where the token comes from, if one is used.
     pub(crate) fn token_source(&self) -> Option<String> {
         self.tokens.source()
+    }
+
+    /// Why the last login failed, even if the spare token works.
+    pub(crate) fn login_failure(&self) -> Option<LoginFailure> {
+        self.tokens.failure.borrow().clone()
     }
 
     async fn health(&self, pod: &Pod) -> Result<Health, PortError> {
@@ -150,6 +152,9 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         drop(answer);
         let session = self.tokens.session(&self.caller, pod).await?;
         let answer = send(call, Rc::clone(&session)).await?;
+        if answer.status() == StatusCode::FORBIDDEN {
+            self.tokens.keep(&session);
+        }
         Ok((answer, session))
     }
 
@@ -185,7 +190,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
 
     async fn by_autopilot(&self, leader: &Pod, pods: &[PodName]) -> Result<Members, PortError> {
         let (answer, _) = self.send(leader, Call::read(AUTOPILOT)).await?;
-        let body: AutopilotBody = data(&answer)?;
+        let body: AutopilotBody = data(&answer).map_err(|it| name_missing_rule(AUTOPILOT, it))?;
         Ok(body.members(pods))
     }
 }
@@ -274,8 +279,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
     }
 
     async fn step_down(&self, leader: &Pod) -> Result<(), PortError> {
-        let (answer, _) = self.send(leader, Call::put("sys/step-down")).await?;
-        accepted(answer.status(), answer.body())
+        let (answer, _) = self.send(leader, Call::put(STEP_DOWN)).await?;
+        accepted(answer.status(), answer.body()).map_err(|it| name_missing_rule(STEP_DOWN, it))
     }
 
     async fn promote(&self, leader: &Pod, id: &PodName) -> Result<(), PortError> {
@@ -323,14 +328,14 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
         let (head, chunks) = answer.into_parts();
         if head.status != StatusCode::OK {
             let body = within(clock, snapshot::CHUNK, snapshot::short(chunks)).await?;
-            return Err(refusal(head.status, &body));
+            return Err(name_missing_rule(SNAPSHOT, refusal(head.status, &body)));
         }
         snapshot::save(partial, chunks, at_least, progress, clock).await
     }
 
     async fn login(&self, leader: &Pod, paths: &[&str]) -> Result<Login, PortError> {
         let source = || self.tokens.source().unwrap_or_default();
-        let (mut found, session) = match self.capabilities(leader, paths).await {
+        let (capabilities, session) = match self.capabilities(leader, paths).await {
             // Preflight reports it. No request is sent with it, apart from its lookup.
             Err(PortError::Forbidden(_)) if self.tokens.is_root.get() => {
                 return Ok(Login::root(source()));
@@ -342,14 +347,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
             is_repeated: self.tokens.come_from_logins(),
             policies: session.policies.clone(),
             ttl_s: session.ttl_s,
-            capabilities: paths
-                .iter()
-                .map(|path| {
-                    let capabilities = found.remove(*path).unwrap_or_default();
-                    let capabilities = capabilities.iter().map(|may| clean(may)).collect();
-                    ((*path).to_owned(), capabilities)
-                })
-                .collect(),
+            capabilities,
         })
     }
 

@@ -7,6 +7,7 @@ use crate::{
         auth::Jwt,
         call::{Call, accepted},
         client::BaoClient,
+        rights::name_missing_rule,
         transport::Transport,
     },
     model::{names::PodName, workload::Pod},
@@ -25,7 +26,9 @@ pub(super) enum Change {
 }
 
 impl Change {
-    const fn path(self) -> &'static str {
+    pub(super) const ALL: [Self; 3] = [Self::Promote, Self::Demote, Self::Remove];
+
+    pub(super) const fn path(self) -> &'static str {
         match self {
             Self::Promote => "sys/storage/raft/promote",
             Self::Demote => "sys/storage/raft/demote",
@@ -61,6 +64,6 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         };
         let call = Call::put(change.path()).with(&body)?;
         let (answer, _) = self.send(leader, call).await?;
-        accepted(answer.status(), answer.body())
+        accepted(answer.status(), answer.body()).map_err(|it| name_missing_rule(change.path(), it))
     }
 }

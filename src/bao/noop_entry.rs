@@ -1,69 +1,57 @@
-//! An entry in the log of raft that changes nothing.
+//! Commits a Raft entry that changes no data.
 
 use http::{Response, StatusCode};
 use hyper::body::Bytes;
 
 use crate::{
     bao::{
-        auth::Jwt,
+        auth::{EntryMethod, Jwt, Session},
         call::{Call, refusal},
-        client::BaoClient,
+        client::{AUTOPILOT, BaoClient},
         transport::Transport,
     },
     model::workload::Pod,
     ports::{Clock, PortError},
 };
 
-/// Wrapping nothing, for a second: five entries, and seven when that is over.
-const WRAP: &str = "sys/wrapping/wrap";
-
 impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
-    /// Has one committed, by whichever way the token has.
-    ///
-    /// A batch token and one that is not renewable answer the renewal with 400,
-    /// one without the policy `default` with 403; all of them may wrap, where a
-    /// policy grants it, as `default` does. Seen with 2.6.2 and 2.7.2.
+    /// Tries each method in turn, and remembers which ones OpenBao refuses for this token.
     pub(super) async fn commit_entry(&self, leader: &Pod) -> Result<(), PortError> {
-        if !self.unrenewable.get() {
-            // A renewal stores the token again, which is one entry.
-            let renewal = self.tokens.session(&self.caller, leader).await?.renewal()?;
-            let (renewed, _) = self.send(leader, renewal).await?;
-            if renewed.status().is_success() {
-                return Ok(());
-            }
+        let mut session = self.tokens.session(&self.caller, leader).await?;
+        loop {
+            let method = session.entry_method.get();
+            let answer;
+            (answer, session) = self.send(leader, request(&session)?).await?;
+            // A token that is not renewable gets 400, and one that lacks the permission gets 403.
             let refused = [StatusCode::BAD_REQUEST, StatusCode::FORBIDDEN];
-            if !refused.contains(&renewed.status()) {
-                return Err(refusal(renewed.status(), renewed.body()));
+            match method.next().filter(|_| refused.contains(&answer.status())) {
+                Some(next) => session.entry_method.set(next),
+                None => return accepted(&answer),
             }
-            // Not asked for again: a token that may not look itself up either is
-            // taken for gone each time, and another one is made.
-            self.unrenewable.set(true);
         }
-        let (wrapped, _) = self.send(leader, wrap()?).await?;
-        accepted(&wrapped)
     }
 
-    /// Has one committed through a standby, in the way that its leader took.
+    /// Commits an entry through a standby, with the method that worked on the leader.
     pub(super) async fn commit_through(
         &self,
         standby: &Pod,
         leader: &Pod,
     ) -> Result<(), PortError> {
         let session = self.tokens.session(&self.caller, leader).await?;
-        let call = if self.unrenewable.get() {
-            wrap()?
-        } else {
-            session.renewal()?
-        };
+        let call = request(&session)?.forwarded();
         let token = Some(&session.token);
-        accepted(&self.caller.send(standby, call.forwarded(), token).await?)
+        accepted(&self.caller.send(standby, call, token).await?)
     }
 }
 
-fn wrap() -> Result<Call, PortError> {
-    Call::put(WRAP)
-        .wrapped_for("1s")
-        .with(&serde_json::json!({}))
+fn request(session: &Session) -> Result<Call, PortError> {
+    match session.entry_method.get() {
+        EntryMethod::Renewal => session.renewal(),
+        EntryMethod::Wrap => Call::put("sys/wrapping/wrap")
+            .wrapped_for("1s")
+            .with(&serde_json::json!({})),
+        EntryMethod::WrappedRead => Ok(Call::read(AUTOPILOT).wrapped_for("1s")),
+    }
 }
 
 fn accepted(answer: &Response<Bytes>) -> Result<(), PortError> {

@@ -2,18 +2,27 @@
 
 use std::{collections::BTreeMap, rc::Rc};
 
+use http::StatusCode;
 use serde::Serialize;
 
 use crate::{
     bao::{
         auth::{Jwt, Session},
-        call::{Call, data},
-        client::{BaoClient, CONFIGURATION},
+        call::{Call, data, refusal},
+        client::{AUTOPILOT, BaoClient, CONFIGURATION},
+        membership_changes::Change,
         transport::Transport,
+        wire::clean,
     },
-    model::workload::Pod,
+    model::{
+        rights::{CAPABILITIES_SELF, line},
+        workload::Pod,
+    },
     ports::{Clock, PortError},
 };
+
+/// Capabilities by path. A path is absent if it could not be checked.
+type Capabilities = Vec<(String, Vec<String>)>;
 
 #[derive(Serialize)]
 struct CapabilitiesRequest<'a> {
@@ -21,39 +30,96 @@ struct CapabilitiesRequest<'a> {
 }
 
 impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
+    /// Asks OpenBao for the token's capabilities. If the token may not ask, tries each path that
+    /// can be tried without effect.
     pub(super) async fn capabilities(
         &self,
-        pod: &Pod,
+        leader: &Pod,
         paths: &[&str],
-    ) -> Result<(BTreeMap<String, Vec<String>>, Rc<Session>), PortError> {
+    ) -> Result<(Capabilities, Rc<Session>), PortError> {
+        let (listed, session) = self.listed_capabilities(leader, paths).await?;
+        let found = match listed {
+            Some(listed) => listed,
+            None => self.tried_capabilities(leader, paths, &session).await?,
+        };
+        Ok((found, session))
+    }
+
+    /// Whether the configuration is worth requesting: the role for rolling upgrades may not read
+    /// it.
+    pub(super) async fn reads_configuration(&self, leader: &Pod) -> Result<bool, PortError> {
+        let mut session = self.tokens.session(&self.caller, leader).await?;
+        if session.reads_configuration.get().is_none() && session.has_policy("default") {
+            (_, session) = self.listed_capabilities(leader, &[CONFIGURATION]).await?;
+        }
+        // If it is still unknown, the first request finds out.
+        let reads = session.reads_configuration.get().unwrap_or(true);
+        session.reads_configuration.set(Some(reads));
+        Ok(reads)
+    }
+
+    /// `None` if the token may not use `sys/capabilities-self`.
+    async fn listed_capabilities(
+        &self,
+        leader: &Pod,
+        paths: &[&str],
+    ) -> Result<(Option<Capabilities>, Rc<Session>), PortError> {
         let body = CapabilitiesRequest { paths };
-        let call = Call::post("sys/capabilities-self", Some(&body))?;
-        let (answer, session) = self.send(pod, call).await?;
+        let call = Call::post(CAPABILITIES_SELF, Some(&body))?;
+        let (answer, session) = self.send(leader, call).await?;
+        if answer.status() == StatusCode::FORBIDDEN {
+            return Ok((None, session));
+        }
         let found: BTreeMap<String, Vec<String>> = data(&answer)?;
         if let Some(capabilities) = found.get(CONFIGURATION) {
             let reads = capabilities.iter().any(|may| may == "read");
             session.reads_configuration.set(Some(reads));
         }
-        Ok((found, session))
+        let of_path = |path: &&str| {
+            let capabilities = found.get(*path).into_iter().flatten();
+            let capabilities = capabilities.map(|may| clean(may)).collect();
+            ((*path).to_owned(), capabilities)
+        };
+        Ok((Some(paths.iter().map(of_path).collect()), session))
     }
 
-    /// Whether the configuration is worth asking for: the role for rolling
-    /// upgrades may not read it.
-    pub(super) async fn reads_configuration(&self, leader: &Pod) -> Result<bool, PortError> {
-        let session = self.tokens.session(&self.caller, leader).await?;
-        if let Some(known) = session.reads_configuration.get() {
-            return Ok(known);
+    async fn tried_capabilities(
+        &self,
+        leader: &Pod,
+        paths: &[&str],
+        session: &Session,
+    ) -> Result<Capabilities, PortError> {
+        let mut found = vec![(CAPABILITIES_SELF.to_owned(), vec!["deny".to_owned()])];
+        for &path in paths {
+            let (call, capability, if_allowed) = if [AUTOPILOT, CONFIGURATION].contains(&path) {
+                (Call::read(path), "read", StatusCode::OK)
+            } else if Change::ALL.iter().any(|change| change.path() == path) {
+                // OpenBao checks the policy, and then rejects a change that names no server (O22).
+                let call = Call::put(path).with(&serde_json::json!({}))?;
+                (call, "update", StatusCode::BAD_REQUEST)
+            } else {
+                // A step-down would take effect, and a snapshot holds the leader's state lock.
+                continue;
+            };
+            let answer = self.caller.send(leader, call, Some(&session.token)).await?;
+            let capability = match answer.status() {
+                status if status == if_allowed => capability,
+                StatusCode::FORBIDDEN => "deny",
+                status => return Err(refusal(status, answer.body())),
+            };
+            found.push((path.to_owned(), vec![capability.to_owned()]));
         }
-        match self.capabilities(leader, &[CONFIGURATION]).await {
-            Ok((_, session)) => Ok(session.reads_configuration.get().unwrap_or(true)),
-            // A token without the default policy may not ask; trying tells. Asked at each
-            // look, it would be taken for one that has ended, and another login be made.
-            Err(PortError::Forbidden(_)) => {
-                let session = self.tokens.session(&self.caller, leader).await?;
-                session.reads_configuration.set(Some(true));
-                Ok(true)
-            }
-            Err(error) => Err(error),
-        }
+        Ok(found)
+    }
+}
+
+/// Adds the missing policy rule to the error of a response that denied a valid token.
+pub(super) fn name_missing_rule(path: &str, error: PortError) -> PortError {
+    match error {
+        PortError::Forbidden(text) => PortError::Forbidden(format!(
+            "{text}; use an OpenBao token whose policy has this rule: {}",
+            line(path)
+        )),
+        error => error,
     }
 }

@@ -16,9 +16,10 @@ use super::{
 };
 
 /// The inputs of the checks that the survey does not carry.
-pub(super) fn supplement<T, C: Clock + 'static>(reach: &Reach<T, C>) -> Supplement {
+pub(super) fn supplement<T: Transport, C: Clock + 'static>(reach: &Reach<T, C>) -> Supplement {
     Supplement {
         image_failure_policy: reach.side.kube.image_failure_policy(),
+        login_failure: reach.nodes.login_failure(),
     }
 }
 

@@ -160,9 +160,9 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
     reach.side.kube.allow_account_creation();
     if survey.login_deferred {
         let judge = |survey: &Survey| judge(reach, &intent, (&record, resumed), invoker, survey);
-        let findings = Box::pin(caught_up(reach, &mut survey, judge)).await;
-        if let Some(error) = refusal(&findings) {
-            tell(events, reach, &findings, &plan).await;
+        let after_login = Box::pin(caught_up(reach, &mut survey, judge)).await;
+        if let Some(error) = refusal(&after_login) {
+            tell(events, reach, &after_login, &plan).await;
             show.result.error = Some(error.body());
             return Ok(Prepared::Over(ExitCode::PreflightFailed));
         }
@@ -257,7 +257,7 @@ fn intent(request: &Request<'_>, cluster: &Cluster, record: &RunRecord) -> Inten
     }
 }
 
-fn judge<T, C: Clock + 'static>(
+fn judge<T: Transport, C: Clock + 'static>(
     reach: &Reach<T, C>,
     intent: &Intent,
     (run, resuming): (&RunRecord, bool),

@@ -305,7 +305,7 @@ impl<T: Transport, C: Clock + 'static> Reach<T, C> {
         }
     }
 
-    /// Revokes the tokens of its logins. Whoever needs one after that logs in again.
+    /// Revokes the tokens of its logins, if they may revoke themselves. Later work logs in again.
     pub(super) async fn forget_token(&self) {
         self.ports().nodes.revoke().await;
     }

@@ -21,11 +21,11 @@ mod example_parts;
 mod tests;
 
 use diagnosis::blocked_eviction;
-pub(crate) use diagnosis::recovery;
 pub use diagnosis::{
     absence, advice, another_target, cluster_health, in_the_way, pod_failure, pod_state,
     restore_path, server_log,
 };
+pub(crate) use diagnosis::{login_advice, recovery};
 pub use observed::{
     broken, catch_up_progress, caught_up, history, hook_seen, operator_idle, recent_commits,
     voters_from_logs,

@@ -23,7 +23,7 @@ use crate::{
         observation::Observation,
         raft::Autopilot,
         record::RunRecord,
-        rights::PATHS,
+        rights::{PATHS, PathNeed, Purpose},
         room::Room,
         server_config::Server,
         survey::{DryRun, Login, Survey},
@@ -93,7 +93,7 @@ pub async fn survey<K: Kube, B: BaoNodes, C: Clock>(
         kube.review(&wanted),
         dry_runs(ports, &observed, run),
         config,
-        token(ports, &observed, leader.clone(), needs_backends(run)),
+        token(ports, &observed, leader.clone(), Needs::of(run)),
         kube.lease(),
         certificate(&nodes, leader, &made),
         room,
@@ -110,7 +110,7 @@ pub async fn survey<K: Kube, B: BaoNodes, C: Clock>(
         ),
     };
     let login_deferred = access.jwt && matches!(token.login, Err(PortError::NotFound(_)));
-    let postponed = (login_deferred && needs_backends(run))
+    let postponed = (login_deferred && Needs::of(run).backends)
         .then(|| Fact::Unknown("the login is postponed".to_owned()));
     Survey {
         observed,
@@ -146,8 +146,32 @@ struct Token {
     backends: Option<Fact<Backends>>,
 }
 
-fn needs_backends(run: &RunRecord) -> bool {
-    !removed_plugins(&run.from, &run.target.version).is_empty()
+/// What only some runs need of the token.
+#[derive(Clone, Copy)]
+struct Needs {
+    backends: bool,
+    membership_changes: bool,
+}
+
+impl Needs {
+    fn of(run: &RunRecord) -> Self {
+        Self {
+            backends: !removed_plugins(&run.from, &run.target.version).is_empty(),
+            membership_changes: run.blue_green.is_some(),
+        }
+    }
+
+    /// The paths to check. A check can be a real request, and a denied `remove-peer` in the audit
+    /// log of a rolling upgrade would be alarming.
+    fn paths(self) -> Vec<&'static str> {
+        let is_wanted = |need: &&PathNeed| {
+            self.membership_changes
+                || need.purposes.contains(&Purpose::Rolling)
+                || need.capabilities == ["read"]
+        };
+        let wanted = PATHS.iter().filter(is_wanted);
+        wanted.map(|need| need.path).collect()
+    }
 }
 
 /// Each voter's configuration, together with what its server reports.
@@ -187,7 +211,7 @@ async fn token<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     observed: &Observation,
     leader: Result<Pod, String>,
-    reads_backends: bool,
+    needs: Needs,
 ) -> Token {
     let leader = match leader {
         Ok(leader) => leader,
@@ -201,8 +225,7 @@ async fn token<K: Kube, B: BaoNodes, C: Clock>(
             };
         }
     };
-    let paths: Vec<&str> = PATHS.iter().map(|need| need.path).collect();
-    let login = ports.nodes.login(&leader, &paths).await;
+    let login = ports.nodes.login(&leader, &needs.paths()).await;
     let idle_entry = match &login {
         // It is refused; nothing is written with it.
         Ok(login) if login.is_root() => Fact::Unknown("the token is a root token".to_owned()),
@@ -227,7 +250,7 @@ async fn token<K: Kube, B: BaoNodes, C: Clock>(
         Fact::Known(false) | Fact::Unknown(_) => Vec::new(),
     };
     let backends = match &login {
-        Ok(login) if reads_backends && !login.is_root() => {
+        Ok(login) if needs.backends && !login.is_root() => {
             Some(ports.nodes.backends(&leader).await.into())
         }
         _ => None,
@@ -288,7 +311,11 @@ pub async fn catch_up<K: Kube, B: BaoNodes, C: Clock>(
     let leader = leadership::leader(&survey.observed)
         .map(|leader| leader.pod.clone())
         .map_err(|blocker| blocker.to_string());
-    let token = token(ports, &survey.observed, leader, survey.backends.is_some()).await;
+    let needs = Needs {
+        backends: survey.backends.is_some(),
+        membership_changes: survey.observed.colour_parts != Fact::Known(None),
+    };
+    let token = token(ports, &survey.observed, leader, needs).await;
     survey.backends = token.backends.or(survey.backends.take());
     survey.login = token.login.into();
     survey.idle_entry = token.idle_entry;

@@ -31,6 +31,7 @@ pub mod image;
 pub mod intent;
 pub mod json_template;
 pub mod kube_node;
+pub(crate) mod login_failure;
 pub mod names;
 pub mod nearest;
 pub mod next_step;

@@ -133,14 +133,15 @@ pub enum DryRun {
 pub struct Login {
     /// Where the token came from, without any of it: `TokenRequest ...`.
     pub source: String,
-    /// Its policies.
+    /// Its policies; empty if the token may not look itself up.
     pub policies: Vec<String>,
-    /// Seconds it lives; 0 for one that never expires.
+    /// Seconds it lives; 0 for one that never expires or may not look itself up.
     pub ttl_s: u64,
     /// Whether baoctl logs in again before it expires.
     #[serde(default)]
     pub is_repeated: bool,
-    /// Capabilities by path.
+    /// Capabilities by path. If `sys/capabilities-self` is denied, only the paths that could be
+    /// tried are listed.
     pub capabilities: Vec<(String, Vec<String>)>,
 }
 
@@ -153,6 +154,11 @@ impl Login {
             is_repeated: false,
             capabilities: Vec::new(),
         }
+    }
+
+    /// Whether the token's policies and lifetime are unknown.
+    pub(crate) const fn is_opaque(&self) -> bool {
+        self.policies.is_empty() && !self.is_repeated
     }
 
     /// Whether it is a root token, which baoctl never uses.

@@ -47,9 +47,10 @@ async fn a_change_is_asked_of_the_leader_alone_and_sent_once() {
         assert_eq!(change(name, [answer(307, "")]).await, conflict, "{name}");
         let text = "local node not active but active cluster node not found";
         assert_eq!(change(name, [errors(500, text)]).await, conflict, "{name}");
-        assert_eq!(
-            change(name, denied()).await,
-            Err(PortError::Forbidden("permission denied".to_owned()))
+        let result = change(name, denied()).await;
+        assert!(
+            matches!(&result, Err(PortError::Forbidden(text)) if text.contains(name)),
+            "{result:?}"
         );
     }
 }

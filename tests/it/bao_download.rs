@@ -105,7 +105,7 @@ async fn a_download_that_fails_leaves_nothing() {
     script.then(denied());
     let error = client.snapshot(&pod(0), &file, 90, &|_| {}).await;
     let error = error.expect_err("denied").to_string();
-    assert_eq!(error, "forbidden: permission denied");
+    assert!(error.starts_with("forbidden: permission denied"), "{error}");
     assert!(scratch.names().is_empty());
 }
 

@@ -9,7 +9,7 @@ use baoctl::{
 
 use crate::bao_world::{
     CANARY_JWT, CANARY_TOKEN, Client, Reply, Scratch, Script, StoppedClock, answer, by_login,
-    by_token, errors, pod, recorded,
+    by_token, denied, errors, pod, recorded, valid_token,
 };
 
 const TOKEN: &str = "x-vault-request=true x-vault-token=s.canary-token-4711";
@@ -91,11 +91,11 @@ async fn a_given_token_that_ended_is_named() {
     let client = by_token(&script);
     client.step_down(&pod(0)).await.expect("queued");
     let denied = || errors(403, "permission denied");
-    script.then([denied(), denied(), denied()]);
+    script.then([denied(), denied(), denied(), denied()]);
     let error = client.step_down(&pod(0)).await.expect_err("it ended");
     assert_eq!(
         error.to_string(),
-        "forbidden: the token (--token-file) is invalid, has expired, or lacks permission to look itself up"
+        "forbidden: the token (--token-file) is invalid or has expired"
     );
 }
 
@@ -159,32 +159,107 @@ async fn a_token_that_ended_is_replaced_once() {
     let denied = || errors(403, "permission denied");
     script.then([denied(), denied(), recorded("2.7.2", "jwt-login"), denied()]);
     let result = client.step_down(&pod(0)).await;
-    assert_eq!(
-        result,
-        Err(PortError::Forbidden("permission denied".to_owned()))
-    );
+    assert!(matches!(result, Err(PortError::Forbidden(_))));
     let seen = script.seen();
-    assert!(seen[1].contains("lookup-self"), "{seen:?}");
+    assert!(seen[1].contains("sys/internal/ui/mounts"), "{seen:?}");
     assert_eq!(seen[2], LOGIN);
+    // The login did not help, so the next one waits.
+    script.then([denied()]);
+    client.step_down(&pod(0)).await.expect_err("denied");
+    assert_eq!(script.seen().len(), 1);
+    clock.advance(Duration::from_secs(60));
+    script.then([denied(), denied(), recorded("2.7.2", "jwt-login")]);
+    script.then([answer(204, "")]);
+    client.step_down(&pod(0)).await.expect("queued");
 }
 
 #[tokio::test]
 async fn a_token_that_lacks_the_capability_is_kept() {
     let (script, clock) = (Script::default(), StoppedClock::default());
     let client = logged_in(&script, &clock).await;
-    script.then([
-        errors(403, "permission denied"),
-        recorded("2.7.2", "jwt-lookup-self"),
-    ]);
-    let result = client.step_down(&pod(0)).await;
-    assert!(matches!(result, Err(PortError::Forbidden(_))));
+    script.then(denied());
+    let error = client.step_down(&pod(0)).await.expect_err("denied");
+    assert!(error.to_string().contains(r#"path "sys/step-down""#));
     assert_eq!(script.seen().len(), 2);
+}
+
+#[tokio::test]
+async fn a_token_that_may_not_revoke_itself_stays_in_use() {
+    let (script, clock) = (Script::default(), StoppedClock::default());
+    let client = logged_in(&script, &clock).await;
+    script.then([errors(403, "permission denied"), answer(204, "")]);
+    client.revoke().await;
+    client.step_down(&pod(0)).await.expect("queued");
+    assert!(!script.seen().contains(&LOGIN.to_owned()));
+}
+
+/// The messages are those of OpenBao 2.6.2 and 2.7.2.
+#[tokio::test]
+async fn a_refused_login_names_its_cause() {
+    let invalid = |text: &str| vec![errors(400, &format!("error validating token: {text}"))];
+    let forbidden = |text| errors(403, text);
+    let cases = [
+        (
+            invalid("invalid subject (sub) claim"),
+            "another ServiceAccount",
+        ),
+        (
+            invalid("invalid audience (aud) claim"),
+            "another JWT audience",
+        ),
+        (invalid("invalid issuer (iss) claim"), "another JWT issuer"),
+        (
+            invalid(
+                "error verifying token signature: no known key successfully validated the token signature",
+            ),
+            "does not know the key",
+        ),
+        (
+            invalid("invalid expiration time (exp) claim"),
+            "has expired",
+        ),
+        (
+            vec![errors(400, r#"role "upgrade" could not be found"#)],
+            "does not exist",
+        ),
+        (
+            vec![errors(400, r#"invalid role name "upgrade""#)],
+            "does not exist",
+        ),
+        (
+            vec![errors(400, "could not load configuration")],
+            "not configured",
+        ),
+        (
+            vec![forbidden("namespace not authorized")],
+            "another ServiceAccount",
+        ),
+        (
+            vec![
+                forbidden("permission denied"),
+                forbidden("permission denied"),
+            ],
+            "no auth method is mounted at auth/jwt-operator",
+        ),
+        (
+            vec![forbidden("permission denied"), errors(400, "missing role")],
+            "Kubernetes API server",
+        ),
+    ];
+    for (replies, cause) in cases {
+        let script = Script::default();
+        script.then(replies);
+        let client = by_login(&script, &StoppedClock::default());
+        let error = client.login(&pod(0), &[]).await.expect_err("refused");
+        assert!(error.to_string().contains(cause), "{error}");
+        script.seen();
+    }
 }
 
 #[tokio::test]
 async fn a_token_that_cannot_renew_itself_wraps_nothing_instead() {
     let denied = || errors(403, "1 error occurred: permission denied");
-    let alive = || recorded("2.7.2", "jwt-lookup-self");
+    let alive = valid_token;
     let renewals = [
         vec![errors(400, "batch tokens cannot be renewed")],
         vec![errors(400, "lease is not renewable")],
@@ -214,6 +289,12 @@ async fn a_token_that_cannot_renew_itself_wraps_nothing_instead() {
     let (script, clock) = (Script::default(), StoppedClock::default());
     let client = logged_in(&script, &clock).await;
     script.then([denied(), alive(), denied(), alive()]);
+    script.then([answer(200, r#"{"wrap_info":{"ttl":1}}"#)]);
+    client.touch(&pod(0)).await.expect("an entry");
+    let read = script.seen().pop().expect("a request");
+    assert!(read.contains("GET /v1/sys/storage/raft/autopilot/state"));
+    assert!(read.contains("x-vault-wrap-ttl=1s"), "{read}");
+    script.then([denied(), alive()]);
     let refused = client.touch(&pod(0)).await;
     assert!(
         matches!(refused, Err(PortError::Forbidden(_))),
@@ -222,7 +303,7 @@ async fn a_token_that_cannot_renew_itself_wraps_nothing_instead() {
     // A server that is busy says nothing about the token.
     script.then([errors(503, "Vault is sealed")]);
     assert!(client.touch(&pod(0)).await.is_err());
-    assert_eq!(script.seen().len(), 5);
+    assert_eq!(script.seen().len(), 3);
 }
 
 /// Secrets are sent and seen nowhere else, whatever goes wrong.
@@ -355,7 +436,7 @@ async fn the_users_token_replaces_a_refused_login_and_is_not_revoked() {
         source: "VAULT_TOKEN".to_owned(),
     }));
     script.then([
-        errors(403, "permission denied"),
+        errors(400, r#"role "upgrade" could not be found"#),
         lookup(0, false),
         recorded("2.6.2", "capabilities-self"),
     ]);

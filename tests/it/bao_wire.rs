@@ -356,8 +356,6 @@ async fn a_step_down_goes_to_one_node_and_is_sent_once() {
         let result = step_down([reply]).await;
         assert!(matches!(result, Err(PortError::NoAnswer(_))), "{result:?}");
     }
-    assert_eq!(
-        step_down(denied()).await,
-        Err(PortError::Forbidden("permission denied".to_owned()))
-    );
+    let result = step_down(denied()).await;
+    assert!(matches!(result, Err(PortError::Forbidden(_))), "{result:?}");
 }

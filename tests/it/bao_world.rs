@@ -117,11 +117,16 @@ pub(crate) fn errors(status: u16, text: &str) -> Reply {
     answer(status, &serde_json::json!({ "errors": [text] }).to_string())
 }
 
-/// A refusal, and the look at the token that follows it: it is still good.
+/// The response to the check of a token that is valid.
+pub(crate) fn valid_token() -> Reply {
+    answer(200, r#"{"data":{"auth":{},"secret":{}}}"#)
+}
+
+/// A denial, and the check that follows it, which finds the token valid.
 pub(crate) fn denied() -> [Reply; 2] {
     [
         errors(403, "1 error occurred:\n\t* permission denied\n\n"),
-        recorded("2.7.2", "jwt-lookup-self"),
+        valid_token(),
     ]
 }
 

@@ -7,6 +7,7 @@ pub(super) mod blocked_eviction;
 pub mod cluster_health;
 pub(super) mod config_advice;
 pub mod in_the_way;
+pub(crate) mod login_advice;
 pub mod pod_failure;
 pub mod pod_state;
 pub(crate) mod recovery;

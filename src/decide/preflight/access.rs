@@ -1,17 +1,13 @@
-//! Checks of what the caller may do.
+//! Checks of what the user may do in Kubernetes.
 
-use crate::{
-    decide::leadership,
-    model::{
-        fact::Fact,
-        finding::Finding,
-        intent::{Order, StepDownVia},
-        rights::{PATHS, PathNeed, line},
-        survey::{DryRun, Permission},
-    },
+use crate::model::{
+    fact::Fact,
+    finding::Finding,
+    intent::Order,
+    survey::{DryRun, Permission},
 };
 
-use super::{Preflight, deferred, judge, print_policy, print_role, services, token, workload};
+use super::{Preflight, judge, print_role, services, workload};
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let survey = preflight.survey;
@@ -37,92 +33,6 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     });
     findings.push(permissions(preflight));
     findings.push(admission(preflight));
-    if survey.login_deferred {
-        for id in [
-            "auth.login",
-            "auth.not-root",
-            "auth.lifetime",
-            "auth.capabilities",
-            "auth.idle-entry",
-        ] {
-            findings.extend(deferred(preflight, id));
-        }
-        return;
-    }
-    findings.push(login(preflight));
-    findings.push(judge(
-        "auth.not-root",
-        "the token",
-        &survey.login,
-        |login| {
-            if login.is_root() {
-                Finding::fail(
-                    "auth.not-root",
-                    format!(
-                        "the token from {} is a root token, which baoctl never uses",
-                        login.source
-                    ),
-                )
-                .steps(token::creation(preflight))
-            } else {
-                Finding::pass("auth.not-root", login.policies.join(", "))
-            }
-        },
-    ));
-    findings.push(token::lifetime(preflight));
-    findings.push(capabilities(preflight));
-    findings.push(idle_entry(preflight));
-}
-
-fn login(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "auth.login";
-    match &preflight.survey.login {
-        Fact::Known(login) => Finding::pass(ID, format!("{}, TTL {} s", login.source, login.ttl_s)),
-        Fact::Unknown(why) => {
-            // Without a leader, no login was attempted.
-            let was_attempted = leadership::leader(&preflight.survey.observed).is_ok();
-            let finding = Finding::unknown(ID, format!("baoctl cannot log in to OpenBao: {why}"));
-            if preflight
-                .survey
-                .observed
-                .cluster
-                .known()
-                .is_some_and(|it| it.chart.is_some())
-            {
-                finding.steps(token::creation(preflight))
-            } else {
-                finding.steps(was_attempted.then(print_policy))
-            }
-        }
-    }
-}
-
-/// On a cluster without clients nothing else shows that a restarted node is sent
-/// entries: a run would wait for its first pod until it halts.
-fn idle_entry(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "auth.idle-entry";
-    let what = "the result of the no-op write";
-    judge(ID, what, &preflight.survey.idle_entry, |can| {
-        if *can {
-            return Finding::pass(ID, "the token can commit a no-op Raft entry");
-        }
-        // Its pods have come back so far: it goes on.
-        let finding = if preflight.resuming {
-            Finding::warn
-        } else {
-            Finding::fail
-        };
-        finding(
-            ID,
-            "the token can neither renew itself nor wrap a response, so on an idle cluster \
-             baoctl cannot verify that a restarted server replicates",
-        )
-        .remedy(format!(
-            "Add this to the policy of the role that baoctl logs in with: {}\nIf clients write \
-             continuously, you can pass --ignore-check auth.idle-entry instead",
-            line("sys/wrapping/wrap")
-        ))
-    })
 }
 
 fn permissions(preflight: &Preflight<'_>) -> Finding {
@@ -263,55 +173,4 @@ fn ways_through(preflight: &Preflight<'_>) -> String {
         );
     }
     ways.join("\n")
-}
-
-fn capabilities(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "auth.capabilities";
-    let snapshot = preflight.intent.snapshot.is_some();
-    judge(
-        ID,
-        "the token's capabilities",
-        &preflight.survey.login,
-        |login| {
-            if login.is_root() {
-                return Finding::unknown(ID, "the token is a root token");
-            }
-            let has = |need: &PathNeed| {
-                let found = login.capabilities.iter();
-                let mut found = found.filter(|(path, _)| path == need.path);
-                found.any(|(_, has)| {
-                    let has = |wanted: &str| has.iter().any(|has| has == wanted);
-                    has("root") || need.capabilities.iter().all(|wanted| has(wanted))
-                })
-            };
-            let lists = |path: &str| PATHS.iter().any(|need| need.path == path && has(need));
-            let steps_down =
-                preflight.run.target.replicas > 1 && preflight.intent.step_down != StepDownVia::Job;
-            let wanted = |need: &PathNeed| match need.path {
-                "sys/step-down" => steps_down,
-                // Either says who votes.
-                "sys/storage/raft/autopilot/state" => !lists("sys/storage/raft/configuration"),
-                "sys/storage/raft/snapshot" => snapshot,
-                // A cluster that was initialised under RollingUpdate lacks the rest.
-                _ => preflight.run.blue_green.is_some(),
-            };
-            let missing: Vec<String> = PATHS
-                .iter()
-                .filter(|need| wanted(need) && !has(need))
-                .map(|need| line(need.path))
-                .collect();
-            if missing.is_empty() {
-                Finding::pass(ID, "the token has the required capabilities")
-            } else {
-                Finding::fail(
-                    ID,
-                    format!(
-                        "the token's policy is missing these rules: {}",
-                        missing.join(" ")
-                    ),
-                )
-                .remedy("Add these rules to the policy of the role that baoctl logs in with")
-            }
-        },
-    )
 }

@@ -38,6 +38,7 @@ use crate::{
         fact::Fact,
         finding::{Finding, Verdict},
         intent::Intent,
+        login_failure::LoginFailure,
         next_step::NextStep,
         record::RunRecord,
         survey::Survey,
@@ -77,6 +78,7 @@ pub struct Invoker<'a> {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Supplement {
     pub(crate) image_failure_policy: ImageFailurePolicy,
+    pub(crate) login_failure: Option<LoginFailure>,
 }
 
 /// Evaluates every check.
@@ -89,6 +91,7 @@ pub fn check(preflight: &Preflight<'_>) -> Vec<Finding> {
 pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> Vec<Finding> {
     let mut findings = Vec::new();
     access::check(preflight, &mut findings);
+    token::check(preflight, supplement.login_failure.as_ref(), &mut findings);
     cluster::check(preflight, &mut findings);
     ownership_marks::check(preflight, &mut findings);
     operator::check(preflight, supplement.image_failure_policy, &mut findings);
@@ -154,6 +157,7 @@ fn is_waited_for(finding: &Finding) -> bool {
                 || finding.id == "colours.certificate"
         }
         Verdict::Fail => waits(&[
+            "auth.login",
             "raft.one-leader",
             "raft.in-sync",
             "raft.voters-are-pods",

@@ -1,23 +1,200 @@
-//! Whether the token outlasts the upgrade, and how to create one that does.
+//! Checks of the OpenBao token, and how to create one that passes them.
 
-use super::{Preflight, judge};
+use super::{Preflight, deferred, judge};
 use crate::{
-    decide::leadership,
+    decide::{leadership, login_advice},
     model::{
         command::Command,
+        fact::Fact,
         finding::Finding,
+        intent::StepDownVia,
+        login_failure::{LoginFailure, NoJwt},
         next_step::NextStep,
         plan::expected_seconds,
-        rights::{Purpose, policy_json},
+        rights::{CAPABILITIES_SELF, PATHS, PathNeed, Purpose, line, policy_json},
+        survey::Login,
     },
 };
+
+const STEP_DOWN: &str = "sys/step-down";
+const AUTOPILOT: &str = "sys/storage/raft/autopilot/state";
+const CONFIGURATION: &str = "sys/storage/raft/configuration";
+const SNAPSHOT: &str = "sys/storage/raft/snapshot";
 
 /// Runs in the pod. `bao login -token-only` prompts without echo and stores nothing. The CLI talks
 /// to its own container, whose certificate is often not valid for 127.0.0.1.
 const CREATE: &str = "export BAO_SKIP_VERIFY=true; BAO_TOKEN=$(bao login -token-only) && export BAO_TOKEN && \
     bao write sys/policies/acl/baoctl policy=\"$0\" && bao token create -policy=baoctl -ttl=4h -field=token";
 
-pub(super) fn lifetime(preflight: &Preflight<'_>) -> Finding {
+pub(super) fn check(
+    preflight: &Preflight<'_>,
+    failure: Option<&LoginFailure>,
+    findings: &mut Vec<Finding>,
+) {
+    let checks = [
+        login(preflight, failure),
+        not_root(preflight),
+        lifetime(preflight),
+        capabilities(preflight),
+        idle_entry(preflight),
+    ];
+    findings.extend(checks.map(|finding| deferred(preflight, &finding.id).unwrap_or(finding)));
+}
+
+fn login(preflight: &Preflight<'_>, failure: Option<&LoginFailure>) -> Finding {
+    const ID: &str = "auth.login";
+    const FAILED: &str = "baoctl cannot log in to OpenBao";
+    let finding = match (&preflight.survey.login, failure) {
+        (Fact::Known(login), None) if login.is_opaque() => {
+            return Finding::pass(ID, &login.source);
+        }
+        (Fact::Known(login), None) => {
+            return Finding::pass(ID, format!("{}, TTL {} s", login.source, login.ttl_s));
+        }
+        (Fact::Known(login), Some(failure)) => {
+            let source = &login.source;
+            let message = format!("using the token from {source}, because the login failed");
+            return Finding::warn(ID, format!("{message}: {failure}"))
+                .steps(login_advice::steps(failure));
+        }
+        (Fact::Unknown(why), None) => Finding::unknown(ID, format!("{FAILED}: {why}")),
+        (Fact::Unknown(_), Some(failure)) => {
+            // An API server that has just started forbids every request for a moment (K31).
+            let finding = match failure {
+                LoginFailure::NoJwt {
+                    cause: NoJwt::Forbidden,
+                    ..
+                } => Finding::unknown,
+                _ => Finding::fail,
+            };
+            finding(ID, format!("{FAILED}: {failure}")).steps(login_advice::steps(failure))
+        }
+    };
+    // Only the operator provides a login, so the user of a chart may not have a token yet.
+    if preflight.run.kind().is_on_chart() {
+        finding.steps(creation(preflight))
+    } else {
+        finding
+    }
+}
+
+fn not_root(preflight: &Preflight<'_>) -> Finding {
+    const ID: &str = "auth.not-root";
+    judge(ID, "the token", &preflight.survey.login, |login| {
+        if login.is_root() {
+            let source = &login.source;
+            let message =
+                format!("the token from {source} is a root token, which baoctl never uses");
+            Finding::fail(ID, message).steps(creation(preflight))
+        } else if login.is_opaque() {
+            Finding::pass(ID, "unlike a root token, it may not look itself up")
+        } else {
+            Finding::pass(ID, login.policies.join(", "))
+        }
+    })
+}
+
+fn capabilities(preflight: &Preflight<'_>) -> Finding {
+    const ID: &str = "auth.capabilities";
+    let what = "the token's capabilities";
+    judge(ID, what, &preflight.survey.login, |login| {
+        if login.is_root() {
+            return Finding::unknown(ID, "the token is a root token");
+        }
+        let with = |wanted: Option<bool>| {
+            let needs = PATHS.iter().filter(|it| is_needed(preflight, login, it));
+            needs.filter(move |need| grants(login, need) == wanted)
+        };
+        let missing: Vec<String> = with(Some(false)).map(|need| line(need.path)).collect();
+        if !missing.is_empty() {
+            let rules = missing.join(" ");
+            let finding = Finding::fail(
+                ID,
+                format!("the token's policy is missing these rules: {rules}"),
+            );
+            return if preflight.run.kind().is_on_chart() || !login.is_repeated {
+                finding.remedy("Add these rules to the token's policy")
+            } else {
+                finding
+                    .remedy(
+                        "Add these rules to the policy of the role that baoctl logs in with. If \
+                         spec.reconcilePolicies is set, the operator reverts that edit, so use a \
+                         token instead",
+                    )
+                    .steps(creation(preflight))
+            };
+        }
+        let unverified: Vec<&str> = with(None).map(|need| need.path).collect();
+        if unverified.is_empty() {
+            return Finding::pass(ID, "the token has the required capabilities");
+        }
+        // The snapshot precedes every change, and no planned leader move precedes the step-down.
+        let paths = unverified.join(" and ");
+        Finding::warn(
+            ID,
+            format!(
+                "could not verify the permission for {paths}, because the token may not list its \
+                 capabilities; if OpenBao denies a request, the run halts before leadership moves"
+            ),
+        )
+    })
+}
+
+fn is_needed(preflight: &Preflight<'_>, login: &Login, need: &PathNeed) -> bool {
+    match need.path {
+        STEP_DOWN => {
+            preflight.run.target.replicas > 1 && preflight.intent.step_down != StepDownVia::Job
+        }
+        // Either path lists the voters.
+        AUTOPILOT => !PATHS
+            .iter()
+            .any(|it| it.path == CONFIGURATION && grants(login, it) == Some(true)),
+        SNAPSHOT => preflight.intent.snapshot.is_some(),
+        // A cluster that was initialized under RollingUpdate lacks the rest.
+        _ => preflight.run.blue_green.is_some(),
+    }
+}
+
+/// `None` if the path could not be checked.
+fn grants(login: &Login, need: &PathNeed) -> Option<bool> {
+    let of = |wanted: &str| login.capabilities.iter().find(|(path, _)| path == wanted);
+    let Some((_, granted)) = of(need.path) else {
+        let may_not_list = of(CAPABILITIES_SELF).is_some_and(|(_, granted)| granted == &["deny"]);
+        return (!may_not_list).then_some(false);
+    };
+    let has = |wanted: &str| granted.iter().any(|it| it == wanted);
+    Some(has("root") || need.capabilities.iter().all(|wanted| has(wanted)))
+}
+
+/// On an idle cluster, only such an entry shows that a restarted server replicates. Without one,
+/// the run would wait for its first pod until it halts.
+fn idle_entry(preflight: &Preflight<'_>) -> Finding {
+    const ID: &str = "auth.idle-entry";
+    let what = "the result of the no-op write";
+    judge(ID, what, &preflight.survey.idle_entry, |can| {
+        if *can {
+            return Finding::pass(ID, "the token can commit a no-op Raft entry");
+        }
+        // An unfinished run has made progress without it.
+        let finding = if preflight.resuming {
+            Finding::warn
+        } else {
+            Finding::fail
+        };
+        finding(
+            ID,
+            "the token can neither renew itself nor wrap a response, so on an idle cluster \
+             baoctl cannot verify that a restarted server replicates",
+        )
+        .remedy(format!(
+            "Add this to the policy of the role that baoctl logs in with: {}\nIf clients write \
+             continuously, you can pass --ignore-check auth.idle-entry instead",
+            line("sys/wrapping/wrap")
+        ))
+    })
+}
+
+fn lifetime(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = "auth.lifetime";
     judge(
         ID,
@@ -26,6 +203,13 @@ pub(super) fn lifetime(preflight: &Preflight<'_>) -> Finding {
         |login| {
             if login.is_repeated {
                 return Finding::pass(ID, "baoctl logs in again before the token expires");
+            }
+            if login.is_opaque() {
+                return Finding::warn(
+                    ID,
+                    "could not verify the token's lifetime, because it may not look itself up; if \
+                     it expires, the run halts, and you can resume with another token",
+                );
             }
             if login.ttl_s == 0 {
                 return Finding::pass(ID, "the token does not expire");
@@ -58,7 +242,7 @@ pub(super) fn lifetime(preflight: &Preflight<'_>) -> Finding {
 }
 
 /// Steps that need only `kubectl exec` and an administrator's token.
-pub(super) fn creation(preflight: &Preflight<'_>) -> Vec<NextStep> {
+fn creation(preflight: &Preflight<'_>) -> Vec<NextStep> {
     let Ok(leader) = leadership::leader(&preflight.survey.observed) else {
         return Vec::new();
     };

@@ -15,7 +15,7 @@ pub use cluster_kind::ClusterKind;
 pub use grants::Grants;
 pub use kubernetes::{Condition, NEEDS, Need, Object};
 pub use openbao::{BY_DEFAULT, PATHS, PathNeed, line};
-pub(crate) use openbao::{policy_json, policy_needs};
+pub(crate) use openbao::{CAPABILITIES_SELF, policy_json, policy_needs};
 pub use operator::operator_groups;
 pub use purpose::Purpose;
 pub use reference::{Reference, ReferenceKind};

@@ -18,6 +18,9 @@ pub struct PathNeed {
     pub why: &'static str,
 }
 
+/// Lists the capabilities of the token in use.
+pub(crate) const CAPABILITIES_SELF: &str = "sys/capabilities-self";
+
 const LOOKS: &[Purpose] = &[Status, Preflight, Rolling, BlueGreen];
 const UPGRADES: &[Purpose] = &[Preflight, Rolling, BlueGreen];
 const COLOURS: &[Purpose] = &[BlueGreen];
@@ -67,7 +70,7 @@ pub const BY_DEFAULT: &[PathNeed] = &[
     need("auth/token/lookup-self", &["read"], LOOKS, "to read the token's TTL"),
     need("auth/token/renew-self", &["update"], LOOKS, "to renew the token"),
     need("auth/token/revoke-self", &["update"], LOOKS, "to revoke the token on exit"),
-    need("sys/capabilities-self", &["update"], LOOKS, "to check the token's capabilities"),
+    need(CAPABILITIES_SELF, &["update"], LOOKS, "to check the token's capabilities"),
     need("sys/wrapping/wrap", &["update"], UPGRADES, "to commit a Raft entry that changes no data"),
 ];
 

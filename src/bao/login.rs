@@ -1,0 +1,151 @@
+//! A login with a JWT, and the cause if it fails.
+
+use http::{Response, StatusCode};
+use hyper::body::Bytes;
+use secrecy::ExposeSecret as _;
+use serde::Serialize;
+
+use crate::{
+    bao::{
+        auth::Jwt,
+        call::{Call, Caller, whole},
+        transport::Transport,
+        wire::{AuthBody, Errors, LoginBody, parse},
+    },
+    model::{
+        login_failure::{LoginAttempt, LoginFailure, NoJwt, Refusal},
+        workload::Pod,
+    },
+    ports::PortError,
+};
+
+/// An attempt that gave no token.
+pub(super) struct NoToken {
+    pub(super) error: PortError,
+    /// `None` if the same attempt may succeed later.
+    pub(super) failure: Option<Box<LoginFailure>>,
+}
+
+impl NoToken {
+    pub(super) fn because(failure: LoginFailure, error: fn(String) -> PortError) -> Self {
+        Self {
+            error: error(failure.to_string()),
+            failure: Some(Box::new(failure)),
+        }
+    }
+}
+
+impl From<PortError> for NoToken {
+    fn from(error: PortError) -> Self {
+        Self {
+            error,
+            failure: None,
+        }
+    }
+}
+
+/// Parts of OpenBao's error messages (`docs/facts/openbao.md` O22). The first match applies.
+const REFUSALS: &[(&str, Refusal)] = &[
+    ("could not be found", Refusal::NoRole),
+    ("invalid role name", Refusal::NoRole),
+    ("could not load", Refusal::NotConfigured),
+    ("(sub) claim", Refusal::OtherAccount),
+    ("service account name not authorized", Refusal::OtherAccount),
+    ("namespace not authorized", Refusal::OtherAccount),
+    ("(aud) claim", Refusal::OtherAudience),
+    ("invalid audience", Refusal::OtherAudience),
+    ("(iss) claim", Refusal::OtherIssuer),
+    ("no known key", Refusal::UnknownKey),
+    ("failed to verify id token signature", Refusal::UnknownKey),
+    ("(exp) claim", Refusal::NotValidNow),
+    ("(nbf) claim", Refusal::NotValidNow),
+    ("(iat) claim", Refusal::NotValidNow),
+];
+
+#[derive(Serialize)]
+struct LoginRequest<'a> {
+    role: &'a str,
+    jwt: &'a str,
+}
+
+pub(super) async fn log_in<T: Transport>(
+    caller: &Caller<T>,
+    pod: &Pod,
+    jwt: &impl Jwt,
+    mount: &str,
+    role: &str,
+) -> Result<AuthBody, NoToken> {
+    let secret = jwt.jwt().await.map_err(without_jwt)?;
+    let body = LoginRequest {
+        role,
+        jwt: secret.expose_secret(),
+    };
+    let path = format!("auth/{}", mount.trim_matches('/'));
+    let login = format!("{path}/login");
+    let answer = caller
+        .send(pod, Call::post(&login, Some(&body))?, None)
+        .await?;
+    let error = match answer.status() {
+        StatusCode::BAD_REQUEST => PortError::Invalid,
+        StatusCode::FORBIDDEN => PortError::Forbidden,
+        _ => return Ok(token_in(&answer)?),
+    };
+    let evidence =
+        parse(answer.body()).map_or_else(|_| answer.status().to_string(), |it: Errors| it.text());
+    let cause = match REFUSALS.iter().find(|(text, _)| evidence.contains(text)) {
+        Some((_, cause)) => *cause,
+        None if evidence == "permission denied" => cause_of_denial(caller, pod, &login).await?,
+        None => Refusal::Other,
+    };
+    let failure = LoginFailure::Refused {
+        cause,
+        attempt: LoginAttempt {
+            source: jwt.source(),
+            path,
+            role: role.to_owned(),
+        },
+        evidence,
+    };
+    Err(NoToken::because(failure, error))
+}
+
+fn without_jwt(error: PortError) -> NoToken {
+    let cause = match error {
+        PortError::NotFound(_) => NoJwt::NoAccount,
+        PortError::Forbidden(_) => NoJwt::Forbidden,
+        PortError::Invalid(_) => NoJwt::Invalid,
+        _ => return error.into(),
+    };
+    let evidence = error.to_string();
+    NoToken {
+        error,
+        failure: Some(Box::new(LoginFailure::NoJwt { cause, evidence })),
+    }
+}
+
+fn token_in(answer: &Response<Bytes>) -> Result<AuthBody, PortError> {
+    let auth = whole::<LoginBody>(answer)?.auth;
+    auth.filter(|auth| !auth.client_token.is_empty())
+        .ok_or_else(|| {
+            PortError::Forbidden(
+                "the login returned no token; check whether it requires multi-factor \
+                 authentication"
+                    .into(),
+            )
+        })
+}
+
+/// A missing mount and a failed TokenReview get the same response. Only an auth method that exists
+/// rejects an empty login as invalid.
+async fn cause_of_denial<T: Transport>(
+    caller: &Caller<T>,
+    pod: &Pod,
+    login: &str,
+) -> Result<Refusal, PortError> {
+    let empty = Call::post(login, Some(&serde_json::json!({})))?;
+    Ok(match caller.send(pod, empty, None).await?.status() {
+        StatusCode::FORBIDDEN => Refusal::NoMount,
+        StatusCode::BAD_REQUEST => Refusal::ReviewFailed,
+        _ => Refusal::Other,
+    })
+}

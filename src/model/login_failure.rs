@@ -1,0 +1,97 @@
+//! Why baoctl has no valid OpenBao token.
+
+use std::fmt;
+
+/// A failure that repeating the same login does not fix.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum LoginFailure {
+    /// OpenBao does not know the token that the user provided.
+    InvalidToken { source: String },
+    /// There is no JWT to log in with.
+    NoJwt { cause: NoJwt, evidence: String },
+    /// OpenBao refused the JWT.
+    Refused {
+        cause: Refusal,
+        attempt: LoginAttempt,
+        evidence: String,
+    },
+}
+
+/// What a login presented, and where.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct LoginAttempt {
+    /// The origin of the JWT, such as `TokenRequest for prod-upgrade-serviceaccount`.
+    pub(crate) source: String,
+    /// The path of the auth method, such as `auth/jwt-operator`.
+    pub(crate) path: String,
+    pub(crate) role: String,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum NoJwt {
+    /// The ServiceAccount does not exist.
+    NoAccount,
+    /// Kubernetes denied the TokenRequest.
+    Forbidden,
+    /// The file is unreadable, or Kubernetes rejected the request as invalid.
+    Invalid,
+}
+
+/// The reasons that the JWT and Kubernetes auth methods give (`docs/facts/openbao.md` O22).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Refusal {
+    NoMount,
+    NotConfigured,
+    NoRole,
+    OtherAccount,
+    OtherAudience,
+    OtherIssuer,
+    UnknownKey,
+    NotValidNow,
+    /// The Kubernetes auth method could not confirm the JWT with the API server.
+    ReviewFailed,
+    Other,
+}
+
+impl fmt::Display for LoginFailure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::InvalidToken { source } => {
+                write!(f, "the token ({source}) is invalid or has expired")
+            }
+            Self::NoJwt { evidence, .. } => write!(f, "there is no JWT for the login: {evidence}"),
+            Self::Refused {
+                cause,
+                attempt,
+                evidence,
+            } => write!(f, "{} (OpenBao: {evidence})", cause.describe(attempt)),
+        }
+    }
+}
+
+impl Refusal {
+    fn describe(self, LoginAttempt { source, path, role }: &LoginAttempt) -> String {
+        match self {
+            Self::NoMount => format!("no auth method is mounted at {path}"),
+            Self::NotConfigured => format!("the auth method at {path} is not configured"),
+            Self::NoRole => format!("the role {role} does not exist at {path}"),
+            Self::OtherAccount => format!(
+                "the role {role} at {path} is bound to another ServiceAccount; baoctl used {source}"
+            ),
+            Self::OtherAudience => {
+                format!("the role {role} at {path} requires another JWT audience")
+            }
+            Self::OtherIssuer => format!("{path} trusts another JWT issuer; baoctl used {source}"),
+            Self::UnknownKey => {
+                format!("{path} does not know the key that signed the JWT; baoctl used {source}")
+            }
+            Self::NotValidNow => {
+                format!("the JWT has expired or is not valid yet; baoctl used {source}")
+            }
+            Self::ReviewFailed => {
+                format!("{path} could not verify the JWT with the Kubernetes API server")
+            }
+            Self::Other => format!("{path} refused the login as {role}; baoctl used {source}"),
+        }
+    }
+}
