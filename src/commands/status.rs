@@ -8,14 +8,20 @@ use crate::{
     decide::{
         absence::nobody_answers,
         cluster_health::cluster_health,
-        image_version, migration,
+        image_version, leadership, login_advice, migration,
         recovery::{self, Recovery},
         safe_to_unpause::replaced_by_unpausing,
         storage_type,
     },
     engine,
     error::Error,
-    model::{exit_code::ExitCode, fact::Fact, intent::StepDownVia, observation::Observation},
+    model::{
+        exit_code::ExitCode,
+        fact::Fact,
+        intent::StepDownVia,
+        login_failure::{LoginFailure, NoJwt},
+        observation::Observation,
+    },
     ports::{Checkpoints as _, Clock, Freshness, Leases as _},
     ui::{
         Screen,
@@ -164,7 +170,43 @@ pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
             status.advise(vec![outdated.restart]);
         }
     }
+    report_login(&mut status, reach, &observed);
     (status, holder)
+}
+
+/// Reports why the token gave no Raft configuration, which the servers' roles are read from.
+fn report_login<T: Transport, C: Clock + 'static>(
+    status: &mut UpgradeStatus,
+    reach: &Reach<T, C>,
+    observed: &Observation,
+) {
+    let unread = match reach.nodes.login_failure() {
+        // The first upgrade creates the operator's ServiceAccount.
+        Some(LoginFailure::NoJwt {
+            cause: NoJwt::NoAccount,
+            ..
+        }) if reach.access.jwt => return,
+        // This says nothing about the cluster: a user who only reads may lack the permission.
+        Some(failure @ LoginFailure::NoJwt { .. }) => Some(failure.to_string()),
+        Some(failure) => {
+            status
+                .problems
+                .push(format!("baoctl cannot log in to OpenBao: {failure}"));
+            let mut steps = std::mem::take(&mut status.next_steps);
+            steps.extend(login_advice::steps(&failure));
+            // `next` keeps only the commands that continue an upgrade.
+            status.next_steps = steps;
+            return;
+        }
+        None if reach.nodes.token_source().is_none() => return,
+        None => observed.membership.unknown().map(str::to_owned),
+    };
+    let is_unread = observed.membership.unknown().is_some() && status.storage.is_none();
+    if let Some(why) = unread.filter(|_| is_unread && leadership::leader(observed).is_ok()) {
+        status
+            .unknown
+            .push(format!("the Raft configuration: {why}"));
+    }
 }
 
 /// Looks, and again where nobody has answered in time: over a long line a look is over before
