@@ -18,7 +18,7 @@ use crate::{
         cluster::Cluster,
         exit_code::ExitCode,
         fact::Fact,
-        finding::Finding,
+        finding::{Finding, Verdict},
         intent::{DriverChange, Intent},
         next_step::NextStep,
         pause::PauseRequest,
@@ -166,6 +166,12 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
             show.result.error = Some(error.body());
             return Ok(Prepared::Over(ExitCode::PreflightFailed));
         }
+        for finding in new_warnings(&findings, after_login) {
+            let message = format!("{}: {}", finding.id, finding.message);
+            let now = reach.side.clock.wall();
+            events.emit(now, EventKind::Warning { message }).await;
+            show.result.findings.push(finding);
+        }
     }
     let answers = cluster.pause_requested;
     Ok(Prepared::Run(Box::new(Ready {
@@ -174,6 +180,13 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
         resumed,
         answers: answers.filter(|request| request.is_for(&user, intent.end_pause)),
     })))
+}
+
+/// The warnings of checks that did not warn when preflight was shown.
+fn new_warnings(shown: &[Finding], mut findings: Vec<Finding>) -> Vec<Finding> {
+    let warns = |finding: &Finding| finding.verdict == Verdict::Warn;
+    findings.retain(|new| warns(new) && !shown.iter().any(|it| it.id == new.id && warns(it)));
+    findings
 }
 
 /// Without a CA, only a run continues, so that preflight can list what else is missing.
