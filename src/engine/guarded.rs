@@ -6,7 +6,7 @@ use futures::{FutureExt as _, future::LocalBoxFuture};
 use tracing::{Instrument as _, debug_span};
 
 use crate::{
-    decide::history::Refusal,
+    decide::{history::Refusal, one_way_door},
     event::EventKind,
     model::{
         action::{Action, ReleaseBy},
@@ -15,7 +15,7 @@ use crate::{
         intent::DriverChange,
         observation::Observation,
     },
-    ports::{BaoNodes, Clock, PortError, WriteMode},
+    ports::{BaoNodes, Clock, Freshness, PortError, WriteMode},
 };
 
 use super::{
@@ -33,6 +33,9 @@ const IN_A_ROW: u32 = 40;
 
 /// How long a forbidden write is tried again.
 const FORBIDDEN: Duration = Duration::from_secs(10);
+
+/// Attempts to correct the record before a halt. One can conflict with a write of the operator.
+const CORRECTIONS: u32 = 3;
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Performs an action under the lease. Its state is on the heap, and made
@@ -141,9 +144,35 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                     error: error.to_string(),
                 })
                 .await;
-                self.refused(run_state, &action, &error, now).await
+                let result = self.refused(run_state, &action, &error, now).await;
+                let is_denied_step_down = matches!(
+                    (&action, &error),
+                    (Action::StepDown { .. }, PortError::Forbidden(_))
+                );
+                if result.is_err() && is_denied_step_down {
+                    Box::pin(self.keep_rollback_possible(run_state, ownership)).await?;
+                }
+                result
             }
         }
+    }
+
+    /// Removes the point of no return from the record, because the step-down did not happen. If
+    /// that fails, the record errs on the safe side, and `resume` tries again.
+    async fn keep_rollback_possible(
+        &mut self,
+        run_state: &mut RunState,
+        ownership: &Ownership,
+    ) -> Result<(), Halt> {
+        for _ in 0..CORRECTIONS {
+            let observed = self.look(run_state, Freshness::Fresh, true).await;
+            let world = self.world(run_state, &observed);
+            let Some(action) = one_way_door::after_denied_step_down(&world) else {
+                break;
+            };
+            self.act(run_state, ownership, action, &observed).await?;
+        }
+        Ok(())
     }
 
     /// What performs the acts of a run that holds this lease.

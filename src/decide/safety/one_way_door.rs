@@ -98,6 +98,21 @@ pub fn opens(action: &Action, run: &RunRecord, observed: &Observation) -> bool {
         && ((restarts && (alone || leaderless || forces_election)) || (leads && another))
 }
 
+/// Corrects the record after a denied step-down. The record names the new version before the
+/// request is sent. If an old server still leads, the new version has not led, and a rollback is
+/// possible (`docs/facts/openbao.md` O1).
+pub(crate) fn after_denied_step_down(world: &World<'_>) -> Option<Action> {
+    let leading = leadership::leader(world.observed).ok()?.node.version()?;
+    let recorded = world.run.newest_active.as_ref()?;
+    let is_unused = is_one_way(leading, recorded) && world.history.pending_step_down().is_none();
+    is_unused.then(|| Action::Record {
+        record: Box::new(RunRecord {
+            newest_active: Some(leading.clone()),
+            ..world.run.clone()
+        }),
+    })
+}
+
 /// The pod whose replacement would let somebody lead again, where every voter
 /// serves, all are of the old version, and none can lead: a new one led while
 /// nobody looked, and came back old. The partition brings a pod below it back so.
