@@ -16,6 +16,8 @@ pub(super) mod fleet_clock;
 #[cfg(test)]
 mod least_role;
 #[cfg(test)]
+mod operator_role;
+#[cfg(test)]
 mod outages;
 mod parallel;
 mod play;

@@ -96,6 +96,12 @@ impl Traffic {
 }
 
 impl Servers {
+    /// Makes the cluster idle.
+    #[cfg(test)]
+    pub(crate) const fn stop_writes(&mut self) {
+        self.traffic.every = None;
+    }
+
     /// The active node that takes writes.
     pub(super) fn serving(&self) -> Option<usize> {
         let own = |node: &usize| self.volume(*node).cluster.is_none();
