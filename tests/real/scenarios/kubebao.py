@@ -31,10 +31,12 @@ from .base import (
     upgrade,
     watched,
 )
+from .events import on
 from .locked import marks
 from .printed_role import USER, printed_role
 from .rest import pod_uids
 from .rights import denied
+from .snapshots import whole
 
 FROM, TO = "2.6.2", "2.7.2"
 AS_OPERATOR = f"--as-operator={names.OPERATOR_NAMESPACE}/{names.OPERATOR_ACCOUNT}"
@@ -49,10 +51,13 @@ _OWNED = ("statefulsets", "configmaps", "services", "serviceaccounts", "jobs")
 def rolling(ctx: Context, operator: str) -> dict[str, Any]:
     """The operator renders a new configuration for 2.7, but has nothing to roll out after exit 0."""
     cluster, _ = built(ctx, FROM, TO, shape=operator)
-    with _restricted(ctx, cluster, AS_OPERATOR) as kubeconfig, watched(ctx, cluster, TO) as beside:
+    with restricted(ctx, cluster, AS_OPERATOR) as kubeconfig, watched(ctx, cluster, TO) as beside:
         beside.audit = Audit(ctx.stack, USER)
-        run = upgrade(ctx, TO, AS_OPERATOR, kubeconfig=kubeconfig).finish()
+        file = ctx.workdir / "prod.snap"
+        run = upgrade(ctx, TO, "--snapshot", file, AS_OPERATOR, kubeconfig=kubeconfig).finish()
         _check_nothing_pending(cluster, beside, cluster.shape.of(TO))
+    check(not (wrong := whole(file, run.saw(on("snapshotVerified")).body["snapshot"])), f"the snapshot: {wrong}")
+    check_one_login(cluster)
     _check_migratable(cluster)
     return entry(FROM, TO, [run], beside, denied=denied(beside.audit))
 
@@ -70,7 +75,7 @@ def rolling_before_0_6(ctx: Context) -> dict[str, Any]:
 def rollback(ctx: Context) -> dict[str, Any]:
     """Admission denies a lower spec.version while the status records progress. Only the new group is served."""
     cluster, _ = built(ctx, FROM, TO, shape="0.7", old_group=False)
-    with _restricted(ctx, cluster, AS_OPERATOR) as kubeconfig, watched(ctx, cluster, FROM) as beside:
+    with restricted(ctx, cluster, AS_OPERATOR) as kubeconfig, watched(ctx, cluster, FROM) as beside:
         beside.audit = Audit(ctx.stack, USER)
         first = upgrade(ctx, TO, "--until-point-of-no-return", AS_OPERATOR, kubeconfig=kubeconfig).finish(expect=7)
         versions = sorted(cluster.versions().values())
@@ -87,7 +92,7 @@ def take_over(ctx: Context, operator: str = "0.7") -> dict[str, Any]:
     allowed.owner(before, failed_upgrade.EDITOR)
     failed_upgrade.make(cluster, TO)
     stood = pod_uids(cluster)
-    with _restricted(ctx, cluster, AS_OPERATOR) as kubeconfig, watched(ctx, cluster, TO) as beside:
+    with restricted(ctx, cluster, AS_OPERATOR) as kubeconfig, watched(ctx, cluster, TO) as beside:
         beside.audit = Audit(ctx.stack, USER)
         # The ServiceAccount and its Role are newer than `before`.
         allowed.found_later(before, cluster)
@@ -105,7 +110,7 @@ def blue_and_green(ctx: Context, flag: str, operator: str = "0.7") -> dict[str, 
     colours, _ = blue_green.two(ctx, (FROM, TO), shape=operator)
     cluster, claims = colours.cluster, colours.claims(colours.blue)
     role = ("--for", "bluegreen", flag)
-    with _restricted(ctx, cluster, *role) as kubeconfig, blue_green.watched(ctx, colours, colours.green, 1) as beside:
+    with restricted(ctx, cluster, *role) as kubeconfig, blue_green.watched(ctx, colours, colours.green, 1) as beside:
         beside.audit = Audit(ctx.stack, USER)
         run = blue_green.upgrade(ctx, TO, "--soak", "1s", flag, kubeconfig=kubeconfig).finish()
         cluster.shape = colours.green
@@ -114,6 +119,7 @@ def blue_and_green(ctx: Context, flag: str, operator: str = "0.7") -> dict[str, 
     for name, uid in claims.items():
         metadata = (cluster.object("persistentvolumeclaims", name) or {}).get("metadata", {})
         check(metadata.get("uid") == uid and "deletionTimestamp" not in metadata, f"blue's claim {name} was deleted")
+    check_one_login(cluster)
     if flag != OVERRIDE:
         _check_migratable(cluster)
     return blue_green.told(colours, (FROM, TO), [run], beside, denied=denied(beside.audit))
@@ -146,7 +152,7 @@ def after_switch(ctx: Context) -> dict[str, Any]:
 def migration(ctx: Context) -> dict[str, Any]:
     """Between `migrate` and `commit`, a change to the old object stops the migration."""
     cluster, _ = built(ctx, FROM, shape="0.7", replicas=1, performance_multiplier=1)
-    with _restricted(ctx, cluster, "--for", "pause") as kubeconfig:
+    with restricted(ctx, cluster, "--for", "pause") as kubeconfig:
         old = {**resource.cluster(cluster.shape), "apiVersion": f"{names.OLD_GROUP}/v1alpha1"}
         source = cluster.api.create(names.path("openbaoclusters", cluster.namespace), old)["metadata"]["uid"]
         annotations = {f"migration.{names.NEW_GROUP}/source-uid": source}
@@ -178,11 +184,23 @@ def admission(ctx: Context, operator: str) -> dict[str, Any]:
 
 
 @contextmanager
-def _restricted(ctx: Context, cluster: OpenBaoCluster, *rbac_flags: str) -> Iterator[Path]:
+def restricted(ctx: Context, cluster: OpenBaoCluster, *rbac_flags: str) -> Iterator[Path]:
     """Enforce the admission policies, and yield a kubeconfig with the printed Role."""
     with policies.enforced(cluster), printed_role(ctx, *rbac_flags) as kubeconfig:
         yield kubeconfig
     check(not (left := marks(cluster)), f"annotations were left behind: {left}")
+
+
+def check_one_login(cluster: OpenBaoCluster) -> None:
+    """The role's tokens cannot revoke themselves, so each login of baoctl is still listed."""
+    policies_of_tokens = []
+    for accessor in cluster.admin("GET", "auth/token/accessors?list=true").data["keys"]:
+        leader = cluster.node(cluster.leader_ordinal())
+        # A wrapping token may have expired since the list was read.
+        answer = leader.ask("POST", "auth/token/lookup-accessor", {"accessor": accessor}, cluster.token())
+        if answer.status == 200 and names.UPGRADE_ROLE in answer.data["policies"]:
+            policies_of_tokens.append(answer.data["policies"])
+    check(policies_of_tokens == [[names.UPGRADE_ROLE]], f"the role's tokens have the policies {policies_of_tokens}")
 
 
 def _check_nothing_pending(cluster: OpenBaoCluster, beside: Beside, shape: Shape) -> None:
