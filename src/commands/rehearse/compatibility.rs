@@ -11,9 +11,14 @@ use crate::{
         exit_code::ExitCode,
         finding::Verdict,
         record::RunRecord,
+        revision::Revision,
         rights::{Role, Rule},
     },
-    sim::executor::Ended,
+    sim::{
+        executor::Ended,
+        kubernetes::{Key, Kind},
+        scenario::Scenario,
+    },
 };
 
 use super::{
@@ -49,7 +54,11 @@ impl Interrupted {
 impl Cluster {
     /// Runs the scenario until baoctl is killed, and swaps in the released record.
     fn interrupted(case: &Interrupted) -> Self {
-        let mut cluster = Self::new(&case.scenario);
+        Self::new(&case.scenario).interrupt(case)
+    }
+
+    fn interrupt(self, case: &Interrupted) -> Self {
+        let mut cluster = self;
         let mut record: Value = serde_json::from_str(&case.record).expect("JSON");
         if record.get("snapshot").is_some() {
             let name = format!("baoctl-released-{}.snap", std::process::id());
@@ -111,6 +120,41 @@ fn each_kind_of_released_record_is_read_whole_and_resumed_to_the_end() {
         }
         cluster.assert_resumes(flags);
     }
+}
+
+/// A cluster that was switched from rolling upgrades to blue/green.
+fn switched_cluster(scenario: &str) -> Cluster {
+    let mut cluster = Cluster::new(&scenario.replace("blueGreen", "rollingUpdate"));
+    cluster.scenario = Scenario::parse(scenario).expect(scenario);
+    let scenario = &cluster.scenario;
+    cluster.world.lock().switch_to_blue_green(scenario);
+    cluster
+}
+
+#[test]
+fn a_released_record_of_format_2_is_read_whole_and_resumed_to_the_end() {
+    let case: Interrupted = released("a8f8254/records/unrevisioned-blue");
+    let record = case.read_whole();
+    assert_eq!(record.v, 2);
+    let mut cluster = switched_cluster(&case.scenario).interrupt(&case);
+    assert_eq!(cluster.resume(""), DONE, "{}", cluster.report());
+    assert_eq!(cluster.record(), None);
+    // The invariant checker does not model a blue without a revision, so check the result here.
+    let status = cluster.status();
+    assert_eq!(status.pods.len(), 3);
+    let green = record.blue_green.expect("a blue/green run").green;
+    for pod in status.pods {
+        assert!(pod.pod.0.starts_with(&format!("prod-{green}-")), "{pod:?}");
+        assert!(pod.ready, "{pod:?}");
+    }
+    let world = cluster.world.lock();
+    let object = |kind, name| world.kubernetes.object(&Key::new(kind, "vault", name));
+    assert_eq!(object(Kind::StatefulSet, "prod"), None);
+    assert!(object(Kind::ConfigMap, "prod-config").is_some());
+    let service = object(Kind::Service, "prod-public").expect("the Service");
+    let selector = &service["spec"]["selector"];
+    assert_eq!(selector[Revision::LABEL], json!(green));
+    assert_eq!(selector.get(Revision::CONTROLLER_LABEL), None);
 }
 
 #[test]

@@ -10,6 +10,13 @@ pub(super) const CATALOG: &str = "sys/plugins/catalog";
 pub(super) const NAMESPACES: &str = "sys/namespaces";
 
 impl Servers {
+    /// Gives tokens the rights that the operator grants for blue/green upgrades.
+    #[cfg(test)]
+    pub(crate) fn allow_member_changes(&mut self) {
+        self.shape.rights.reads_configuration = true;
+        self.shape.rights.changes_members = true;
+    }
+
     /// Lets tokens read the mounts, as the policy from `baoctl rbac` does.
     pub(crate) fn allow_mount_reads(&mut self) {
         self.mounts = Some(vec![
