@@ -3,6 +3,7 @@
 
 use crate::{
     decide::{
+        one_way_door,
         rendering::{CHECK, Reason},
         run_choice::swap_tag,
     },
@@ -25,13 +26,22 @@ pub(super) fn finding(preflight: &Preflight<'_>, cluster: &Cluster, reason: Reas
         "the operator must render the pod template because it {reason}, but this operator \
          release renders nothing for an upgrade from {from} to {to}"
     );
+    // After the point of no return, neither an intermediate version nor a rollback can lead.
+    if one_way_door::shut_by(from, run, &preflight.survey.observed).is_some() {
+        let step = without_operator(waiving(run.clone(), CHECK), cluster, "Finish the upgrade");
+        return Finding::fail(CHECK, message).steps([step]);
+    }
     let is_split = cluster.operator.changes_listener(&INTERMEDIATE, to);
     let first = if is_split {
         to_intermediate(run)
     } else {
         run.clone()
     };
-    let mut steps = vec![without_operator(first, cluster)];
+    let description = format!(
+        "Upgrade to {} first, which needs no new template",
+        first.target.version
+    );
+    let mut steps = vec![without_operator(first, cluster, &description)];
     let reference = &cluster.reference;
     if is_split {
         let second = from_intermediate(run).begin_command(reference, None);
@@ -52,12 +62,12 @@ pub(super) fn finding(preflight: &Preflight<'_>, cluster: &Cluster, reason: Reas
     Finding::fail(CHECK, message).steps(steps)
 }
 
-/// The step to a 2.6 release. If the cluster verifies images, the user verifies and pins the
-/// image in the operator's place.
-fn without_operator(mut run: RunRecord, cluster: &Cluster) -> NextStep {
-    let (to, image) = (run.target.version.clone(), run.target.image.clone());
+/// A step in which baoctl sets the image. If the cluster verifies images, the user verifies and
+/// pins the image in the operator's place.
+fn without_operator(mut run: RunRecord, cluster: &Cluster, description: &str) -> NextStep {
+    let image = run.target.image.clone();
     let description = if !cluster.spec.verifies_images {
-        format!("Upgrade to {to} first, which needs no new template")
+        description.to_owned()
     } else if image.contains('@') {
         format!("Verify {image} with `cosign verify`, then upgrade without the operator")
     } else {

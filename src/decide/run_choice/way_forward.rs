@@ -1,7 +1,7 @@
 //! An unfinished run on its way back that cannot get there any more: it finishes forward.
 
 use crate::{
-    decide::one_way_door,
+    decide::{one_way_door, rendering},
     model::{
         names::PodName, node::NodeView, record::RunRecord, revision::Revision, version::Version,
     },
@@ -28,6 +28,11 @@ pub(super) fn turned_forward(
     changed.target.version = version.clone();
     let image = given_up(run, version, beginning);
     changed.target.ask_for(image.unwrap_or_default());
+    // The rollback dropped this waiver, but the operator still renders nothing for the target.
+    let is_refused = colours.is_none() && rendering::is_refused(&changed, beginning.cluster);
+    if is_refused && !rendering::is_waived(&changed) {
+        changed.waivers.push(rendering::waiver());
+    }
     Some(changed)
 }
 

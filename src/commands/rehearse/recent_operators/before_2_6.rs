@@ -169,6 +169,32 @@ fn a_waived_run_is_rolled_back_from_the_point_of_no_return() {
 }
 
 #[test]
+fn a_run_past_the_point_of_no_return_can_finish_without_its_waiver() {
+    on_a_thread(|| {
+        for is_rolling_back in [true, false] {
+            let mut cluster = from_2_5("2.7.2", "");
+            let line = format!("{TO_2_7} {WAIVER} --until-point-of-no-return");
+            cluster.ends(&line, STOPPED);
+            let mut record = cluster.record().expect("a record");
+            record["waivers"] = json!(["acceptOneWay", "allowNoSnapshot"]);
+            record["newestActive"] = json!("2.7.2");
+            if is_rolling_back {
+                record["abandoned"] = json!("2.7.2");
+                record["target"]["version"] = json!("2.5.5");
+                record["target"]["image"] = record["fromImage"].clone();
+            }
+            cluster.set_record(&record);
+            let mut line = TO_2_7.to_owned();
+            if !is_rolling_back {
+                [line] = cluster.refused_template(TO_2_7);
+            }
+            cluster.ends(&line, DONE);
+            assert_eq!(cluster.resource()["status"]["currentVersion"], "2.7.2");
+        }
+    });
+}
+
+#[test]
 fn a_run_that_needs_no_template_from_operator_0_7_is_not_refused() {
     on_a_thread(|| {
         let blue_green = TO_2_7.replace("rolling", "bluegreen");
