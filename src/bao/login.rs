@@ -22,7 +22,7 @@ use crate::{
 /// An attempt that gave no token.
 pub(super) struct NoToken {
     pub(super) error: PortError,
-    /// `None` if the same attempt may succeed later.
+    /// `None` if nothing refused the attempt, for example because a connection broke.
     pub(super) failure: Option<Box<LoginFailure>>,
 }
 
@@ -49,7 +49,9 @@ const REFUSALS: &[(&str, Refusal)] = &[
     ("could not be found", Refusal::NoRole),
     ("invalid role name", Refusal::NoRole),
     ("could not load", Refusal::NotConfigured),
+    ("fetching keys", Refusal::KeysUnavailable),
     ("(sub) claim", Refusal::OtherAccount),
+    (r#"claim "sub" does not match"#, Refusal::OtherAccount),
     ("service account name not authorized", Refusal::OtherAccount),
     ("namespace not authorized", Refusal::OtherAccount),
     ("(aud) claim", Refusal::OtherAudience),
@@ -145,7 +147,7 @@ async fn cause_of_denial<T: Transport>(
     let empty = Call::post(login, Some(&serde_json::json!({})))?;
     Ok(match caller.send(pod, empty, None).await?.status() {
         StatusCode::FORBIDDEN => Refusal::NoMount,
-        StatusCode::BAD_REQUEST => Refusal::ReviewFailed,
+        StatusCode::BAD_REQUEST => Refusal::Denied,
         _ => Refusal::Other,
     })
 }

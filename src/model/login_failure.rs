@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// A failure that repeating the same login does not fix.
+/// A refusal, as opposed to a request that got no response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum LoginFailure {
     /// OpenBao does not know the token that the user provided.
@@ -48,9 +48,28 @@ pub(crate) enum Refusal {
     OtherIssuer,
     UnknownKey,
     NotValidNow,
-    /// The Kubernetes auth method could not confirm the JWT with the API server.
-    ReviewFailed,
+    /// The JWT auth method could not download the issuer's signing keys.
+    KeysUnavailable,
+    /// An existing auth method gave no reason: a TokenReview failed, or the role binds addresses.
+    Denied,
     Other,
+}
+
+impl LoginFailure {
+    /// Whether the cause can be an API server that is unavailable, or that has just started and
+    /// forbids every request (`docs/facts/kubernetes.md` K31).
+    pub(crate) const fn may_be_temporary(&self) -> bool {
+        matches!(
+            self,
+            Self::NoJwt {
+                cause: NoJwt::Forbidden,
+                ..
+            } | Self::Refused {
+                cause: Refusal::KeysUnavailable | Refusal::Denied,
+                ..
+            }
+        )
+    }
 }
 
 impl fmt::Display for LoginFailure {
@@ -88,9 +107,11 @@ impl Refusal {
             Self::NotValidNow => {
                 format!("the JWT has expired or is not valid yet; baoctl used {source}")
             }
-            Self::ReviewFailed => {
-                format!("{path} could not verify the JWT with the Kubernetes API server")
-            }
+            Self::KeysUnavailable => format!("{path} could not download the signing keys"),
+            Self::Denied => format!(
+                "{path} could not verify the JWT with the Kubernetes API server, or the role \
+                 {role} does not allow this client address"
+            ),
             Self::Other => format!("{path} refused the login as {role}; baoctl used {source}"),
         }
     }

@@ -200,6 +200,17 @@ async fn a_refused_login_names_its_cause() {
     let forbidden = |text| errors(403, text);
     let cases = [
         (
+            vec![errors(
+                400,
+                r#"error validating claims: claim "sub" does not match any associated bound claim values"#,
+            )],
+            "another ServiceAccount",
+        ),
+        (
+            invalid("error verifying token signature: fetching keys oidc: get keys failed: 503"),
+            "could not download the signing keys",
+        ),
+        (
             invalid("invalid subject (sub) claim"),
             "another ServiceAccount",
         ),

@@ -65,10 +65,16 @@ fn after_refusal(cause: Refusal, LoginAttempt { path, role, .. }: &LoginAttempt)
             read_config,
             "Then configure the method, or name another with --auth-mount",
         ),
-        Refusal::ReviewFailed => (
-            "To see how OpenBao connects to the API server",
+        Refusal::KeysUnavailable => (
+            "To see where OpenBao downloads the keys",
             read_config,
-            "Then check that OpenBao can reach the API server and may create TokenReviews",
+            "Then check that OpenBao can reach that address and may read it",
+        ),
+        Refusal::Denied => (
+            "To see the role's token_bound_cidrs",
+            read_role,
+            "With the Kubernetes auth method, also check that OpenBao can reach the API server \
+             and may create TokenReviews",
         ),
         Refusal::NotValidNow => {
             return vec![NextStep::note(

@@ -8,7 +8,7 @@ use crate::{
         fact::Fact,
         finding::Finding,
         intent::StepDownVia,
-        login_failure::{LoginFailure, NoJwt},
+        login_failure::LoginFailure,
         next_step::NextStep,
         plan::expected_seconds,
         rights::{CAPABILITIES_SELF, PATHS, PathNeed, Purpose, line, policy_json},
@@ -59,13 +59,10 @@ fn login(preflight: &Preflight<'_>, failure: Option<&LoginFailure>) -> Finding {
         }
         (Fact::Unknown(why), None) => Finding::unknown(ID, format!("{FAILED}: {why}")),
         (Fact::Unknown(_), Some(failure)) => {
-            // An API server that has just started forbids every request for a moment (K31).
-            let finding = match failure {
-                LoginFailure::NoJwt {
-                    cause: NoJwt::Forbidden,
-                    ..
-                } => Finding::unknown,
-                _ => Finding::fail,
+            let finding = if failure.may_be_temporary() {
+                Finding::unknown
+            } else {
+                Finding::fail
             };
             finding(ID, format!("{FAILED}: {failure}")).steps(login_advice::steps(failure))
         }
