@@ -174,38 +174,37 @@ pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
     (status, holder)
 }
 
-/// Reports why the token gave no Raft configuration, which the servers' roles are read from.
+/// Reports a failed login, or another reason why the token gave no Raft configuration.
 fn report_login<T: Transport, C: Clock + 'static>(
     status: &mut UpgradeStatus,
     reach: &Reach<T, C>,
     observed: &Observation,
 ) {
-    let unread = match reach.nodes.login_failure() {
+    match reach.nodes.login_failure() {
         // The first upgrade creates the operator's ServiceAccount.
         Some(LoginFailure::NoJwt {
             cause: NoJwt::NoAccount,
             ..
-        }) if reach.access.jwt => return,
-        // This says nothing about the cluster: a user who only reads may lack the permission.
-        Some(failure @ LoginFailure::NoJwt { .. }) => Some(failure.to_string()),
+        }) if reach.access.jwt => {}
         Some(failure) => {
-            status
-                .problems
-                .push(format!("baoctl cannot log in to OpenBao: {failure}"));
-            let mut steps = std::mem::take(&mut status.next_steps);
-            steps.extend(login_advice::steps(&failure));
-            // `next` keeps only the commands that continue an upgrade.
-            status.next_steps = steps;
-            return;
+            let message = format!("baoctl cannot log in to OpenBao: {failure}");
+            status.unknown.push(message);
+            // Scripts read next steps as a sign that an upgrade is unfinished.
+            if !status.next_steps.is_empty() {
+                let mut steps = std::mem::take(&mut status.next_steps);
+                steps.extend(login_advice::steps(&failure));
+                status.advise(steps);
+            }
         }
-        None if reach.nodes.token_source().is_none() => return,
-        None => observed.membership.unknown().map(str::to_owned),
-    };
-    let is_unread = observed.membership.unknown().is_some() && status.storage.is_none();
-    if let Some(why) = unread.filter(|_| is_unread && leadership::leader(observed).is_ok()) {
-        status
-            .unknown
-            .push(format!("the Raft configuration: {why}"));
+        None => {
+            let was_requested = reach.nodes.token_source().is_some()
+                && status.storage.is_none()
+                && leadership::leader(observed).is_ok();
+            if let Some(why) = observed.membership.unknown().filter(|_| was_requested) {
+                let message = format!("the Raft configuration: {why}");
+                status.unknown.push(message);
+            }
+        }
     }
 }
 

@@ -152,8 +152,8 @@ fn a_refused_login_is_reported_at_once_by_preflight_and_status() {
             let remedy = finding.remedy.expect("a remedy");
             assert!(remedy.contains(command) && !remedy.contains("policy"));
             let status = cluster.status();
-            assert!(status.problems[0].contains(cause), "{status:?}");
-            assert_eq!(status.next_steps, finding.next_steps);
+            assert!(status.unknown[0].contains(cause), "{status:?}");
+            assert!(status.problems.is_empty() && status.next_steps.is_empty());
         }
     });
 }

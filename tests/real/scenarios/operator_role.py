@@ -77,7 +77,7 @@ def logins(ctx: Context) -> dict[str, Any]:
         check(finding["verdict"] == "fail" and cause in finding["message"], f"instead of {cause!r}: {finding}")
         environment = {"BAO_TOKEN": token} if token else {}
         status = Baoctl(ctx, "status", *ON, *flags, output="json", environment=environment).finish().result
-        check(any(cause in problem for problem in status.get("problems", ())), f"status omits {cause!r}: {status}")
+        check(any(cause in line for line in status.get("unknown", ())), f"status omits {cause!r}: {status}")
 
     jwt = ctx.stack.kubectl("create", "token", "-n", cluster.namespace, account, "--audience", names.AUDIENCE).stdout
     login = cluster.admin("POST", f"{_MOUNT}/login", {"role": names.UPGRADE_ROLE, "jwt": jwt.strip()})
