@@ -94,6 +94,9 @@ pub(super) struct Session {
     lease: Option<Lease>,
 }
 
+/// The token of a login that could not be revoked. Not `Debug`.
+pub(crate) struct UnrevokedToken(Rc<Session>);
+
 /// Requests that commit a Raft entry and change no data, cheapest first
 /// (`docs/facts/openbao.md` O22).
 #[derive(Clone, Copy, Default)]
@@ -318,6 +321,20 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
                     self.current.replace(Some(Rc::clone(session)));
                 }
             }
+        }
+    }
+
+    /// After `revoke`, the token that is left.
+    pub(super) fn take_unrevoked(&self) -> Option<UnrevokedToken> {
+        self.current.take().map(UnrevokedToken)
+    }
+
+    /// Uses another client's token until OpenBao no longer accepts it. Its lease is not carried
+    /// over, because each client has its own clock.
+    pub(super) fn reuse(&self, UnrevokedToken(other): UnrevokedToken) {
+        if self.come_from_logins() {
+            let session = Session::new(other.token.clone(), &other.policies, other.ttl_s);
+            self.current.replace(Some(Rc::new(session)));
         }
     }
 

@@ -13,7 +13,7 @@ use hyper::body::Bytes;
 
 use crate::{
     bao::{
-        auth::{Jwt, Session, TokenSource, Tokens},
+        auth::{Jwt, Session, TokenSource, Tokens, UnrevokedToken},
         call::{Call, Caller, MOUNTS, accepted, data, not_active, refusal, whole},
         membership_changes::Change,
         peers::{AutopilotBody, ConfigurationBody, Members},
@@ -82,6 +82,16 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
     /// Why the last login failed, even if the spare token works.
     pub(crate) fn login_failure(&self) -> Option<LoginFailure> {
         self.tokens.failure.borrow().clone()
+    }
+
+    /// The token that `revoke` has left valid, if any.
+    pub(crate) fn take_unrevoked_token(&self) -> Option<UnrevokedToken> {
+        self.tokens.take_unrevoked()
+    }
+
+    /// Uses a token from an earlier client of the same cluster instead of a login.
+    pub(crate) fn reuse_token(&self, token: UnrevokedToken) {
+        self.tokens.reuse(token);
     }
 
     async fn health(&self, pod: &Pod) -> Result<Health, PortError> {

@@ -26,6 +26,7 @@ mod trust;
 mod wire;
 
 pub use archive::{ArchiveError, Member, Verified, Verifier, verify};
+pub(crate) use auth::UnrevokedToken;
 pub use auth::{Jwt, TokenSource};
 pub use client::BaoClient;
 pub use security::{Identity, NoIdentity, Security};

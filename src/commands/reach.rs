@@ -6,7 +6,7 @@ use std::{env, future::Future, path::PathBuf, rc::Rc, time::Duration};
 use secrecy::SecretString;
 
 use crate::{
-    bao::{BaoClient, Jwt, TokenSource, Transport},
+    bao::{BaoClient, Jwt, TokenSource, Transport, UnrevokedToken},
     decide::{migration, permissions::Access},
     engine::{self, WithDeadlines},
     error::Error,
@@ -315,6 +315,21 @@ impl<T: Transport, C: Clock + 'static> Reach<T, C> {
     pub(super) async fn leaving_no_token<A>(&self, work: impl Future<Output = A>) -> A {
         let ended = work.await;
         self.forget_token().await;
+        ended
+    }
+
+    /// The same for work that is repeated on one cluster. If a token cannot be revoked, it is left
+    /// in `token`, and replaces the login of the next repetition.
+    pub(super) async fn reusing_token<A>(
+        &self,
+        token: &mut Option<UnrevokedToken>,
+        work: impl Future<Output = A>,
+    ) -> A {
+        if let Some(token) = token.take() {
+            self.nodes.reuse_token(token);
+        }
+        let ended = self.leaving_no_token(work).await;
+        *token = self.nodes.take_unrevoked_token();
         ended
     }
 }

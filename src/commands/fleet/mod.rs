@@ -12,6 +12,7 @@ mod schedule;
 mod values;
 
 use std::{
+    cell::RefCell,
     fs, io,
     path::{Path, PathBuf},
     sync::Arc,
@@ -139,6 +140,7 @@ impl FleetRun {
         Ok(RealClusters {
             shared,
             screen: self.screen,
+            tokens: RefCell::default(),
         })
     }
 

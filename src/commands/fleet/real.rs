@@ -1,6 +1,6 @@
 //! Runs the single-cluster commands on real clusters, in this process.
 
-use std::{cell::RefCell, io, rc::Rc, time::Duration};
+use std::{cell::RefCell, collections::BTreeMap, io, rc::Rc, time::Duration};
 
 use jiff::Timestamp;
 use tracing::Instrument as _;
@@ -11,6 +11,7 @@ use super::{
     values::Kind,
 };
 use crate::{
+    bao::UnrevokedToken,
     cli::{Cli, Command, upgrade::UpgradeCommand},
     commands::{
         api_server::{ApiServer, logged_in, unconfigured},
@@ -31,8 +32,13 @@ use crate::{
     event::Event,
     k8s,
     model::{
-        cluster::Cluster, exit_code::ExitCode, fact::Fact, fleet::FleetStrategy,
-        intent::StepDownVia, names::ClusterRef, platform::Platform,
+        cluster::Cluster,
+        exit_code::ExitCode,
+        fact::Fact,
+        fleet::{ClusterId, FleetStrategy},
+        intent::StepDownVia,
+        names::ClusterRef,
+        platform::Platform,
     },
     ports::Clock as _,
     ui::{Renderer, Screen, document::Document},
@@ -41,6 +47,9 @@ use crate::{
 pub(super) struct RealClusters {
     pub(super) shared: Shared,
     pub(super) screen: Screen,
+    /// The tokens that health checks could not revoke. A token belongs to one member, and to the
+    /// UID that its cluster had.
+    pub(super) tokens: RefCell<BTreeMap<(ClusterId, String), UnrevokedToken>>,
 }
 
 /// Forwards the events of one command and keeps its result.
@@ -158,10 +167,13 @@ impl RealClusters {
         let cli = self.command(member, strategy_of(&cluster), "--dry-run")?;
         let change = upgrade_of(&cli)?.change();
         let access = (&change.access, Some(&change.waivers));
+        let key = (member.id.clone(), cluster.uid.clone());
         let reach = side.reach(cluster, access, StepDownVia::Direct).await?;
+        let mut token = self.tokens.borrow_mut().remove(&key);
         let observed = reach
-            .leaving_no_token(Box::pin(status::observed(&reach)))
+            .reusing_token(&mut token, Box::pin(status::observed(&reach)))
             .await;
+        self.tokens.borrow_mut().extend(token.map(|it| (key, it)));
         Ok(fleet::healthy_since(&observed, &self.shared.to))
     }
 }

@@ -72,6 +72,20 @@ fn an_upgrade_logs_in_once_even_if_the_cluster_is_idle() {
 }
 
 #[test]
+fn repeated_health_checks_share_a_token_until_it_expires() {
+    on_a_thread(|| {
+        let mut cluster = cluster("");
+        cluster.exits(&upgrade("rolling"), DONE);
+        let mut token = None;
+        for (minutes, logins) in [(0, 2), (30, 2), (31, 3), (1, 3)] {
+            cluster.wait(Duration::from_secs(minutes * 60));
+            assert_eq!(cluster.status_with(&mut token).unknown, [""; 0]);
+            assert_eq!(cluster.logins(), logins, "after {minutes} min");
+        }
+    });
+}
+
+#[test]
 fn a_denied_step_down_halts_before_the_point_of_no_return() {
     on_a_thread(|| {
         for (strategy, shape) in STRATEGIES {

@@ -9,6 +9,7 @@ use futures::{
 use serde_json::{Value, json};
 
 use crate::{
+    bao::UnrevokedToken,
     cli::{Cli, output::Format},
     commands::{screen::machine, status},
     engine::{Stop, StopReason},
@@ -128,13 +129,19 @@ impl Cluster {
 
     /// What `baoctl status` shows.
     pub(super) fn status(&mut self) -> UpgradeStatus {
+        self.status_with(&mut None)
+    }
+
+    /// The same, with the token of an earlier call, as in the health checks of a fleet.
+    pub(super) fn status_with(&mut self, token: &mut Option<UnrevokedToken>) -> UpgradeStatus {
         let words = ["baoctl", "resume", "prod"].map(OsString::from);
         let cli = Cli::of(&words).expect("a command line");
         let look = async {
             let request = request(&cli, machine(Format::Json)).expect("a request");
             let reach = reach(&self.world, &self.scenario, &request).await;
             let reach = reach.expect("the cluster");
-            Box::pin(status::look(&reach, None)).await.0
+            let look = Box::pin(status::look(&reach, None));
+            reach.reusing_token(token, look).await.0
         };
         match self.executor.play(Box::pin(look)) {
             Ended::With(status) => status,
