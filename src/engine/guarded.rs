@@ -12,7 +12,7 @@ use crate::{
         action::{Action, ReleaseBy},
         blocker::Blocker,
         halt::{Halt, HaltReason},
-        intent::DriverChange,
+        intent::{DriverChange, StepDownVia},
         observation::Observation,
     },
     ports::{BaoNodes, Clock, Freshness, PortError, WriteMode},
@@ -145,9 +145,14 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 })
                 .await;
                 let result = self.refused(run_state, &action, &error, now).await;
+                // A Job that could not be read may still make the leader step down.
                 let is_denied_step_down = matches!(
-                    (&action, &error),
-                    (Action::StepDown { .. }, PortError::Forbidden(_))
+                    (&action, self.step_down, &error),
+                    (
+                        Action::StepDown { .. },
+                        StepDownVia::Direct,
+                        PortError::Forbidden(_)
+                    )
                 );
                 if result.is_err() && is_denied_step_down {
                     Box::pin(self.keep_rollback_possible(run_state, ownership)).await?;

@@ -100,7 +100,10 @@ fn a_denied_step_down_halts_before_the_point_of_no_return() {
                 assert_eq!(cluster.leader_version(), Some(Version::new(2, 6, 2)));
                 if goes_back {
                     cluster.world.lock().oracle.turn_back("2.6.2");
-                    cluster.exits("baoctl upgrade rollback prod -n vault", DONE);
+                    let mut steps = halt.next_steps.iter();
+                    let back = steps.find(|it| it.description == "To roll back");
+                    let back = back.and_then(|it| it.command.as_ref()).expect("a rollback");
+                    cluster.exits(&back.to_string(), DONE);
                     assert_eq!(cluster.violations(), [], "{strategy}");
                 } else {
                     cluster.edit_role(|it| it.rights.steps_down = true);

@@ -5,6 +5,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use crate::model::{
+    action::Action,
     command::Command,
     fact::Fact,
     halt::{Halt, HaltReason},
@@ -134,6 +135,15 @@ impl Halted<'_> {
 
     fn has_leader(&self) -> bool {
         leadership::leader(self.observed).is_ok()
+    }
+
+    /// Whether the old version leads, and a step-down would let the new one take over.
+    fn is_at_point_of_no_return(&self) -> bool {
+        leadership::leader(self.observed).is_ok_and(|leader| {
+            let node = leader.pod.pod.clone();
+            one_way_door::is_ahead(self.run, self.observed)
+                && one_way_door::opens(&Action::StepDown { node }, self.run, self.observed)
+        })
     }
 
     /// What fixes the cause, and the command that continues afterwards.
@@ -311,6 +321,17 @@ impl Halted<'_> {
                 let steps = hung.into_iter().chain(out_of_service(halt, observed));
                 then(steps.collect(), AFTER_THE_FIX)
             }
+            HaltReason::Denied if self.is_at_point_of_no_return() => vec![
+                NextStep::note(format!(
+                    "Act soon: if the leader fails now, a {} server takes over and you can no longer roll back",
+                    run.target.version
+                )),
+                self.to_resume(AFTER_THE_FIX),
+                NextStep::run(
+                    "To continue with another OpenBao token",
+                    self.resume().words("--token-file FILE"),
+                ),
+            ],
             HaltReason::Unpaused => {
                 vec![self.to_resume("Make sure that nothing unpauses the operator again, then run")]
             }
@@ -447,6 +468,7 @@ impl Halted<'_> {
         let is_rejected = halt.reason == HaltReason::VerifyFailed
             && run.abandoned.is_none()
             && !is_unrecorded(observed);
+        let is_denied = halt.reason == HaltReason::Denied && self.is_at_point_of_no_return();
         let status = observed
             .cluster
             .known()
@@ -470,7 +492,7 @@ impl Halted<'_> {
         } else {
             ""
         };
-        ((is_about_a_pod || is_about_green || is_rejected) && is_possible)
+        ((is_about_a_pod || is_about_green || is_rejected || is_denied) && is_possible)
             .then(|| another_target::back(run, self.cluster, when))
     }
 

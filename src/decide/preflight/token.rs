@@ -131,7 +131,7 @@ fn capabilities(preflight: &Preflight<'_>) -> Finding {
             ID,
             format!(
                 "could not verify the permission for {paths}, because the token may not list its \
-                 capabilities; if OpenBao denies a request, the run halts before leadership moves"
+                 capabilities; if OpenBao denies a request, the run halts with the same leader"
             ),
         )
     })
