@@ -426,9 +426,9 @@
 
 - file: src/bao/client.rs
   rule: |
-    let (answer, _) = self.send(leader, Call::put("sys/step-down")).await?;
+    let (answer, _) = self.send(leader, Call::put(STEP_DOWN)).await?;
   wrong: |
-    let call = Call::put("sys/step-down");
+    let call = Call::put(STEP_DOWN);
     let call = if bugs::has(Bug::ForwardsStepDown) {
         call.forwarded()
     } else {

@@ -25,7 +25,9 @@ fn signed(shape: &str) -> Cluster {
 impl Cluster {
     fn reports_failed_verification(&self) -> bool {
         let warnings = self.result().warnings;
-        warnings.iter().any(|it| it.contains("could not verify"))
+        warnings
+            .iter()
+            .any(|it| it.contains("operator could not verify"))
     }
 }
 
