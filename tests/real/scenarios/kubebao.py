@@ -65,7 +65,7 @@ def rolling(ctx: Context, operator: str) -> dict[str, Any]:
 def rolling_before_0_6(ctx: Context) -> dict[str, Any]:
     """Operators 0.4 and 0.5 already require permissions on what the spec names, and mark their objects."""
     cluster, _ = built(ctx, FROM, TO, shape="since0.4", read_replicas=0)
-    with _restricted(ctx, cluster, AS_OPERATOR) as kubeconfig, watched(ctx, cluster, TO) as beside:
+    with restricted(ctx, cluster, AS_OPERATOR) as kubeconfig, watched(ctx, cluster, TO) as beside:
         beside.audit = Audit(ctx.stack, USER)
         run = upgrade(ctx, TO, AS_OPERATOR, kubeconfig=kubeconfig).finish()
     _check_migratable(cluster)
