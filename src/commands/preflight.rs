@@ -13,6 +13,7 @@ use crate::{
         preflight::{self, Invoker, Preflight},
         run_choice::{Beginning, ColourGoal, ColourOptions, Goal, RunChoice, choose},
     },
+    engine::learn_from_logs,
     error::Error,
     model::{
         cluster::Cluster,
@@ -125,6 +126,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
             return Ok(Document::PreflightReport(Box::new(report)));
         }
     };
+    Box::pin(learn_from_logs(&reach.ports().kube, &observed, &mut run)).await;
     let intent = Intent {
         cluster: cluster.reference.clone(),
         version: run.target.version.clone(),

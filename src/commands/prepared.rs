@@ -11,7 +11,7 @@ use crate::{
         run_choice::{Beginning, RunChoice, choose_with},
         services, verification,
     },
-    engine::{Events, StopReason},
+    engine::{Events, StopReason, learn_from_logs},
     error::Error,
     event::EventKind,
     model::{
@@ -111,6 +111,7 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
         }
         RunChoice::EndPause(pause) => return Ok(Prepared::EndPause(pause)),
     };
+    Box::pin(learn_from_logs(&reach.ports().kube, &observed, &mut record)).await;
     verify::record(&request.change.verify, &mut record, &cluster.reference)?;
     let intent = intent(request, &cluster, &record);
     let overwrites = request.change.run.force;

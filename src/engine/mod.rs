@@ -40,6 +40,7 @@ pub use observe::observe;
 pub use outcome::{End, Outcome};
 pub use reconcile::Engine;
 pub use stop::{Stop, StopReason, Stopper};
+pub(crate) use stranded::learn_from_logs;
 pub(crate) use survey::is_locked_by_admission;
 pub use survey::{catch_up, survey};
 pub(crate) use verification::Verifier;

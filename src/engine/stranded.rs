@@ -2,7 +2,30 @@
 
 use futures::future::join_all;
 
-use crate::{decide::server_log::NEWER_HAS_LED, model::observation::Observation, ports::Workloads};
+use crate::{
+    decide::{
+        one_way_door,
+        server_log::{NEWER_HAS_LED, shows_newer_leader},
+    },
+    model::{observation::Observation, record::RunRecord},
+    ports::Workloads,
+};
+
+/// Adds the point of no return to a run that is about to be checked, if the logs show that it has
+/// passed.
+pub(crate) async fn learn_from_logs(
+    kube: &impl Workloads,
+    observed: &Observation,
+    run: &mut RunRecord,
+) {
+    let Some(newest) = one_way_door::may_have_led(run, observed).cloned() else {
+        return;
+    };
+    let lines = log_lines(kube, observed).await;
+    if lines.iter().any(|line| shows_newer_leader(line)) {
+        run.newest_active = Some(newest);
+    }
+}
 
 /// The lines in the voters' logs that can show that a newer version has led.
 pub(super) async fn log_lines(kube: &impl Workloads, observed: &Observation) -> Vec<String> {

@@ -14,6 +14,8 @@ mod file;
 pub(super) mod fleet;
 pub(super) mod fleet_clock;
 #[cfg(test)]
+mod leaderless;
+#[cfg(test)]
 mod least_role;
 #[cfg(test)]
 mod operator_role;

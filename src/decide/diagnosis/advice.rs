@@ -409,6 +409,17 @@ impl Halted<'_> {
             observed,
             ..
         } = *self;
+        let is_open =
+            run.blue_green.is_none() && one_way_door::may_have_led(run, observed).is_some();
+        if halt.reason == HaltReason::NoLeader && run.abandoned.is_some() && is_open {
+            let note = NextStep::note(format!(
+                "If the logs contain \"failed to load response wrapping policy\", no {} server can \
+                 lead again, and the rollback cannot finish",
+                run.from
+            ));
+            let forward = another_target::forward(run, self.cluster);
+            return [note].into_iter().chain(forward).collect();
+        }
         let pod = one_way_door::stranded(run, observed);
         let Some(pod) = pod.filter(|_| halt.reason == HaltReason::NoLeader) else {
             return Vec::new();

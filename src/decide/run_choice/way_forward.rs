@@ -9,8 +9,8 @@ use crate::{
 
 use super::{new_run::Beginning, target_image::derive};
 
-/// The run, forward again towards the version that it gave up. `None` where the way back
-/// is open, and where another version is asked for.
+/// The run, forward again towards the version that it gave up. `None` if the rollback is
+/// known to be possible, or if another version is requested.
 pub(super) fn turned_forward(
     run: &RunRecord,
     version: &Version,
@@ -20,7 +20,11 @@ pub(super) fn turned_forward(
     let status = beginning.cluster.status.blue_green.as_ref();
     let colours = run.blue_green.as_ref();
     let goes = colours.filter(|run| status.is_some_and(|it| it.removes_blue(&run.green)));
-    if goes.is_none() && one_way_door::shut_by(&run.from, run, beginning.observed).is_none() {
+    let observed = beginning.observed;
+    let is_too_late = one_way_door::shut_by(&run.from, run, observed).is_some();
+    // Without a leader, the new version may be the only one that can restore service.
+    let may_be_too_late = colours.is_none() && one_way_door::may_have_led(run, observed).is_some();
+    if goes.is_none() && !is_too_late && !may_be_too_late {
         return None;
     }
     let mut changed = run.clone();

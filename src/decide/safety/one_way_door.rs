@@ -63,6 +63,27 @@ pub(crate) fn is_ahead(run: &RunRecord, observed: &Observation) -> bool {
     door_ahead(run) && shut_by(&run.from, run, observed).is_none()
 }
 
+/// Whether servers respond, but none of them claims to be the leader.
+pub(crate) fn is_leaderless(observed: &Observation) -> bool {
+    let mut nodes = observed.nodes.values();
+    nodes.any(|node| node.leader.known().is_some())
+        && leadership::claimants(observed).next().is_none()
+}
+
+/// The version that may have led without being observed or recorded. While an old server leads, it
+/// has not. Without a leader, only the servers' logs can tell.
+pub(crate) fn may_have_led<'a>(run: &'a RunRecord, observed: &Observation) -> Option<&'a Version> {
+    let newest = run.abandoned.iter().chain([&run.target.version]).max()?;
+    let is_unknown = is_leaderless(observed) && shut_by(&run.from, run, observed).is_none();
+    (is_unknown && is_one_way(&run.from, newest)).then_some(newest)
+}
+
+/// Whether there is no leader after the point of no return. No step may then wait for a leader,
+/// because only a new server can become one.
+pub(crate) fn needs_new_leader(run: &RunRecord, observed: &Observation) -> bool {
+    is_leaderless(observed) && shut_by(&run.from, run, observed).is_some()
+}
+
 /// Whether an act may let the new version lead for the first time: leadership is free
 /// then, and somebody new could take it. So does the record that is written right before
 /// a step-down: by it every later run takes the door for shut.

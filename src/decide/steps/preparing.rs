@@ -20,7 +20,7 @@ use crate::decide::{
     gates, heirs, leadership,
     limits::{TRIES_TO_LEAD_FIRST, TRIES_TO_STEP_DOWN},
     may_disrupt::{disturbing, in_step},
-    published_progress,
+    one_way_door, published_progress,
     world::World,
 };
 
@@ -41,6 +41,7 @@ pub(crate) fn prepare(world: &World<'_>, cluster: &Cluster) -> Option<Decision> 
     let declared = asks_for_target(run, cluster);
     if (!declared || is_pending && world.history.published.is_none())
         && run.order == Order::ReverseOrdinal
+        && !one_way_door::needs_new_leader(run, world.observed)
         && let Some(decision) = lead_first(world)
     {
         return Some(decision);
@@ -72,6 +73,9 @@ pub(crate) fn snapshot(world: &World<'_>) -> Option<Decision> {
     let run = world.run;
     let file = run.snapshot_wanted.as_ref();
     let file = file.filter(|_| run.snapshot.is_none())?;
+    if one_way_door::needs_new_leader(run, world.observed) {
+        return None;
+    }
     let leader = gates::settled_leader(world.observed, world.history, world.now);
     Some(match leader {
         Ok(leader) => Decision::Act(Action::TakeSnapshot {

@@ -67,11 +67,13 @@ pub(crate) fn warning(world: &World<'_>, decision: &Decision) -> Option<String> 
 fn candidate<'w>(world: &World<'w>) -> Option<(&'w Pod, &'w Workload)> {
     let (run, history) = (world.run, world.history);
     let since = history.stranded.leaderless_since?;
-    let is_allowed = run.waivers.contains(&Waiver::AcceptOneWay)
+    let may_pass = run.waivers.contains(&Waiver::AcceptOneWay)
         && !run.until_no_return
-        && !run.cr_only
-        && world.driver_change != DriverChange::ToOperator
         && (run.snapshot_wanted.is_none() || run.snapshot.is_some());
+    // Consent and a snapshot protect only a cluster that is before the point of no return.
+    let is_allowed = (may_pass || one_way_door::needs_new_leader(run, world.observed))
+        && !run.cr_only
+        && world.driver_change != DriverChange::ToOperator;
     if !is_allowed || world.now.saturating_sub(since) < LEADERLESS_FOR {
         return None;
     }

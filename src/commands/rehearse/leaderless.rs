@@ -1,0 +1,84 @@
+//! Commands that start after 2.7 has led unobserved, while every pod runs 2.6 again.
+
+use std::time::Duration;
+
+use serde_json::json;
+
+use super::{
+    test_cluster::{Cluster, DONE, KILLED, REFUSED},
+    two_colours::on_a_thread,
+};
+use crate::sim::kubernetes::{Key, Kind};
+
+const UPGRADE: &str = "baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way";
+const ROLLBACK: &str = "baoctl upgrade rollback prod -n vault";
+
+/// The scenario after its name. It kills the first command.
+const OUTAGE: &str = "cluster: { leader: 2 }
+to: 2.7.2
+faults:
+  - when: { event: nodeUnsealed, pod: prod-1 }
+    what: { slowReplication: { on: prod-0, for: 60s } }
+  - when: { event: podReady, pod: prod-1 }
+    what: { crash: { away: 90s } }
+  - when: { event: podReady, pod: prod-1, after: 5s }
+    what: { freezeNode: { on: prod-2, for: 30s } }
+  - when: { event: podReady, pod: prod-1, after: 50s }
+    what: { drain: { on: prod-1 } }
+";
+
+fn leaderless(flags: &str) -> Cluster {
+    let mut cluster = Cluster::new(&format!("name: leaderless\n{OUTAGE}"));
+    assert_eq!(cluster.paste(&format!("{UPGRADE} {flags}")), KILLED);
+    cluster.wait(Duration::from_secs(90));
+    assert_eq!(cluster.status().health.expect("health").leader, None);
+    cluster
+}
+
+#[track_caller]
+fn assert_upgrades(cluster: &mut Cluster, line: &str) {
+    let ended = cluster.paste(line);
+    assert_eq!(ended, DONE, "{line}: {}", cluster.report());
+    assert_eq!(cluster.status().current_version.as_deref(), Some("2.7.2"));
+}
+
+#[test]
+fn a_rollback_is_refused_with_a_command_that_ends_the_outage() {
+    on_a_thread(|| {
+        for flags in ["", "--until-point-of-no-return"] {
+            let mut cluster = leaderless(&format!("--allow-no-snapshot {flags}"));
+            assert_eq!(cluster.paste(ROLLBACK), REFUSED, "{}", cluster.report());
+            let steps = cluster.finding("version.no-downgrade").next_steps;
+            let forward = steps[0].command.as_ref().expect("a command");
+            assert_upgrades(&mut cluster, &forward.to_string());
+            assert_eq!(cluster.violations(), []);
+        }
+    });
+}
+
+#[test]
+fn a_rollback_that_an_earlier_release_started_can_be_reversed() {
+    on_a_thread(|| {
+        for order in ["leader-last", "reverse-ordinal"] {
+            let mut cluster = leaderless("--allow-no-snapshot");
+            let mut record = cluster.record().expect("a record");
+            let image = record["fromImage"].clone();
+            record["order"] = json!(order);
+            record["abandoned"] = json!("2.7.2");
+            record["target"]["version"] = json!("2.6.2");
+            record["target"]["image"] = image.clone();
+            cluster.set_record(&record);
+            let spec = json!({ "spec": { "version": "2.6.2", "image": image } });
+            cluster.patch((Kind::OpenBaoCluster, "prod"), spec, "baoctl");
+            let status = json!({ "status": { "upgrade": { "targetVersion": "2.6.2" } } });
+            cluster.patch((Kind::OpenBaoCluster, "prod"), status, "baoctl");
+            let set = Key::new(Kind::StatefulSet, "vault", "prod");
+            let set = cluster.world.lock().kubernetes.object(&set).cloned();
+            let mut template = set.expect("the StatefulSet")["spec"]["template"].take();
+            template["spec"]["containers"][0]["image"] = image;
+            let spec = json!({ "spec": { "template": template } });
+            cluster.patch((Kind::StatefulSet, "prod"), spec, "baoctl");
+            assert_upgrades(&mut cluster, UPGRADE);
+        }
+    });
+}
