@@ -6,12 +6,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use crate::{
     decide::one_way_door,
-    model::{
-        intent::Intent,
-        observation::Observation,
-        record::{RunRecord, SnapshotRecord},
-        waiver::Waiver,
-    },
+    model::{intent::Intent, observation::Observation, record::RunRecord, waiver::Waiver},
 };
 
 /// What the flags of this invocation add to the run.
@@ -22,22 +17,20 @@ pub(super) fn with_flags(
     observed: &Observation,
     now: Timestamp,
 ) {
-    let is_old =
-        |taken: &SnapshotRecord| now.duration_since(taken.at) > SignedDuration::from_hours(1);
-    // A command that is typed again asks for the one that it has; who comes back days later
-    // wants what was written since.
-    if intent.snapshot.is_some()
-        && one_way_door::is_ahead(run, observed)
-        && run.snapshot.as_ref().is_some_and(is_old)
-    {
-        run.snapshot = None;
-    }
     for waiver in &intent.waivers {
         if !run.waivers.contains(waiver) {
             run.waivers.push(waiver.clone());
         }
     }
-    if run.snapshot.is_some() {
+    if let Some(taken) = &run.snapshot {
+        // A repeated command keeps a recent snapshot. After a longer pause, the user wants the
+        // writes made since. The replacement gets another file, even with --force.
+        let is_due = now.duration_since(taken.at) > SignedDuration::from_hours(1)
+            && one_way_door::can_refresh_snapshot(run, observed);
+        run.snapshot_wanted = match intent.snapshot.as_ref().filter(|_| is_due) {
+            Some(file) => Some(unused(file, Some(&taken.file)).display().to_string()),
+            None => run.snapshot_wanted.as_ref().map(|_| taken.file.clone()),
+        };
         return;
     }
     match &intent.snapshot {
@@ -45,7 +38,7 @@ pub(super) fn with_flags(
         // one that nobody vouches for: it stays, and the next has another name.
         Some(file) => {
             let file = if resumed && !overwrites {
-                unused(file)
+                unused(file, None)
             } else {
                 file.clone()
             };
@@ -58,8 +51,9 @@ pub(super) fn with_flags(
     }
 }
 
-/// The file, or the first of `file.2`, `file.3`, ... that does not exist.
-fn unused(file: &Path) -> PathBuf {
+/// The file, or the first of `file.2`, `file.3`, ... that does not exist. The `recorded` name is
+/// in use even if its file is on another machine.
+fn unused(file: &Path, recorded: Option<&str>) -> PathBuf {
     let numbered = |number: u32| {
         let mut name = file.as_os_str().to_owned();
         name.push(format!(".{number}"));
@@ -67,7 +61,7 @@ fn unused(file: &Path) -> PathBuf {
     };
     std::iter::once(file.to_owned())
         .chain((2..1000).map(numbered))
-        .find(|file| !file.exists())
+        .find(|file| !file.exists() && file.to_str() != recorded)
         .unwrap_or_else(|| file.to_owned())
 }
 
@@ -76,7 +70,10 @@ mod tests {
     use super::*;
     use crate::{
         decide::example::Example,
-        model::intent::{OrderChoice, StepDownVia},
+        model::{
+            intent::{OrderChoice, StepDownVia},
+            record::SnapshotRecord,
+        },
     };
 
     #[test]
@@ -110,11 +107,13 @@ mod tests {
                 end_pause: false,
             };
             with_flags(run, &intent, (true, true), &world.observed, at(now));
-            run.snapshot.is_some()
+            assert!(run.snapshot.is_some());
+            run.pending_snapshot().is_none()
         };
         let friday = "2026-11-20T08:00:00Z";
         assert!(!kept(friday, Some("friday.snap")));
         assert!(kept(friday, None), "nobody asked for one");
+        assert!(!kept(friday, Some("monday.snap")), "its file is elsewhere");
         let typed_again = kept("2026-11-16T08:20:00Z", Some("monday.snap"));
         assert!(typed_again);
     }
@@ -124,9 +123,9 @@ mod tests {
         let folder = std::env::temp_dir().join(format!("baoctl-flags-{}", std::process::id()));
         std::fs::create_dir_all(&folder).expect("a folder");
         let file = folder.join("prod.snap");
-        assert_eq!(unused(&file), file);
+        assert_eq!(unused(&file, None), file);
         std::fs::write(&file, "").expect("a file");
-        assert_eq!(unused(&file), folder.join("prod.snap.2"));
+        assert_eq!(unused(&file, None), folder.join("prod.snap.2"));
         std::fs::remove_dir_all(&folder).expect("removed");
     }
 }

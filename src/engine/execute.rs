@@ -229,6 +229,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
             )
             .await;
         let record = RunRecord {
+            snapshot_wanted: Some(taken.file.clone()),
             snapshot: Some(taken),
             ..run.clone()
         };

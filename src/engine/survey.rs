@@ -345,8 +345,7 @@ async fn room<K: Colours>(
 
 /// What the disk has left for a snapshot that is still to be taken.
 fn free_bytes(run: &RunRecord, access: &Access) -> Fact<Option<u64>> {
-    let wanted = run.snapshot_wanted.as_ref();
-    let Some(file) = wanted.filter(|_| access.keeps_files && run.snapshot.is_none()) else {
+    let Some(file) = run.pending_snapshot().filter(|_| access.keeps_files) else {
         return Fact::Known(None);
     };
     let folder = Path::new(file).parent();

@@ -225,12 +225,17 @@ impl RunRecord {
             // Until its last pod is new, the upgrade is the operator's.
             return self.begin_command(cluster, None);
         }
-        let snapshot = self
-            .snapshot_wanted
-            .as_ref()
-            .filter(|_| self.snapshot.is_none());
+        let snapshot = self.pending_snapshot();
         let command = Command::baoctl("resume", cluster).words(self.verify_flag());
         command.optional("--snapshot", snapshot)
+    }
+
+    /// The file of a snapshot that is still to be taken. If the run has one already, that one stays
+    /// in the record until its replacement is verified.
+    pub(crate) fn pending_snapshot(&self) -> Option<&String> {
+        let taken = self.snapshot.as_ref().map(|snapshot| &snapshot.file);
+        let wanted = self.snapshot_wanted.as_ref();
+        wanted.filter(|wanted| Some(*wanted) != taken)
     }
 }
 

@@ -1,6 +1,6 @@
 //! Commands that start after 2.7 has led unobserved, while every pod runs 2.6 again.
 
-use std::time::Duration;
+use std::{env, fs, process, time::Duration};
 
 use serde_json::json;
 
@@ -80,5 +80,46 @@ fn a_rollback_that_an_earlier_release_started_can_be_reversed() {
             cluster.patch((Kind::StatefulSet, "prod"), spec, "baoctl");
             assert_upgrades(&mut cluster, UPGRADE);
         }
+    });
+}
+
+#[test]
+fn a_repeated_command_ends_the_outage_and_keeps_the_snapshot() {
+    on_a_thread(|| {
+        let file = env::temp_dir().join(format!("baoctl-leaderless-{}.snap", process::id()));
+        let flags = format!("--snapshot {} --force", file.display());
+        let mut cluster = leaderless(&flags);
+        let mut record = cluster.record().expect("a record");
+        record["snapshot"]["at"] = json!("2026-01-01T00:00:00Z");
+        cluster.set_record(&record);
+        let before = fs::read(&file).expect("a snapshot");
+        assert_upgrades(&mut cluster, &format!("{UPGRADE} {flags}"));
+        let after = fs::read(&file).expect("a snapshot");
+        fs::remove_file(&file).expect("removed");
+        assert!(before == after, "the snapshot was overwritten");
+        let kept = cluster.result().snapshot.expect("a snapshot");
+        assert_eq!(kept.sha256, record["snapshot"]["sha256"]);
+    });
+}
+
+#[test]
+fn an_old_snapshot_is_refreshed_into_another_file_under_the_old_leader() {
+    on_a_thread(|| {
+        let file = env::temp_dir().join(format!("baoctl-refreshed-{}.snap", process::id()));
+        let line = format!("{UPGRADE} --snapshot {} --force", file.display());
+        let mut cluster = Cluster::new(
+            "name: refreshed\nto: 2.7.2\n\
+             faults: [{ when: { event: podDone }, what: { crash: {} } }]\n",
+        );
+        assert_eq!(cluster.paste(&line), KILLED);
+        cluster.wait(Duration::from_secs(3700));
+        let before = fs::read(&file).expect("a snapshot");
+        assert_upgrades(&mut cluster, &line);
+        let after = fs::read(&file).expect("a snapshot");
+        fs::remove_file(&file).expect("removed");
+        assert!(before == after, "the snapshot was overwritten");
+        let refreshed = cluster.result().snapshot.expect("a snapshot").file;
+        assert_eq!(refreshed, format!("{}.2", file.display()));
+        fs::remove_file(refreshed).expect("the second file");
     });
 }

@@ -35,7 +35,7 @@ pub(super) use self::unsafe_to_stop::is_changing_over;
 
 use self::colours::Colours;
 use super::{
-    Decision, gates, leadership, pinned_target::taken_back, start_steps_done::is_declared,
+    Decision, leadership, pinned_target::taken_back, preparing, start_steps_done::is_declared,
     world::World,
 };
 
@@ -126,23 +126,7 @@ fn led_unlisted(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
 /// The snapshot, then the declaration: from then on green's revision is the one
 /// that the operator would compute.
 fn begun(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
-    let run = world.run;
-    if let Some(file) = run
-        .snapshot_wanted
-        .as_ref()
-        .filter(|_| run.snapshot.is_none())
-    {
-        return Some(
-            match gates::settled_leader(world.observed, world.history, world.now) {
-                Ok(leader) => Decision::Act(Action::TakeSnapshot {
-                    node: leader.pod.pod.clone(),
-                    file: file.clone(),
-                }),
-                Err(blocker) => Decision::wait(blocker),
-            },
-        );
-    }
-    declared(world, cluster)
+    preparing::snapshot(world).or_else(|| declared(world, cluster))
 }
 
 /// The declaration of the run's target, where another one stands there.

@@ -217,8 +217,7 @@ impl Draft<'_> {
     }
 
     fn snapshot(&mut self) {
-        let file = self.run.snapshot_wanted.as_ref();
-        if let Some(file) = file.filter(|_| self.run.snapshot.is_none()) {
+        if let Some(file) = self.run.pending_snapshot() {
             self.say(format!("save a Raft snapshot to {file} and verify it"));
         }
     }

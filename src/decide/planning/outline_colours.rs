@@ -100,17 +100,12 @@ impl Draft<'_> {
         );
     }
 
-    #[expect(clippy::too_many_lines, reason = "the steps of the plan, in order")]
     fn forward(&mut self) {
         let (run, colours) = (self.run, self.colours);
         let resource = format!("openbaocluster/{}", self.cluster);
         let green = colours.green.statefulset(self.cluster);
         let blue = colours.blue.statefulset(self.cluster);
-        if let Some(file) = run
-            .snapshot_wanted
-            .as_ref()
-            .filter(|_| run.snapshot.is_none())
-        {
+        if let Some(file) = run.pending_snapshot() {
             self.say(format!("save a Raft snapshot to {file} and verify it"));
         }
         if !seen(self.observed, |cluster| is_declared(run, cluster)) {

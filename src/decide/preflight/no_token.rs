@@ -25,7 +25,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut [Finding]) {
     if !run.waivers.contains(&Waiver::NoToken) || preflight.survey.login.known().is_some() {
         return;
     }
-    let wants_snapshot = run.snapshot_wanted.is_some() && run.snapshot.is_none();
+    let wants_snapshot = run.pending_snapshot().is_some();
     for finding in findings {
         let id = finding.id.clone();
         *finding = match id.as_str() {

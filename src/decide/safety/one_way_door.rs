@@ -63,6 +63,12 @@ pub(crate) fn is_ahead(run: &RunRecord, observed: &Observation) -> bool {
     door_ahead(run) && shut_by(&run.from, run, observed).is_none()
 }
 
+/// Whether a snapshot taken now could be restored on the old version.
+pub(crate) fn can_refresh_snapshot(run: &RunRecord, observed: &Observation) -> bool {
+    is_ahead(run, observed)
+        && leadership::leader(observed).is_ok_and(|leader| leader.node.version().is_some())
+}
+
 /// Whether servers respond, but none of them claims to be the leader.
 pub(crate) fn is_leaderless(observed: &Observation) -> bool {
     let mut nodes = observed.nodes.values();

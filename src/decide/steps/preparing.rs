@@ -71,9 +71,12 @@ pub(crate) fn prepare(world: &World<'_>, cluster: &Cluster) -> Option<Decision> 
 /// The snapshot that is wanted, before anything is disturbed (S14).
 pub(crate) fn snapshot(world: &World<'_>) -> Option<Decision> {
     let run = world.run;
-    let file = run.snapshot_wanted.as_ref();
-    let file = file.filter(|_| run.snapshot.is_none())?;
-    if one_way_door::needs_new_leader(run, world.observed) {
+    let file = run.pending_snapshot()?;
+    let is_possible = match run.snapshot {
+        Some(_) => one_way_door::can_refresh_snapshot(run, world.observed),
+        None => !one_way_door::needs_new_leader(run, world.observed),
+    };
+    if !is_possible {
         return None;
     }
     let leader = gates::settled_leader(world.observed, world.history, world.now);
