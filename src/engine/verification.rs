@@ -118,10 +118,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         observed: &Observation,
         decision: Decision,
     ) -> Decision {
-        if matches!(decision, Decision::Halt(_)) {
+        let world = self.world(run_state, observed);
+        if matches!(decision, Decision::Halt(_)) || verification::is_suspended(&decision, &world) {
             return decision;
         }
-        let world = self.world(run_state, observed);
         match verifier.collect(world.now) {
             Ok(Some(passed)) => self.emit(passed).await,
             Ok(None) => {}

@@ -27,7 +27,7 @@ faults:
     what: { drain: { on: prod-1 } }
 ";
 
-fn leaderless(flags: &str) -> Cluster {
+pub(super) fn leaderless(flags: &str) -> Cluster {
     let mut cluster = Cluster::new(&format!("name: leaderless\n{OUTAGE}"));
     assert_eq!(cluster.paste(&format!("{UPGRADE} {flags}")), KILLED);
     cluster.wait(Duration::from_secs(90));

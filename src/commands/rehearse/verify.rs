@@ -11,8 +11,10 @@ use std::{
 
 use super::{
     AFTERMATH,
+    leaderless::leaderless,
     parallel::STACK,
     process::{reach, request},
+    two_colours::on_a_thread,
 };
 use crate::{
     cli::{Cli, output::Format},
@@ -324,5 +326,25 @@ fn a_failure_after_the_cutover_keeps_blue_for_a_rollback() {
         cluster.world.lock().turn_back(&cluster.scenario);
         let calls = cluster.finish(&format!("upgrade rollback {VERIFY}"));
         assert!(calls.len() == 1 && calls[0].ends_with("2.6.1"), "{calls:?}");
+    });
+}
+
+#[test]
+fn a_failing_command_does_not_block_the_end_of_an_outage() {
+    on_a_thread(|| {
+        let outage = leaderless("--allow-no-snapshot");
+        let (scenario, world) = (outage.scenario.clone(), outage.world.clone());
+        let executor = Executor::new(world.clone(), Pace::Max, Arc::default());
+        let cluster = Cluster {
+            scenario,
+            world,
+            executor: executor.expect("an executor"),
+        };
+        let (_, log) = cluster.run(&format!("resume {VERIFY}"), ("", Behavior::Fails));
+        let halt = log.halt.take().expect("a halt");
+        assert_eq!(halt.reason, HaltReason::VerifyFailed);
+        assert_eq!(log.calls.take(), ["after-pod 2 2.7.2"]);
+        let active = cluster.world.lock().servers.truth().active;
+        assert_eq!(active.as_deref(), Some("prod-2"));
     });
 }
