@@ -11,7 +11,7 @@ use crate::{
         image_version, leadership, login_advice, migration,
         recovery::{self, Recovery},
         safe_to_unpause::replaced_by_unpausing,
-        storage_type,
+        storage_type, versions,
     },
     engine,
     error::Error,
@@ -128,6 +128,17 @@ pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
     let (holder, silent_driver) = driver(lease.into(), reach.side.clock.wall());
     let mut status = UpgradeStatus::of(&observed, &holder, cluster_health(&observed, None));
     status.silent_driver = silent_driver;
+    // During an upgrade, the field names the version that the cluster is leaving.
+    if let Some(running) = image_version::of_voters(&observed)
+        && status.run.is_none()
+        && status.operator_upgrade.is_none()
+        && !status
+            .current_version
+            .as_ref()
+            .is_some_and(|it| versions::is(it, running))
+    {
+        status.current_version = Some(running.to_string());
+    }
     if let Some(why) = unread {
         status.refuse(format!(
             "the OpenBaoCluster could not be read, so its pods were found by name: {why}"

@@ -30,6 +30,8 @@ mod repeat;
 mod seeds;
 mod single;
 mod snapshot_file;
+#[cfg(test)]
+mod stale_image;
 mod standstills;
 mod surprise;
 mod sweep;

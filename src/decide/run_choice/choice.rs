@@ -1,8 +1,12 @@
 //! What a request comes to.
 
-use crate::model::{names::ClusterRef, pause::PauseRequest, record::RunRecord, version::Version};
+use crate::model::{command::Command, pause::PauseRequest, record::RunRecord, version::Version};
 
-use super::{new_run::Beginning, pause::pause_to_end};
+use super::{
+    new_run::{Beginning, upgrade_subcommand},
+    pause::pause_to_end,
+    refusal::Refusal,
+};
 
 /// What a request comes to.
 #[derive(Debug)]
@@ -21,9 +25,34 @@ pub enum RunChoice {
 }
 
 impl RunChoice {
-    /// Nobody has to do anything.
-    pub(super) fn there_already(cluster: &ClusterRef, version: &Version) -> Self {
-        Self::Nothing(format!("{cluster} already runs {version}"))
+    /// There is nothing to do, unless a server reports another version than the spec or the tag.
+    pub(super) fn there_already(
+        beginning: &Beginning<'_>,
+        version: &Version,
+    ) -> Result<Self, Refusal> {
+        let cluster = beginning.cluster;
+        let reference = &cluster.reference;
+        let others = beginning.observed.nodes.iter().filter_map(|(pod, node)| {
+            let running = node.version().filter(|running| *running != version)?;
+            Some(format!("{pod} runs {running}"))
+        });
+        let others = others.collect::<Vec<_>>().join(", ");
+        if others.is_empty() {
+            return Ok(Self::Nothing(format!("{reference} already runs {version}")));
+        }
+        let refusal = Refusal::new(format!(
+            "{reference} has no change pending, but is not on {version}: {others}. Its image may \
+             be pinned to the digest of another version. Nothing was changed"
+        ));
+        Err(if cluster.chart.is_some() {
+            refusal.steps([beginning.change_to(version)])
+        } else {
+            let command = Command::baoctl(upgrade_subcommand(cluster), reference);
+            refusal.run(
+                format!("Replace IMAGE with an image that contains {version}, and run"),
+                command.flag("--to", version).words("--image IMAGE"),
+            )
+        })
     }
 
     /// The same choice for a run whose record was built from the cluster and is not stored yet.

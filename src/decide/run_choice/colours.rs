@@ -258,7 +258,7 @@ fn begun(
         ));
     }
     let Some(from) = beginning.leaves(version, image)? else {
-        return Ok(RunChoice::there_already(&cluster.reference, version));
+        return RunChoice::there_already(beginning, version);
     };
     let image = beginning.image(image, &from, version);
     let green = Revision::of(&version.to_string(), &image, cluster.spec.replicas);

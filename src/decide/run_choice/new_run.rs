@@ -3,11 +3,12 @@
 use jiff::Timestamp;
 
 use crate::{
-    decide::at_rest::at_rest_with,
+    decide::{at_rest::at_rest_with, image_version},
     model::{
         cluster::Cluster,
         command::Command,
         intent::Order,
+        next_step::NextStep,
         observation::Observation,
         record::{PinnedTarget, RunRecord},
         version::Version,
@@ -40,6 +41,16 @@ impl Beginning<'_> {
     pub(crate) fn command(&self, subcommand: &'static str) -> Command {
         let take_over = declared::stage(self.cluster, self.observed).map(|_| "--take-over");
         Command::baoctl(subcommand, &self.cluster.reference).args(take_over)
+    }
+
+    /// The step that changes the template of a Helm chart cluster, at its owner.
+    pub(super) fn change_to(&self, target: impl std::fmt::Display) -> NextStep {
+        let owner = self.cluster.chart.as_ref().and_then(|it| it.owner.as_ref());
+        let owner = owner.map_or_else(|| "the StatefulSet".to_owned(), ToString::to_string);
+        NextStep::run(
+            format!("Change the image to {target} in {owner}, then run"),
+            Command::baoctl("upgrade rolling", &self.cluster.reference),
+        )
     }
 
     pub(super) fn current_version(&self) -> Result<Version, Refusal> {
@@ -83,7 +94,11 @@ impl Beginning<'_> {
             && image.is_none()
             && at_rest_with(self.cluster, &from.to_string())
             && declared::stage(self.cluster, self.observed).is_none();
-        Ok((!there).then_some(from))
+        // The status can name the target although the image never contained it. The checks of an
+        // irreversible upgrade depend on the version that really runs.
+        let running = image_version::of_voters(self.observed);
+        let running = running.filter(|it| from == *version && *it != version && image.is_some());
+        Ok((!there).then(|| running.cloned().unwrap_or(from)))
     }
 
     /// A rolling upgrade that nobody has begun.

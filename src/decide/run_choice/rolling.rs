@@ -29,7 +29,7 @@ pub(super) fn chosen(
         };
     }
     let Some(from) = beginning.leaves(version, image)? else {
-        return Ok(RunChoice::there_already(&cluster.reference, version));
+        return RunChoice::there_already(beginning, version);
     };
     let image = beginning.image(image, &from, version);
     Ok(RunChoice::Run {

@@ -41,7 +41,7 @@ pub(super) fn chosen(
         let why = format!(
             "{owner} manages the template of {reference} and would revert the image during the upgrade"
         );
-        return Err(Refusal::new(why).steps([template::change_to(version, beginning)]));
+        return Err(Refusal::new(why).steps([beginning.change_to(version)]));
     }
     let voters = template::voters(beginning)?;
     if let Some(run) = stored.filter(|run| has_set_its_image(run, voters))

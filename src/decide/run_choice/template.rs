@@ -8,7 +8,6 @@ use crate::{
     model::{
         command::Command,
         fact::Fact,
-        next_step::NextStep,
         record::{PinnedTarget, RunRecord, TemplateImage},
         version::Version,
         workload::{Pod, Workload},
@@ -31,7 +30,7 @@ pub(super) fn chosen(
         let why = format!(
             "{reference} uses the Helm chart, so the StatefulSet's template sets the image"
         );
-        let refusal = Refusal::new(why).steps([change_to(image, beginning)]);
+        let refusal = Refusal::new(why).steps([beginning.change_to(image)]);
         let chart = beginning.cluster.chart.as_ref();
         return Err(if chart.is_some_and(|chart| chart.owner.is_none()) {
             refusal.hint("Or add --set-image to let baoctl change the template")
@@ -61,7 +60,7 @@ pub(super) fn chosen(
     let (from, from_image) = match leaves(behind, &target.version, beginning)? {
         Some(from) => from,
         None if serves_whole(voters) => {
-            return Ok(RunChoice::there_already(reference, &target.version));
+            return RunChoice::there_already(beginning, &target.version);
         }
         // Who asks whether all is done is not told so while a pod is away: it may never
         // come back.
@@ -158,7 +157,7 @@ fn version(
             "the template of StatefulSet {} has version {tag}, not {asked}",
             voters.name
         ))
-        .steps([change_to(asked, beginning)])),
+        .steps([beginning.change_to(asked)])),
         (None, Some(version)) => Ok(version),
         (None, None) => Err(Refusal::new(format!(
             "the OpenBao version of the template's image {image} cannot be determined from its tag"
@@ -180,17 +179,6 @@ fn said_before<'a>(run: &'a RunRecord, image: Option<&str>) -> Option<&'a Versio
     } else {
         None
     }
-}
-
-/// Who has to change the template, and how.
-pub(super) fn change_to(target: impl std::fmt::Display, beginning: &Beginning<'_>) -> NextStep {
-    let chart = beginning.cluster.chart.as_ref();
-    let owner = chart.and_then(|chart| chart.owner.as_ref());
-    let owner = owner.map_or_else(|| "the StatefulSet".to_owned(), ToString::to_string);
-    NextStep::run(
-        format!("Change the image to {target} in {owner}, then run"),
-        Command::baoctl("upgrade rolling", &beginning.cluster.reference),
-    )
 }
 
 /// The oldest version among the pods that are to be replaced, and its image; `None` without
@@ -244,7 +232,7 @@ pub(super) fn aimed_at(
             "run {} from {} to {newest} is unfinished, but the template now has {}, and pods may already run {newest}",
             run.id, run.from, target.version
         ))
-        .steps([change_to(newest, beginning)]);
+        .steps([beginning.change_to(newest)]);
         let is_shut = one_way_door::shut_by(&run.from, run, beginning.observed).is_some();
         return Err(if is_shut {
             refusal

@@ -78,6 +78,14 @@ pub(crate) fn downgraded_from(observed: &Observation) -> Option<Version> {
     versions.max().filter(|newest| *newest > template)
 }
 
+/// The version that every voter reports, if they all respond and agree.
+pub(crate) fn of_voters(observed: &Observation) -> Option<&Version> {
+    let pods = observed.voters.known()?.pods.iter();
+    let mut versions = pods.map(|pod| observed.node(&pod.pod.name)?.version());
+    let first = versions.next()??;
+    versions.all(|it| it == Some(first)).then_some(first)
+}
+
 /// The version that a pod's server reports, or else the one that its tag states.
 pub(crate) fn of_pod(pod: &Pod, observed: &Observation) -> Option<Version> {
     let told = observed.node(&pod.pod.name).and_then(NodeView::version);

@@ -1,0 +1,35 @@
+//! Clusters whose spec or tag names a version that the servers do not run.
+
+use serde_json::json;
+
+use super::{
+    test_cluster::{Cluster, DONE, REFUSED},
+    two_colours::on_a_thread,
+};
+use crate::sim::kubernetes::Kind;
+
+const UPGRADE: &str = "baoctl upgrade rolling prod -n vault --to 2.7.2";
+
+#[test]
+fn an_operator_cluster_is_upgraded_from_the_version_that_its_servers_run() {
+    on_a_thread(|| {
+        let mut cluster = Cluster::new("name: stale\nto: 2.7.2\ncluster: { operator: absent }\n");
+        for patch in [
+            json!({ "spec": { "version": "2.7.2" } }),
+            json!({ "status": { "currentVersion": "2.7.2" } }),
+        ] {
+            cluster.patch((Kind::OpenBaoCluster, "prod"), patch, "kubectl");
+        }
+        assert_eq!(cluster.status().current_version.as_deref(), Some("2.6.2"));
+        assert_eq!(cluster.paste(UPGRADE), REFUSED, "{}", cluster.report());
+        assert!(cluster.report().contains("prod-0 runs 2.6.2"));
+
+        let line = format!("{UPGRADE} --image docker.io/openbao/openbao:2.7.2");
+        assert_eq!(cluster.paste(&line), REFUSED);
+        assert!(cluster.finding("version.one-way-pair").verdict.stops());
+        let line = format!("{line} --accept-one-way --allow-no-snapshot");
+        assert_eq!(cluster.paste(&line), DONE, "{}", cluster.report());
+        assert_eq!(cluster.result().pods.len(), 3);
+        assert_eq!(cluster.paste(UPGRADE), DONE, "{}", cluster.report());
+    });
+}
