@@ -269,3 +269,22 @@ fn nothing_is_written_during_a_migration() {
         cluster.ends(TO_2_7, DONE);
     });
 }
+
+#[test]
+fn status_names_the_pods_that_a_crash_during_rendering_leaves_unheld() {
+    on_a_thread(|| {
+        let mut cluster = Cluster::new(
+            "name: rendering\nto: 2.7.2\n\
+             cluster: { operator: '0.6', lock: since0.6, leader: 2 }\n\
+             faults: [{ when: { write: 13 }, what: { crash: { side: after } } }]\n",
+        );
+        cluster.ends(TO_2_7, super::test_cluster::KILLED);
+        cluster.wait(Duration::from_secs(60));
+        let problems = cluster.status().problems;
+        let wanted = "restart on 2.7.2 if they are deleted or evicted: prod-0, prod-1, prod-2";
+        assert!(
+            problems.iter().any(|it| it.contains(wanted)),
+            "{problems:?}"
+        );
+    });
+}

@@ -1,8 +1,16 @@
 //! Why an unfinished upgrade makes no progress, and which commands finish or undo it.
 
 use crate::model::{
-    blue_green::BlueGreenPhase, blue_green_run::Until, cluster::Cluster, command::Command,
-    fact::Fact, next_step::NextStep, observation::Observation, record::RunRecord, workload::Pod,
+    blue_green::BlueGreenPhase,
+    blue_green_run::Until,
+    cluster::Cluster,
+    command::Command,
+    fact::Fact,
+    next_step::NextStep,
+    observation::Observation,
+    record::RunRecord,
+    run_kind::RunKind,
+    workload::{Pod, UpdateStrategy},
 };
 
 use super::{pod_failure, pod_state};
@@ -36,7 +44,10 @@ pub(crate) fn of(cluster: &Cluster, observed: &Observation) -> Recovery {
     if let Some(run) = cluster.run.known().and_then(Option::as_ref) {
         let problems = missing_green(run, &beginning).into_iter();
         return Recovery {
-            problems: problems.chain(failing_pods(observed)).collect(),
+            problems: problems
+                .chain(failing_pods(observed))
+                .chain(unheld_pods(run, observed))
+                .collect(),
             next: commands(run, &beginning),
         };
     }
@@ -71,6 +82,25 @@ pub(crate) fn of(cluster: &Cluster, observed: &Observation) -> Recovery {
         problems,
         next: commands(&run, &beginning),
     }
+}
+
+/// Under `OnDelete`, nothing keeps a recreated pod on its version. A crash can leave that strategy,
+/// for example while the operator renders the template (`docs/facts/operator.md` P45).
+fn unheld_pods(run: &RunRecord, observed: &Observation) -> Option<String> {
+    let voters = observed.voters.known()?;
+    let is_exposed = run.kind() == RunKind::Rolling
+        && voters.strategy == UpdateStrategy::OnDelete
+        && run.target.is_image(voters.image.as_deref());
+    let pods = voters.pods.iter();
+    let outdated = pods.filter(|pod| pod.revision != voters.update_revision);
+    let names: Vec<&str> = outdated.map(|pod| pod.pod.name.as_str()).collect();
+    (is_exposed && !names.is_empty()).then(|| {
+        format!(
+            "these pods restart on {} if they are deleted or evicted: {}",
+            run.target.version,
+            names.join(", ")
+        )
+    })
 }
 
 /// Whether the status already calls green blue, so that only the final writes are left.

@@ -5,7 +5,8 @@
 //! baoctl then unpauses the operator until it has written its template, and replaces each pod
 //! once. Three things keep the operator from replacing pods meanwhile: the partition, the
 //! operation lock, and a failure in `status.upgrade` (`docs/facts/operator.md` P45). All three
-//! are stored in the cluster, so they still hold if baoctl crashes.
+//! are stored in the cluster, so no pod is replaced if baoctl crashes. From 0.6.3, the operator turns
+//! the partition into `OnDelete`, so a pod that is deleted meanwhile gets the new template.
 
 use std::fmt;
 
