@@ -8,7 +8,10 @@ use super::{
     test_cluster::{Cluster, DONE, KILLED, REFUSED},
     two_colours::on_a_thread,
 };
-use crate::sim::kubernetes::{Key, Kind};
+use crate::{
+    model::halt::HaltReason,
+    sim::kubernetes::{Key, Kind},
+};
 
 const UPGRADE: &str = "baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way";
 const ROLLBACK: &str = "baoctl upgrade rollback prod -n vault";
@@ -53,6 +56,22 @@ fn a_rollback_is_refused_with_a_command_that_ends_the_outage() {
             assert_upgrades(&mut cluster, &forward.to_string());
             assert_eq!(cluster.violations(), []);
         }
+    });
+}
+
+#[test]
+fn a_rollback_that_starts_before_the_logs_show_the_cause_changes_no_template() {
+    on_a_thread(|| {
+        let mut cluster = Cluster::new(&format!("name: early\n{OUTAGE}"));
+        let line = format!("{UPGRADE} --allow-no-snapshot");
+        assert_eq!(cluster.paste(&line), KILLED);
+        cluster.wait(Duration::from_secs(50));
+        cluster.paste(ROLLBACK);
+        let halt = cluster.result().halt.expect("a halt");
+        assert_eq!(halt.reason, HaltReason::BeyondTheDoor, "{halt:?}");
+        let forward = halt.next_steps.iter().find_map(|it| it.command.as_ref());
+        assert_upgrades(&mut cluster, &forward.expect("a command").to_string());
+        assert_eq!(cluster.violations(), []);
     });
 }
 

@@ -1,9 +1,10 @@
 //! An unfinished run on its way back that cannot get there any more: it finishes forward.
 
 use crate::{
-    decide::{one_way_door, rendering},
+    decide::{leadership, one_way_door, rendering},
     model::{
         names::PodName, node::NodeView, record::RunRecord, revision::Revision, version::Version,
+        waiver::Waiver,
     },
 };
 
@@ -23,12 +24,18 @@ pub(super) fn turned_forward(
     let observed = beginning.observed;
     let is_too_late = one_way_door::shut_by(&run.from, run, observed).is_some();
     // Without a leader, the new version may be the only one that can restore service.
-    let may_be_too_late = colours.is_none() && one_way_door::may_have_led(run, observed).is_some();
+    let may_be_too_late = colours.is_none()
+        && leadership::followed(observed).is_none()
+        && one_way_door::may_have_led(run, observed).is_some();
     if goes.is_none() && !is_too_late && !may_be_too_late {
         return None;
     }
     let mut changed = run.clone();
     changed.abandoned = None;
+    // The rollback withdrew the consent. The logs can still show that none is needed.
+    if goes.is_none() && !is_too_late {
+        changed.waivers.retain(|it| *it != Waiver::AcceptOneWay);
+    }
     changed.target.version = version.clone();
     let image = given_up(run, version, beginning);
     changed.target.ask_for(image.unwrap_or_default());

@@ -52,7 +52,7 @@ fn next(world: &World<'_>) -> Decision {
     if let Some(decision) = first {
         return decision;
     }
-    if let Some(decision) = learned(world) {
+    if let Some(decision) = learned(world).or_else(|| stranded::during_rollback(world)) {
         return decision;
     }
     if let Some(halt) = one_way_door::halt(world) {

@@ -11,12 +11,13 @@ use crate::model::{
     intent::DriverChange,
     names::Pool,
     record::RunRecord,
+    version::Version,
     waiver::Waiver,
     workload::{Pod, Workload},
 };
 
 use super::next_pod;
-use crate::decide::{Decision, one_way_door, world::World};
+use crate::decide::{Decision, leadership, one_way_door, pod_failure, world::World};
 
 /// How long the cluster must have had no leader. The slowest measured election took 18.9 s (O30).
 const LEADERLESS_FOR: Duration = Duration::from_secs(20);
@@ -28,7 +29,36 @@ const LOG_INTERVAL: Duration = Duration::from_secs(10);
 pub(crate) fn needs_logs(world: &World<'_>) -> bool {
     let seen = &world.history.stranded;
     let is_due = |at| world.now.saturating_sub(at) >= LOG_INTERVAL;
-    !seen.confirmed && seen.logs_read_at.is_none_or(is_due) && candidate(world).is_some()
+    !seen.confirmed
+        && seen.logs_read_at.is_none_or(is_due)
+        && (candidate(world).is_some() || in_doubt(world).is_some())
+}
+
+/// The version that a rolling rollback leaves, while it is unknown whether that version has led.
+fn in_doubt<'w>(world: &World<'w>) -> Option<&'w Version> {
+    let run = world.run;
+    one_way_door::may_have_led(run, world.observed)
+        .filter(|_| run.abandoned.is_some() && run.blue_green.is_none())
+}
+
+/// Keeps a rollback from removing the template that may be needed to end an outage. It waits until
+/// an old server leads or the logs show that none can, unless it has a broken pod to repair.
+pub(crate) fn during_rollback(world: &World<'_>) -> Option<Decision> {
+    let newest = in_doubt(world)?;
+    if world.history.stranded.confirmed {
+        let record = Box::new(RunRecord {
+            newest_active: Some(newest.clone()),
+            ..world.run.clone()
+        });
+        return Some(Decision::Act(Action::Record { record }));
+    }
+    let voters = world.observed.voters.known()?;
+    let is_reverted = world.run.target.is_image(voters.image.as_deref());
+    let mut pods = voters.pods.iter();
+    if is_reverted || pods.any(|pod| pod_failure::class(pod).is_some()) {
+        return None;
+    }
+    leadership::leader(world.observed).err().map(Decision::wait)
 }
 
 /// The next action towards one voter of the new version. With `None`, the run waits for a leader
