@@ -24,9 +24,10 @@ pub(super) fn with_flags(
     }
     if let Some(taken) = &run.snapshot {
         // A repeated command keeps a recent snapshot. After a longer pause, the user wants the
-        // writes made since. The replacement gets another file, even with --force.
+        // writes made since. The replacement gets another file, even with --force, and is taken
+        // only under an old leader.
         let is_due = now.duration_since(taken.at) > SignedDuration::from_hours(1)
-            && one_way_door::can_refresh_snapshot(run, observed);
+            && one_way_door::is_ahead(run, observed);
         run.snapshot_wanted = match intent.snapshot.as_ref().filter(|_| is_due) {
             Some(file) => Some(unused(file, Some(&taken.file)).display().to_string()),
             None => run.snapshot_wanted.as_ref().map(|_| taken.file.clone()),
