@@ -10,16 +10,21 @@ use crate::sim::kubernetes::Kind;
 
 const UPGRADE: &str = "baoctl upgrade rolling prod -n vault --to 2.7.2";
 
+fn stale() -> Cluster {
+    let cluster = Cluster::new("name: stale\nto: 2.7.2\ncluster: { operator: absent }\n");
+    for patch in [
+        json!({ "spec": { "version": "2.7.2" } }),
+        json!({ "status": { "currentVersion": "2.7.2" } }),
+    ] {
+        cluster.patch((Kind::OpenBaoCluster, "prod"), patch, "kubectl");
+    }
+    cluster
+}
+
 #[test]
 fn an_operator_cluster_is_upgraded_from_the_version_that_its_servers_run() {
     on_a_thread(|| {
-        let mut cluster = Cluster::new("name: stale\nto: 2.7.2\ncluster: { operator: absent }\n");
-        for patch in [
-            json!({ "spec": { "version": "2.7.2" } }),
-            json!({ "status": { "currentVersion": "2.7.2" } }),
-        ] {
-            cluster.patch((Kind::OpenBaoCluster, "prod"), patch, "kubectl");
-        }
+        let mut cluster = stale();
         assert_eq!(cluster.status().current_version.as_deref(), Some("2.6.2"));
         assert_eq!(cluster.paste(UPGRADE), REFUSED, "{}", cluster.report());
         assert!(cluster.report().contains("prod-0 runs 2.6.2"));
@@ -31,5 +36,19 @@ fn an_operator_cluster_is_upgraded_from_the_version_that_its_servers_run() {
         assert_eq!(cluster.paste(&line), DONE, "{}", cluster.report());
         assert_eq!(cluster.result().pods.len(), 3);
         assert_eq!(cluster.paste(UPGRADE), DONE, "{}", cluster.report());
+    });
+}
+
+#[test]
+fn a_take_over_of_a_corrected_image_needs_consent() {
+    on_a_thread(|| {
+        let mut cluster = stale();
+        let spec = json!({ "spec": { "image": "docker.io/openbao/openbao:2.7.2" } });
+        cluster.patch((Kind::OpenBaoCluster, "prod"), spec, "kubectl");
+        assert_eq!(cluster.resume("--take-over"), REFUSED);
+        assert!(cluster.finding("version.one-way-pair").verdict.stops());
+        let ended = cluster.resume("--take-over --accept-one-way --allow-no-snapshot");
+        assert_eq!(ended, DONE, "{}", cluster.report());
+        assert_eq!(cluster.result().pods.len(), 3);
     });
 }

@@ -37,6 +37,12 @@ pub(crate) fn record(beginning: &Beginning<'_>) -> Result<RunRecord, Refusal> {
         None => beginning.current_version()?,
     };
     let to = parse("spec.version", &cluster.spec.version)?;
+    // With a stale digest, the status names a version that the servers have never run.
+    let oldest = observed.nodes.values().filter_map(NodeView::version).min();
+    let from = match oldest {
+        Some(oldest) if from == to && *oldest < to && !cluster.spec.blue_green => oldest.clone(),
+        _ => from,
+    };
     let image = cluster.spec.image.clone();
     let image = image.or_else(|| derive(cluster, observed, &from, &to));
     let image = image.or_else(|| observed.voters.known()?.image.clone());
