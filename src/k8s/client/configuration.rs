@@ -46,10 +46,20 @@ pub(super) fn find(target: &Target) -> Result<Found, ConnectError> {
     let is_named = target.kubeconfig.is_some()
         || target.context.is_some()
         || !kubeconfig::listed_files().is_empty();
-    match from_kubeconfig(target) {
-        Err(error) if !is_named => in_cluster().ok_or(error),
-        found => found,
+    if !is_named
+        && let Some(found) = in_cluster()
+        && kubeconfig::default_file().is_none_or(|file| selects_no_cluster(&file))
+    {
+        return Ok(found);
     }
+    from_kubeconfig(target)
+}
+
+/// Whether a kubeconfig is missing or has no current context. As in client-go, only then does the
+/// pod's own cluster apply: a file that cannot be used may be meant for another cluster.
+fn selects_no_cluster(file: &Path) -> bool {
+    kubeconfig::is_missing(file)
+        || kubeconfig::read(file).is_ok_and(|config| config.current_context.is_none())
 }
 
 fn from_kubeconfig(target: &Target) -> Result<Found, ConnectError> {
@@ -151,4 +161,33 @@ fn in_cluster() -> Option<Found> {
         context: None,
         origin: UserOrigin::default(),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{env, fs, process};
+
+    use super::*;
+
+    #[test]
+    fn only_a_missing_or_empty_kubeconfig_falls_back_to_the_pod() {
+        let directory = env::temp_dir().join(format!("baoctl-default-config-{}", process::id()));
+        fs::create_dir_all(&directory).expect("a directory");
+        let file = directory.join("config");
+        assert!(selects_no_cluster(&file));
+        for (text, falls_back) in [
+            ("", true),
+            ("apiVersion: v1\nkind: Config\ncurrent-context: ''\n", true),
+            ("clusters: [\n", false),
+            ("current-context: a\ncurrent-context: a\n", false),
+            ("current-context: undefined\n", false),
+        ] {
+            fs::write(&file, text).expect("written");
+            assert_eq!(selects_no_cluster(&file), falls_back, "{text}");
+        }
+        // No user can read these, not even root.
+        assert!(!selects_no_cluster(&directory));
+        assert!(!selects_no_cluster(&file.join("config")));
+        fs::remove_dir_all(directory).expect("removed");
+    }
 }

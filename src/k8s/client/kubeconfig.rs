@@ -25,14 +25,22 @@ pub(super) fn listed_files() -> Vec<PathBuf> {
     files.filter(|file| !file.as_os_str().is_empty()).collect()
 }
 
+/// `~/.kube/config`, if the user has a home directory.
+pub(super) fn default_file() -> Option<PathBuf> {
+    env::home_dir().map(|home| home.join(".kube/config"))
+}
+
+/// Whether a file is known not to exist. One in an unreadable directory may exist.
+pub(super) fn is_missing(file: &Path) -> bool {
+    file.try_exists().is_ok_and(|exists| !exists)
+}
+
 /// Reads `--kubeconfig`, the files in `$KUBECONFIG`, or `~/.kube/config`.
 pub(super) fn load(flag: Option<&Path>) -> Result<Merged, String> {
     let mut candidates = flag.map_or_else(listed_files, |file| vec![file.to_owned()]);
     if candidates.is_empty() {
-        let home = env::home_dir().ok_or("HOME is not set")?;
-        candidates.push(home.join(".kube/config"));
+        candidates.push(default_file().ok_or("HOME is not set")?);
     }
-    let is_missing = |file: &Path| file.try_exists().is_ok_and(|exists| !exists);
     if candidates.len() > 1 {
         candidates.retain(|file| !is_missing(file));
     }
