@@ -1,4 +1,6 @@
 //! The fleet file. `docs/schema/fleet.json` is generated from these types.
+//!
+//! On a field with a default, `schemars(required)` only removes `null` from the schema.
 
 use std::{
     collections::BTreeMap,
@@ -10,7 +12,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 use serde_yaml::Spanned;
 
-use super::values::{AsOperator, Connect, Image, Kind, Label, Name, Selector, Span};
+use super::values::{AsOperator, Connect, Image, Kind, Label, Name, Selector, Span, not_blank};
 use crate::{
     commands::checks,
     error::Error,
@@ -66,7 +68,12 @@ pub(super) struct Wave {
     #[serde(default = "one")]
     pub(super) parallelism: NonZeroU16,
     /// How long the clusters must run the target before the next wave starts.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(
+        default,
+        deserialize_with = "not_blank",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(test, schemars(required))]
     pub(super) soak: Option<Span>,
     /// Waivers for every cluster of the wave.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -89,22 +96,42 @@ const fn one() -> NonZeroU16 {
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub(super) struct Entry {
     /// The kubeconfig context, if not the default one.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(
+        deserialize_with = "not_blank",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(test, schemars(required))]
     pub(super) context: Option<String>,
     /// The namespace, which is optional with a selector.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(
+        deserialize_with = "not_blank",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(test, schemars(required))]
     pub(super) namespace: Option<Name>,
     /// The name of the OpenBaoCluster, or of the Helm chart's StatefulSet.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(
+        deserialize_with = "not_blank",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(test, schemars(required))]
     pub(super) name: Option<Name>,
     /// A label selector for OpenBaoClusters and Helm chart StatefulSets.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) selector: Option<Selector>,
     /// Like --kind.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(
+        deserialize_with = "not_blank",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(test, schemars(required))]
     pub(super) kind: Option<Kind>,
     /// Like --api-group.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(
+        deserialize_with = "not_blank",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(test, schemars(required))]
     pub(super) api_group: Option<ApiGroup>,
     /// Like --image.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -132,7 +159,8 @@ macro_rules! access {
         pub(super) struct Access {
             $(
                 #[doc = $doc]
-                #[serde(skip_serializing_if = "Option::is_none")]
+                #[serde(deserialize_with = "not_blank", skip_serializing_if = "Option::is_none")]
+                #[cfg_attr(test, schemars(required))]
                 pub(super) $field: Option<$kind>,
             )*
         }
@@ -229,7 +257,7 @@ impl Entry {
             _ if self
                 .context
                 .as_ref()
-                .is_some_and(|it| it.is_empty() || it.contains(char::is_control)) =>
+                .is_some_and(|it| it.contains(char::is_control)) =>
             {
                 "context must be the name of a kubeconfig context"
             }
@@ -271,7 +299,11 @@ impl Fleet {
     }
 
     pub(super) fn parse(text: &str) -> Result<Self, YamlError> {
-        let fleet: Self = yaml::read(text)?;
+        let fleet: Self = yaml::read(text).map_err(|error| YamlError {
+            // `Spanned` adds a level that the file does not have.
+            field: error.field.replace("].value", "]"),
+            ..error
+        })?;
         fleet.check()?;
         Ok(fleet)
     }
@@ -385,6 +417,52 @@ mod tests {
                 "{error}\n{text}"
             );
         }
+    }
+
+    #[test]
+    fn a_blank_value_that_changes_the_scope_a_gate_or_the_access_is_refused() {
+        let schema = serde_json::to_value(schemars::schema_for!(Access)).expect("a schema");
+        let access = schema["properties"].as_object().expect("fields").keys();
+        let wave = format!("{HEAD}- name: one\n  clusters:\n  - selector: a=b\n");
+        let mut cases = vec![("  soak".to_owned(), "line 9, waves[0].soak".to_owned())];
+        for field in ["context", "namespace", "name", "kind", "apiGroup"] {
+            let place = format!("line 9, waves[0].clusters[0].{field}");
+            cases.push((format!("    {field}"), place));
+        }
+        for field in access {
+            let place = format!("line 10, waves[0].access.{field}");
+            cases.push((format!("  access:\n    {field}"), place));
+            let place = format!("line 10, waves[0].clusters[0].access.{field}");
+            cases.push((format!("    access:\n      {field}"), place));
+        }
+        for (field, place) in cases {
+            for blank in ["", " ", " ~", " null", " ''", " ' '"] {
+                let text = format!("{wave}{field}:{blank}\n");
+                let error = Fleet::parse(&text).expect_err(&text).to_string();
+                assert!(error.starts_with(&place), "{error}\n{text}");
+                assert!(
+                    blank.contains('\'') || error.contains("is blank"),
+                    "{error}"
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn a_selector_must_not_exclude_a_blank_value() {
+        for selector in ["a!=", "a != ,b=c", "a notin ()", "a notin (b, )"] {
+            let text = format!("{HEAD}- name: one\n  clusters:\n  - selector: {selector}\n");
+            let error = Fleet::parse(&text).expect_err(&text).to_string();
+            assert!(error.contains("excludes a blank value"), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_blank_value_that_widens_nothing_means_the_default() {
+        let entry = "{ namespace: a, name: b, selector: null, image: null, startTimeout: null }";
+        let fleet = Fleet::parse(&format!("{HEAD}- name: one\n  clusters: [{entry}]\n"));
+        let fleet = fleet.expect("a fleet");
+        assert!(fleet.waves[0].value.clusters[0].value.image.is_none());
     }
 
     #[test]

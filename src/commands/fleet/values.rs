@@ -3,12 +3,31 @@
 use std::{fmt, sync::LazyLock, time::Duration};
 
 use regex::Regex;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, de::Error as _};
 
 use crate::{
     cli::{self, change::OperatorAccount},
     model::names::is_name,
 };
+
+/// Reads an optional field that must have a value if it is present. A template leaves a blank for
+/// an unset variable, and the default could select other clusters or credentials, or skip a gate.
+pub(super) fn not_blank<'de, D, T>(field: D) -> Result<Option<T>, D::Error>
+where
+    D: Deserializer<'de>,
+    T: Deserialize<'de> + Serialize,
+{
+    let is_blank = |value: &T| {
+        let value = serde_json::to_value(value).unwrap_or_default();
+        value.as_str().is_some_and(|text| text.trim().is_empty())
+    };
+    match Option::<T>::deserialize(field)? {
+        Some(value) if !is_blank(&value) => Ok(Some(value)),
+        _ => Err(D::Error::custom(
+            "the value is blank; specify one, or remove the field to use its default",
+        )),
+    }
+}
 
 /// Defines a string that `$check` has accepted.
 macro_rules! checked_text {
@@ -77,10 +96,28 @@ fn selector(text: &str) -> Result<(), String> {
         let term = format!(" *(! *{key}|{key}({test})?) *");
         Regex::new(&format!("^{term}(,{term})*$"))
     });
-    let is_valid = SYNTAX.as_ref().is_ok_and(|syntax| syntax.is_match(text));
-    is_valid
-        .then_some(())
-        .ok_or_else(|| format!("{text:?} is not a label selector, such as tier=prod"))
+    if !SYNTAX.as_ref().is_ok_and(|syntax| syntax.is_match(text)) {
+        return Err(format!(
+            "{text:?} is not a label selector, such as tier=prod"
+        ));
+    }
+    if excludes_blank_value(text) {
+        return Err(format!(
+            "{text:?} excludes a blank value, so it can match any cluster; specify a value after != and each value after notin"
+        ));
+    }
+    Ok(())
+}
+
+/// Whether a valid selector has a term like `tier!=` or `tier notin (a,)`.
+fn excludes_blank_value(selector: &str) -> bool {
+    let compact = selector.replace(' ', "");
+    let mut sets = compact.split("notin(").skip(1);
+    compact.split(',').any(|term| term.ends_with("!="))
+        || sets.any(|rest| {
+            let (values, _) = rest.split_once(')').unwrap_or_default();
+            values.split(',').any(str::is_empty)
+        })
 }
 
 fn account(text: &str) -> Result<(), String> {
@@ -182,7 +219,7 @@ mod tests {
         for text in [
             "a",
             "!a",
-            "example.com/tier = prod,b!=",
+            "example.com/tier = prod,b!=c,d=",
             "a in (x, y), b notin (z)",
         ] {
             assert_eq!(selector(text), Ok(()), "{text}");
