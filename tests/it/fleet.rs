@@ -191,3 +191,38 @@ fn the_manifests_have_an_indexed_job_and_a_resolved_file_for_each_wave() {
         "{beyond:?}"
     );
 }
+
+#[test]
+fn a_blank_context_is_refused() {
+    let scratch = Scratch::new("fleet-blank");
+    let waves = "- name: one\n  clusters:\n  - context: \n    namespace: a\n    name: b\n";
+    let fleet = file(&scratch, waves);
+    let output = baoctl(&format!(
+        "fleet upgrade --yes {fleet} --kubeconfig /nonexistent"
+    ));
+    assert_eq!(output.status.code(), Some(2), "{output:?}");
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        error.contains("line 8, waves[0].clusters[0].context"),
+        "{error}"
+    );
+}
+
+#[test]
+fn the_plan_names_the_context_of_an_entry_that_has_none() {
+    let scratch = Scratch::new("fleet-context");
+    let server = Server::start("fleet-context", "name: x\nto: 2.6.3\n");
+    let fleet = file(
+        &scratch,
+        "- { name: one, clusters: [{ namespace: vault, name: gone }] }\n",
+    );
+    for (flags, context) in [("", "c"), ("--context other", "other")] {
+        let output = server.run(&format!("fleet plan {fleet} {flags}"));
+        let text = String::from_utf8_lossy(&output.stdout);
+        let row = text.lines().nth(1).unwrap_or_default().split_whitespace();
+        assert!(row.take(3).eq(["one", context, "vault"]), "{output:?}");
+    }
+    let output = server.run(&format!("fleet plan {fleet} -o json"));
+    let report: Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    assert_eq!(report["clusters"][0]["cluster"]["context"], "c");
+}

@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::{
     FleetRun, before_any_change,
     clusters::Clusters as _,
-    member,
+    member::{self, Scope},
     progress::Progress,
     real::{RealClusters, strategy_of},
     schedule::Schedule,
@@ -47,7 +47,7 @@ pub(super) async fn run(
         let message = "an index needs a fixed list of clusters, but the fleet file has a selector";
         return Err(usage(message.to_owned()).hint("Use the file that `fleet manifests` prints"));
     }
-    let members = member::resolve(&run.fleet, &run.file, &clusters).await?;
+    let members = member::resolve(&run.fleet, &run.file, &Scope::default(), &clusters).await?;
     let stop = signals::listen(None)?;
     let mut schedule = Schedule::new(&run.fleet, &clusters, &members, &stop);
     let waves = &run.fleet.waves;

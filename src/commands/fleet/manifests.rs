@@ -13,7 +13,7 @@ use serde_yaml::Spanned;
 use super::{
     FleetRun,
     file::{Access, Fleet, Wave},
-    member::{self, Member},
+    member::{self, Member, Scope},
     real::{RealClusters, strategy_of, upgrade_of},
     values::{AsOperator, Connect},
 };
@@ -89,7 +89,7 @@ pub(super) async fn run(
         return Err(usage(format!("{wrong:?} is not a valid name")));
     }
     let clusters = run.real_clusters(target, Path::new("."))?;
-    let mut members = member::resolve(&run.fleet, &run.file, &clusters).await?;
+    let mut members = member::resolve(&run.fleet, &run.file, &Scope::default(), &clusters).await?;
     if arguments.snapshot_claim.is_none()
         && let Some(member) = members.iter().find(|it| it.takes_snapshot())
     {

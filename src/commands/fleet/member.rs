@@ -41,10 +41,18 @@ pub(in crate::commands) struct Member {
     pub(super) line: usize,
 }
 
+/// What the command's own flags and kubeconfig add to a fleet file.
+#[derive(Debug, Clone, Default)]
+pub(in crate::commands) struct Scope {
+    /// The context of the entries that name none.
+    pub(in crate::commands) context: Option<String>,
+}
+
 /// Every cluster of the fleet, in the order of the file.
 pub(super) async fn resolve(
     fleet: &Fleet,
     file: &Path,
+    scope: &Scope,
     clusters: &impl Clusters,
 ) -> Result<Vec<Member>, Error> {
     let mut members: Vec<Member> = Vec::new();
@@ -69,7 +77,8 @@ pub(super) async fn resolve(
                         .collect::<Result<_, _>>()?
                 }
             };
-            for (id, entry) in entries.into_iter().filter_map(|it| Some((it.id()?, it))) {
+            for (mut id, entry) in entries.into_iter().filter_map(|it| Some((it.id()?, it))) {
+                id.context = id.context.or_else(|| scope.context.clone());
                 if let Some(first) = lines.insert(id.clone(), line) {
                     return Err(mistake(
                         file,
@@ -185,7 +194,7 @@ impl Shared {
         words.push(format!("--to={}", self.to).into());
         words.extend(member.flags());
         if member.takes_snapshot() {
-            words.push(flag("--snapshot", self.snapshot_file(&member.id, now)));
+            words.push(flag("--snapshot", self.snapshot_file(member, now)));
         }
         let mut cli = Cli::without_environment(&words).map_err(|error| {
             let why = crate::commands::ending::misuse(&error).body().message;
@@ -200,12 +209,13 @@ impl Shared {
     }
 
     /// The time keeps a second attempt from meeting the file of the first.
-    fn snapshot_file(&self, id: &ClusterId, now: Timestamp) -> PathBuf {
-        let context = id
+    fn snapshot_file(&self, member: &Member, now: Timestamp) -> PathBuf {
+        let context = member
+            .entry
             .context
             .iter()
             .map(|it| format!("{}_", utf8_percent_encode(it, UNSAFE_IN_FILE_NAME)));
-        let (context, cluster) = (context.collect::<String>(), &id.cluster);
+        let (context, cluster) = (context.collect::<String>(), &member.id.cluster);
         let time = now.strftime("%Y%m%dT%H%M%SZ");
         let name = format!(
             "{context}{}_{}_{time}.snap",

@@ -13,6 +13,7 @@ mod values;
 
 use std::{
     cell::RefCell,
+    collections::BTreeSet,
     fs, io,
     path::{Path, PathBuf},
     sync::Arc,
@@ -23,12 +24,12 @@ use tokio::sync::Notify;
 use self::{
     clusters::Clusters,
     file::Fleet,
-    member::Shared,
+    member::{Scope, Shared},
     progress::Progress,
     real::RealClusters,
     schedule::{Schedule, unless_stopped},
 };
-use super::{reports, show::peak_rss_kib, shown, signals};
+use super::{api_server::connection, reports, show::peak_rss_kib, shown, signals};
 use crate::{
     cli::{
         fleet::{FleetCommand, FleetPlanArgs},
@@ -92,14 +93,47 @@ pub(super) async fn run(
         reports,
     } = arguments;
     let run = FleetRun::read(file, screen, reports.files())?;
-    let clusters = run.real_clusters(target, snapshot_dir)?;
+    let target = with_current_context(target).await;
+    let scope = Scope {
+        context: target.context.clone(),
+    };
+    let clusters = run.real_clusters(&target, snapshot_dir)?;
     let started = Arc::new(Notify::new());
     let stop = signals::listen_from(Arc::clone(&started), timeout)?;
     let begin = || {
         started.notify_one();
         Ok(())
     };
-    Box::pin(run.carry_out(&clusters, extent, &stop, begin)).await
+    Box::pin(run.carry_out(&clusters, &scope, extent, &stop, begin)).await
+}
+
+/// Pins the current context, so that the plan can name it and `kubectl config use-context` cannot
+/// redirect a later wave.
+async fn with_current_context(target: &TargetArgs) -> TargetArgs {
+    let mut target = target.clone();
+    // If this fails, preflight reports the error for each cluster that needs the current context.
+    if target.context.is_none()
+        && let Ok(connection) = connection(&target).await
+    {
+        target.context = connection.context().map(str::to_owned);
+    }
+    target
+}
+
+/// The confirmation prompt, which names each context in which a cluster will change.
+fn question(clusters: &[MemberReport], to: &Version) -> String {
+    let pending = clusters
+        .iter()
+        .filter(|it| it.state == MemberState::Pending);
+    let contexts: Vec<_> = pending.map(|it| it.cluster.context.as_deref()).collect();
+    let clusters = count(contexts.len() as u64, "cluster");
+    let place = |context: Option<&str>| match context {
+        Some(name) => format!("context {name}"),
+        None => "this pod's Kubernetes cluster".to_owned(),
+    };
+    let places: BTreeSet<String> = contexts.into_iter().map(place).collect();
+    let places = Vec::from_iter(places).join(", ");
+    format!("Upgrade {clusters} to {to} in {places}?")
 }
 
 impl FleetRun {
@@ -149,12 +183,13 @@ impl FleetRun {
     pub(super) async fn carry_out(
         &self,
         clusters: &impl Clusters,
+        scope: &Scope,
         extent: Extent,
         stop: &Stop,
         begin: impl FnOnce() -> Result<(), Error>,
     ) -> Result<ExitCode, Error> {
         let start_time = clusters.now();
-        let resolve = member::resolve(&self.fleet, &self.file, clusters);
+        let resolve = member::resolve(&self.fleet, &self.file, scope, clusters);
         let members = before_any_change(stop, resolve).await?;
         let mut schedule = Schedule::new(&self.fleet, clusters, &members, stop);
         before_any_change(stop, schedule.check_all(&self.file)).await?;
@@ -199,8 +234,7 @@ impl FleetRun {
             let hint = "Review the plan with `baoctl fleet plan`, then pass --yes";
             return Err(Error::new(ExitCode::Declined, message).hint(hint));
         }
-        let pending = count(plan.count(MemberState::Pending) as u64, "cluster");
-        let question = format!("Upgrade {pending} to {}?", self.fleet.to);
+        let question = question(&plan.clusters, &self.fleet.to);
         let answer =
             tokio::task::spawn_blocking(move || prompt::consent(&question, None, false, look));
         let answer = async { Ok(answer.await.map_err(io::Error::other)??) };
@@ -249,4 +283,37 @@ async fn before_any_change<T>(
         why.exit_code(),
         format!("{}: nothing was changed", why.text()),
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::{fleet::ClusterId, names::ClusterRef};
+
+    #[test]
+    fn the_prompt_names_each_context_that_changes() {
+        let member = |context: Option<&str>, state| {
+            let id = ClusterId {
+                context: context.map(str::to_owned),
+                cluster: ClusterRef {
+                    namespace: "vault".to_owned(),
+                    name: "bao".to_owned(),
+                },
+            };
+            MemberReport {
+                state,
+                ..MemberReport::pending(id, "one")
+            }
+        };
+        let clusters = [
+            member(Some("eu"), MemberState::Pending),
+            member(None, MemberState::Pending),
+            member(Some("eu"), MemberState::Pending),
+            member(Some("us"), MemberState::UpToDate),
+        ];
+        assert_eq!(
+            question(&clusters, &"2.7.2".parse().expect("a version")),
+            "Upgrade 3 clusters to 2.7.2 in context eu, this pod's Kubernetes cluster?"
+        );
+    }
 }

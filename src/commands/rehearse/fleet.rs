@@ -33,7 +33,7 @@ use crate::{
         fleet::{
             Extent, FleetRun,
             clusters::{Checked, Clusters, EventSink, failure},
-            member::{Member, Selected, Selection},
+            member::{Member, Scope, Selected, Selection},
         },
         run_id::nonce,
         screen::machine,
@@ -103,7 +103,7 @@ pub(in crate::commands) fn run(
         )),
         None => Ok(()),
     };
-    clock.run(run.carry_out(&clusters, Extent::Upgrade, &stop, begin))
+    clock.run(run.carry_out(&clusters, &Scope::default(), Extent::Upgrade, &stop, begin))
 }
 
 impl Simulated<'_> {

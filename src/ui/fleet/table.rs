@@ -45,7 +45,7 @@ pub(crate) fn table(out: &mut dyn Write, look: Look, report: &FleetReport) -> io
     rows.extend(report.clusters.iter().map(|member| {
         [
             member.wave.clone(),
-            member.cluster.context.clone().unwrap_or_default(),
+            or_dash(member.cluster.context.clone()),
             member.cluster.cluster.namespace.clone(),
             member.cluster.cluster.name.clone(),
             or_dash(member.strategy.map(|it| it.name().to_owned())),

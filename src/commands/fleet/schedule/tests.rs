@@ -13,7 +13,7 @@ use crate::{
     commands::{
         fleet::{
             clusters::EventSink,
-            member::{self, Selected, Selection},
+            member::{self, Scope, Selected, Selection},
         },
         rehearse::fleet_clock::FleetClock,
     },
@@ -87,7 +87,7 @@ impl Fake {
         let (stopper, stop) = Stop::new();
         let progress = Progress(channel().0);
         let upgrade = async {
-            let members = member::resolve(&fleet, file, self).await?;
+            let members = member::resolve(&fleet, file, &Scope::default(), self).await?;
             let mut schedule = Schedule::new(&fleet, self, &members, &stop);
             schedule.check_all(file).await?;
             schedule.run(&progress).await;
