@@ -120,7 +120,7 @@ fn dispatch(cli: &Cli, screen: Screen) -> Result<ExitCode, Error> {
         }
         Command::Fleet(command) => wait_for(Box::pin(fleet::run(target, screen, command))),
         Command::Rehearse(RehearseCommand::Fleet(arguments)) => {
-            rehearse::fleet::run(screen, arguments)
+            rehearse::fleet::run(target, screen, arguments)
         }
         Command::Rehearse(rehearsed) => rehearse::run(target, screen, &rehearsed.with_strategy()),
         Command::Resume(arguments) => {

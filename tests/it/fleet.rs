@@ -1,6 +1,6 @@
 //! `baoctl fleet` and `baoctl rehearse fleet`. Upgrades of real fleets are in `tests/real`.
 
-use std::fs;
+use std::{fs, process::Command};
 
 use serde_json::Value;
 
@@ -225,4 +225,39 @@ fn the_plan_names_the_context_of_an_entry_that_has_none() {
     let output = server.run(&format!("fleet plan {fleet} -o json"));
     let report: Value = serde_json::from_slice(&output.stdout).expect("JSON");
     assert_eq!(report["clusters"][0]["cluster"]["context"], "c");
+}
+
+#[test]
+fn a_cluster_outside_the_given_namespace_is_refused() {
+    let scratch = Scratch::new("fleet-namespace");
+    let server = Server::start("fleet-namespace", "name: x\nto: 2.6.3\n");
+    let assert_refused = |command: &mut Command| {
+        let output = command.output().expect("the binary runs");
+        assert_eq!(output.status.code(), Some(2), "{output:?}");
+        let error = String::from_utf8_lossy(&output.stderr);
+        assert!(error.contains("vault/prod, which is outside"), "{error}");
+    };
+    for entry in [
+        "selector: '!absent'",
+        "selector: '!absent', namespace: vault",
+        "name: prod, namespace: vault",
+    ] {
+        let fleet = file(
+            &scratch,
+            &format!("- {{ name: one, clusters: [{{ {entry} }}] }}\n"),
+        );
+        for command in ["plan", "upgrade --yes"] {
+            assert_refused(&mut server.command(&format!("fleet {command} {fleet} -n staging")));
+        }
+        let mut plan = server.command(&format!("fleet plan {fleet}"));
+        assert_refused(plan.env("BAOCTL_NAMESPACE", "staging"));
+    }
+    let fleet = file(
+        &scratch,
+        "- { name: one, clusters: [{ namespace: vault, name: prod }] }\n",
+    );
+    assert_refused(&mut server.command(&format!("rehearse fleet {fleet} -n staging")));
+    let output = server.run(&format!("fleet plan {fleet} -n vault -o json"));
+    let report: Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    assert_eq!(report["clusters"][0]["cluster"]["name"], "prod");
 }

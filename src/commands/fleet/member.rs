@@ -46,6 +46,26 @@ pub(in crate::commands) struct Member {
 pub(in crate::commands) struct Scope {
     /// The context of the entries that name none.
     pub(in crate::commands) context: Option<String>,
+    /// The namespace that every cluster must be in.
+    pub(in crate::commands) namespace: Option<String>,
+}
+
+impl Scope {
+    /// Refuses a cluster in another namespace. Skipping it could drop a wave that gates the next.
+    fn check(&self, id: &ClusterId, file: &Path, line: usize) -> Result<(), Error> {
+        match &self.namespace {
+            Some(namespace) if *namespace != id.cluster.namespace => {
+                let message = format!(
+                    "line {line} of {} selects {id}, which is outside the namespace {namespace:?}",
+                    file.display()
+                );
+                Err(Error::new(ExitCode::Usage, message)
+                    .hint("Nothing was changed. To narrow a selector, set its `namespace` in the file")
+                    .hint("To use every cluster of the file, omit --namespace and unset BAOCTL_NAMESPACE"))
+            }
+            _ => Ok(()),
+        }
+    }
 }
 
 /// Every cluster of the fleet, in the order of the file.
@@ -79,6 +99,7 @@ pub(super) async fn resolve(
             };
             for (mut id, entry) in entries.into_iter().filter_map(|it| Some((it.id()?, it))) {
                 id.context = id.context.or_else(|| scope.context.clone());
+                scope.check(&id, file, line)?;
                 if let Some(first) = lines.insert(id.clone(), line) {
                     return Err(mistake(
                         file,

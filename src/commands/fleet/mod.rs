@@ -96,6 +96,7 @@ pub(super) async fn run(
     let target = with_current_context(target).await;
     let scope = Scope {
         context: target.context.clone(),
+        namespace: target.namespace.clone(),
     };
     let clusters = run.real_clusters(&target, snapshot_dir)?;
     let started = Arc::new(Notify::new());

@@ -28,7 +28,7 @@ use super::{
     unusable,
 };
 use crate::{
-    cli::{fleet::RehearseFleetArgs, output::Format, rehearse::Speed},
+    cli::{fleet::RehearseFleetArgs, output::Format, rehearse::Speed, target::TargetArgs},
     commands::{
         fleet::{
             Extent, FleetRun,
@@ -66,6 +66,8 @@ const STACK: usize = 8 << 20;
 struct Simulated<'a> {
     arguments: &'a RehearseFleetArgs,
     to: Version,
+    /// Where a selector without a namespace finds its clusters.
+    namespace: &'a str,
     clock: &'a FleetClock,
     /// How each upgrade left its cluster. The simulation itself is dropped when the upgrade ends.
     health: RefCell<BTreeMap<ClusterId, Result<Timestamp, Unhealthy>>>,
@@ -74,6 +76,7 @@ struct Simulated<'a> {
 }
 
 pub(in crate::commands) fn run(
+    target: &TargetArgs,
     screen: Screen,
     arguments: &RehearseFleetArgs,
 ) -> Result<ExitCode, Error> {
@@ -92,6 +95,7 @@ pub(in crate::commands) fn run(
     let clusters = Simulated {
         arguments,
         to: run.to().clone(),
+        namespace: target.namespace.as_deref().unwrap_or("simulated"),
         clock: &clock,
         health: RefCell::default(),
         unmatched: RefCell::new(arguments.fail.clone()),
@@ -103,7 +107,11 @@ pub(in crate::commands) fn run(
         )),
         None => Ok(()),
     };
-    clock.run(run.carry_out(&clusters, &Scope::default(), Extent::Upgrade, &stop, begin))
+    let scope = Scope {
+        context: None,
+        namespace: target.namespace.clone(),
+    };
+    clock.run(run.carry_out(&clusters, &scope, Extent::Upgrade, &stop, begin))
 }
 
 impl Simulated<'_> {
@@ -181,7 +189,7 @@ impl Clusters for Simulated<'_> {
         let selected = |number| Selected {
             namespace: selection
                 .namespace()
-                .unwrap_or_else(|| "simulated".to_owned()),
+                .unwrap_or_else(|| self.namespace.to_owned()),
             name: format!("line{line}-match{number}"),
             is_chart: selection.is_chart(),
         };
