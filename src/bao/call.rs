@@ -218,11 +218,9 @@ pub(super) fn accepted(status: StatusCode, body: &[u8]) -> Result<(), PortError>
 
 /// What an answer that is no success means (O20, O21).
 pub(super) fn refusal(status: StatusCode, body: &[u8]) -> PortError {
-    let text = parse::<Errors>(body).map_or_else(|_| String::new(), |errors| errors.text());
-    let says = |texts: &[&str]| {
-        let text = text.to_lowercase();
-        texts.iter().any(|known| text.contains(known))
-    };
+    let errors = parse::<Errors>(body).ok();
+    let text = errors.as_ref().map(Errors::text).unwrap_or_default();
+    let says = |texts: &[&str]| errors.as_ref().is_some_and(|it| it.mentions(texts));
     let described = if text.is_empty() {
         format!("status {}", status.as_u16())
     } else {

@@ -9,6 +9,7 @@ use serde::{Deserialize, de::DeserializeOwned};
 
 use crate::model::{
     node::{Health, LeaderAnswer, UnsealKeys},
+    redact::redacted,
     sanitize::is_hostile,
     server_config::{SHAMIR, SealStatus},
 };
@@ -59,9 +60,15 @@ pub(super) struct Errors {
 }
 
 impl Errors {
-    /// The errors as one line, go-multierror's bullets taken off.
+    /// Whether an error contains one of these lowercase texts, before any of it is redacted.
+    pub(super) fn mentions(&self, texts: &[&str]) -> bool {
+        let all = self.errors.join("; ").to_lowercase();
+        texts.iter().any(|text| all.contains(text))
+    }
+
+    /// The errors as one line, without credentials or go-multierror's bullets.
     pub(super) fn text(&self) -> String {
-        clean(&self.errors.join("; "))
+        clean(&redacted(&self.errors.join("; ")))
             .replace("1 error occurred: * ", "")
             .trim()
             .to_owned()
@@ -248,5 +255,14 @@ mod tests {
         assert_eq!(leader.leader_address, None);
         assert_eq!(leader.applied_index, Some(812));
         assert!(!leader.is_self);
+    }
+
+    #[test]
+    fn an_error_is_redacted_for_display_only() {
+        let errors = Errors {
+            errors: vec!["password=PLANTED; cannot store secret: Vault is sealed".to_owned()],
+        };
+        assert!(errors.text().starts_with("password=REDACTED; cannot"));
+        assert!(errors.mentions(&["vault is sealed"]));
     }
 }

@@ -48,6 +48,7 @@ mod pipelines; // the examples fit the rules of Argo CD, GitLab and Pod Security
 mod program; // the program as a test runs it
 mod proxies; // what stands between this machine and the API server
 mod rbac; // the least Role is enough, and is taken
+mod redaction;
 mod rehearse; // scenarios, seeds and crashes in the embedded cluster
 mod rehearse_operator; // rehearsals with the operator in each of its states
 mod rehearse_verdict; // what a rehearsal says about itself

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use crate::model::sanitize::sanitized;
+use crate::model::{redact::redacted_as, sanitize::sanitized};
 
 const KEPT_BYTES: usize = 16 * 1024;
 const SHOWN_LINES: usize = 20;
@@ -24,7 +24,7 @@ impl Tail {
         self.is_truncated |= surplus > 0;
     }
 
-    /// The last lines, without control characters, OpenBao tokens or any of `secrets`.
+    /// The last lines, without control characters, recognizable credentials or any of `secrets`.
     pub(super) fn lines(&mut self, secrets: &[String]) -> Vec<String> {
         let text = String::from_utf8_lossy(self.bytes.make_contiguous());
         // A token that was cut in two would not be recognized.
@@ -33,13 +33,12 @@ impl Tail {
         for secret in secrets.iter().filter(|secret| !secret.is_empty()) {
             text = text.replace(secret, REDACTED);
         }
+        let text = redacted_as(&text, REDACTED);
         let lines = text
             .split(['\n', '\r'])
             .filter(|line| !line.trim().is_empty());
         let last = lines.rev().take(SHOWN_LINES);
-        let mut shown: Vec<String> = last
-            .map(|line| sanitized(&without_tokens(line), LINE_WIDTH))
-            .collect();
+        let mut shown: Vec<String> = last.map(|line| sanitized(line, LINE_WIDTH)).collect();
         shown.reverse();
         shown
     }
@@ -47,27 +46,6 @@ impl Tail {
 
 fn is_token_char(c: char) -> bool {
     c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-')
-}
-
-/// Replaces service, batch and recovery tokens (`s.…`, `hvs.…` and so on) and JWTs.
-fn without_tokens(line: &str) -> String {
-    // A color code can precede a token directly, so the prefix need not start a word.
-    let is_token = |word: &str| {
-        let after = |prefix| {
-            word.match_indices(prefix)
-                .map(move |(at, _)| &word[at + 2..])
-        };
-        let mut bodies = ["s.", "b.", "r."].into_iter().flat_map(after);
-        bodies.any(|body| body.split('.').next().is_some_and(|id| id.len() >= 24))
-            || (word.contains("eyJ") && word.matches('.').count() >= 2)
-    };
-    let mut clean = String::new();
-    for piece in line.split_inclusive(|c| !is_token_char(c)) {
-        let word = piece.trim_end_matches(|c| !is_token_char(c));
-        clean.push_str(if is_token(word) { REDACTED } else { word });
-        clean.push_str(&piece[word.len()..]);
-    }
-    clean
 }
 
 #[cfg(test)]
@@ -91,12 +69,14 @@ mod tests {
     fn tokens_and_control_characters_are_removed() {
         let mut tail = Tail::default();
         tail.push(b"token=s.Ab3dEf6hIj9lMn2pQr5tUv8x, hunter2\r\n\x1b[1mhvs.CAESIAb3dEf6hIj9lMn2pQr5tUv8x\n");
+        tail.push(b"GET https://me:PLANTED@bao\n");
         tail.push(b"jwt eyJhbGc.eyJzdWI.c2ln for pods.vault.svc\t\xff");
         assert_eq!(
             tail.lines(&["hunter2".to_owned(), String::new()]),
             [
                 "token=[redacted], [redacted]",
-                "\u{fffd}[[redacted]",
+                "\u{fffd}[1m[redacted]",
+                "GET https://[redacted]@bao",
                 "jwt [redacted] for pods.vault.svc \u{fffd}"
             ]
         );

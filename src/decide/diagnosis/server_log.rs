@@ -162,11 +162,13 @@ fn runtime_error(line: &str) -> Option<&'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::model::redact::redacted;
 
     fn of(line: &str) -> Option<&'static str> {
         let log = [
             "2026-11-28T09:19:41.940Z [INFO]  proxy environment: http_proxy=\"\"".to_owned(),
-            line.to_owned(),
+            // The adapter redacts each line before a rule reads it.
+            redacted(line).into_owned(),
         ];
         cause(&log).map(|cause| cause.what)
     }
@@ -241,6 +243,44 @@ mod tests {
             ),
             None
         );
+    }
+
+    #[test]
+    fn redaction_keeps_the_cause_that_follows_the_name_of_a_credential() {
+        let seal = "Error configuring seal \"transit\"";
+        let storage = "error initializing storage of type raft";
+        let listener = "Error initializing listener of type tcp";
+        for (start, ending) in [
+            (seal, "unknown wrapper"),
+            (seal, "no such file"),
+            (seal, "connection refused"),
+            (seal, "i/o timeout"),
+            (seal, "Client.Timeout exceeded"),
+            (seal, "context deadline exceeded"),
+            (seal, "NoCredentialProviders: no valid providers"),
+            (seal, "Code: 403"),
+            (seal, "AccessDeniedException: no"),
+            (seal, "bad token"),
+            (storage, "invalid database"),
+            (storage, "permission denied"),
+            (storage, "failed to open bolt file: timeout"),
+            (listener, "address already in use"),
+            (NEWER_HAS_LED, "check-and-set parameter did not match"),
+        ] {
+            let expected = of(&format!("{start}: {ending}"));
+            assert_ne!(expected, of(start), "{ending}");
+            for between in [
+                "token",
+                "key",
+                "password",
+                "secret",
+                "url?token=abc",
+                "pin=1",
+            ] {
+                let line = format!("{start}: cannot use {between}: {ending}");
+                assert_eq!(of(&line), expected, "{line}");
+            }
+        }
     }
 
     fn healthy_logs() -> Vec<Vec<String>> {

@@ -5,13 +5,16 @@ use std::iter::successors;
 use kube::core::Status;
 
 use super::{hidden_credentials, login::LoginError, request_deadline::Overdue};
-use crate::{model::sanitize::is_hostile, ports::PortError};
+use crate::{
+    model::{redact::redacted, sanitize::is_hostile},
+    ports::PortError,
+};
 
 /// Longest text taken over from a server: an admission message can quote a
 /// whole object.
 const LONGEST: usize = 400;
 
-/// A server's text for a terminal and for a condition: one line, no control
+/// A server's text for a terminal and for a condition: one line, no credentials, no control
 /// characters (a hostile image or webhook must not drive the terminal), capped.
 pub(crate) fn clean(text: &str) -> String {
     capped(text, LONGEST)
@@ -19,6 +22,12 @@ pub(crate) fn clean(text: &str) -> String {
 
 /// The same with another cap.
 pub(crate) fn capped(text: &str, longest: usize) -> String {
+    // A truncated credential would not be recognized, so redaction comes first.
+    one_line(&redacted(text), longest)
+}
+
+/// Like [`capped`], for a text that is already redacted.
+pub(crate) fn one_line(text: &str, longest: usize) -> String {
     let mut out = String::new();
     let mut space = false;
     for (taken, c) in text.trim().chars().enumerate() {
@@ -245,5 +254,14 @@ mod tests {
         assert_eq!(clean("a\u{1b}[31m\n\n b"), "a [31m b");
         assert_eq!(clean("a\u{202e}b\u{9b}c"), "a b c");
         assert_eq!(capped("abcdef", 3), "abc…");
+    }
+
+    #[test]
+    fn a_credential_is_redacted_before_the_text_is_truncated() {
+        assert_eq!(capped("a s.PLANTED0123456789abcdefg", 12), "a REDACTED");
+        assert_eq!(
+            answer(422, "invalid value postgres://me:PLANTED@db"),
+            PortError::Invalid("invalid value postgres://REDACTED@db".to_owned())
+        );
     }
 }

@@ -5,8 +5,11 @@
 
 use serde_json::Value;
 
-use super::redact_text::{REDACTED, Redactor, is_sensitive};
-use crate::k8s::server_config::parse_config;
+use super::redact_text::Redactor;
+use crate::{
+    k8s::server_config::parse_config,
+    model::redact::{REDACTED, is_sensitive},
+};
 
 /// Fields that hold arbitrary user input.
 const FREE_FORM: &[&str] = &[

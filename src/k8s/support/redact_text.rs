@@ -1,50 +1,16 @@
-//! Removes credentials from free text, such as logs and error messages.
+//! Removes the credentials that a cluster's objects contain from the texts of a support bundle.
 
-use std::{collections::BTreeSet, sync::LazyLock};
+use std::collections::BTreeSet;
 
-use regex::Regex;
 use serde_json::Value;
 
-use crate::model::sanitize::is_hostile;
+use crate::model::{
+    redact::{REDACTED, redacted, without_audit_entries},
+    sanitize::is_hostile,
+};
 
-pub(super) const REDACTED: &str = "REDACTED";
 /// A shorter value would also match ordinary words and numbers.
 const SHORTEST_TRACKED: usize = 8;
-/// How the name of a credential ends. In a log, a plain `key` is usually a storage path.
-const SENSITIVE: &str = r"(?:token|secret|secret_?id|password|passwd|passphrase|pin|credentials?|signature|sig|(?:[?&]|(?:access|account|api|current|previous|private|secret|unseal)[_-]?)key)";
-
-static SENSITIVE_NAME: LazyLock<Regex> =
-    LazyLock::new(|| pattern(&format!(r"(?i)(?:{SENSITIVE}|key(?:_?\d+)?)$")));
-
-/// The group `keep` matches the text before the credential.
-static CREDENTIALS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
-    let quoted = r#"(?:\\"[^"]*"|"(?:[^"\\\n]|\\.)*"|'[^'\n]*')"#;
-    [
-        r"(?s)-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:-----END [A-Z ]*PRIVATE KEY-----|\z)",
-        // OpenBao tokens, JWTs and AWS access key IDs.
-        r"\b(?:hv[sbr]\.[\w-]{20,}|[sbr]\.(?:[\w-]{64,}|[A-Za-z0-9]{24,}))",
-        r"\beyJ[\w-]+\.[\w-]+\.[\w-]*",
-        r"\b(?:AKIA|ASIA)[A-Z0-9]{16}\b",
-        r#"(?<keep>://)[^/\s"]+(?<after>@)"#,
-        r"(?i)(?<keep>\b(?:bearer|authorization: basic) |(?:unseal|recovery) key ?\d*: ?|(?:root |x-vault-)token: ?)[\w+/=.~-]+",
-        &format!(r#"(?i)(?<keep>{SENSITIVE}(?: ?= ?|\\?": ?|: )){quoted}"#),
-        &format!(r#"(?i)(?<keep>{SENSITIVE}=)[^\s"&,]+"#),
-    ]
-    .map(pattern)
-    .into()
-});
-
-/// An audit device can write to the container's output, and its entries describe requests.
-static AUDIT_ENTRY: LazyLock<Regex> =
-    LazyLock::new(|| pattern(r#"(?m)^.*"type": ?"(?:request|response)".*\n?"#));
-
-fn pattern(text: &str) -> Regex {
-    Regex::new(text).expect("the patterns are constant and tested")
-}
-
-pub(super) fn is_sensitive(name: &str) -> bool {
-    SENSITIVE_NAME.is_match(name)
-}
 
 /// Replaces known credentials, and text that has the form of one. Not `Debug`.
 #[derive(Default)]
@@ -66,15 +32,11 @@ impl Redactor {
         for known in self.known.iter().rev() {
             text = text.replace(known, REDACTED);
         }
-        let replacement = format!("${{keep}}{REDACTED}${{after}}");
-        for pattern in CREDENTIALS.iter() {
-            text = pattern.replace_all(&text, &replacement).into_owned();
-        }
-        text.replace(|c| c != '\n' && c != '\t' && is_hostile(c), " ")
+        redacted(&text).replace(|c| c != '\n' && c != '\t' && is_hostile(c), " ")
     }
 
     pub(crate) fn log(&self, text: &str) -> String {
-        self.text(&AUDIT_ENTRY.replace_all(text, ""))
+        self.text(&without_audit_entries(text))
     }
 
     /// Redacts each string separately, so that the document stays valid.
@@ -95,37 +57,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_in_the_form_of_a_credential_is_replaced() {
-        let redactor = Redactor::default();
-        for (text, redacted) in [
-            ("used s.PLANTED0123456789abcdefg.", "used REDACTED."),
-            ("hvs.PLANTED-0123456789_abcdefg", "REDACTED"),
-            ("jwt eyJhbGc.PLANTED.sig-1 expired", "jwt REDACTED expired"),
-            ("AKIAPLANTED012345678", "REDACTED"),
-            ("https://me:PLAN@TED@proxy/a", "https://REDACTED@proxy/a"),
-            (
-                "Authorization: Bearer PLANTED",
-                "Authorization: Bearer REDACTED",
-            ),
-            ("api_key=PLANTED key=core/a", "api_key=REDACTED key=core/a"),
-            ("Unseal Key 1: PLANTED+/=", "Unseal Key 1: REDACTED"),
-            (
-                "Initial Root Token: PLANTED",
-                "Initial Root Token: REDACTED",
-            ),
-            ("a=1 password=PLANTED b=2", "a=1 password=REDACTED b=2"),
-            ("?sig=PLANTED&a=1", "?sig=REDACTED&a=1"),
-            (r#"pin = "PLAN \" TED" a"#, "pin = REDACTED a"),
-            (r#"{"secret_id":"PLANTED"}"#, r#"{"secret_id":REDACTED}"#),
-            (
-                r#"e="{\"token\":\"PLANTED\"}""#,
-                r#"e="{\"token\":REDACTED}""#,
-            ),
-            ("a\n-----BEGIN EC PRIVATE KEY-----\nPLANTED", "a\nREDACTED"),
-            ("a\u{1b}[2J", "a [2J"),
-        ] {
-            assert_eq!(redactor.text(text), redacted);
-        }
+    fn tokens_and_control_characters_are_replaced() {
+        let text = Redactor::default().text("hvs.PLANTED-0123456789_abcdefg\u{1b}[2J");
+        assert_eq!(text, "REDACTED [2J");
     }
 
     #[test]

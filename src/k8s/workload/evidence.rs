@@ -5,8 +5,17 @@ use k8s_openapi::api::core::v1::{Event, Pod};
 use kube::api::{Api, ListParams, LogParams};
 
 use crate::{
-    k8s::{adapter::Kube, client::errors::capped, names::CONTAINER},
-    model::{other_container::OtherContainer, warning::Warning, workload},
+    k8s::{
+        adapter::Kube,
+        client::errors::{capped, one_line},
+        names::CONTAINER,
+    },
+    model::{
+        other_container::OtherContainer,
+        redact::{redacted, without_audit_entries},
+        warning::Warning,
+        workload,
+    },
     ports::{Clock, PodEvidence},
 };
 
@@ -81,8 +90,10 @@ impl<C: Clock + 'static> Kube<C> {
     /// The last lines of a container.
     pub(crate) async fn log(&self, pod: &str, container: &str, previous: bool) -> Vec<String> {
         let log = self.read_log(pod, container, previous, (LINES, BYTES));
-        let lines = log.await;
-        let lines = lines.lines().map(|line| capped(line, WIDTH));
+        let log = without_audit_entries(&log.await);
+        // A private key spans several lines.
+        let log = redacted(&log);
+        let lines = log.lines().map(|line| one_line(line, WIDTH));
         // What the kubelet says in place of a log that is gone.
         lines
             .filter(|line| !line.is_empty() && !line.starts_with(NO_LOG))

@@ -2,7 +2,7 @@
 
 use k8s_openapi::api::core::v1::{Container, Probe};
 
-use crate::model::{fact::Fact, sanitize::sanitized};
+use crate::model::{fact::Fact, redact::redacted, sanitize::sanitized};
 
 /// What a sealed server's `sys/health` answers unless the path says otherwise
 /// (`docs/facts/openbao.md` O13).
@@ -48,7 +48,7 @@ fn by_path(path: &str) -> Fact<bool> {
         "v1/sys/seal-status" => Fact::Known(true),
         _ => Fact::Unknown(format!(
             "its liveness probe requests {}",
-            sanitized(path, LONGEST)
+            sanitized(&redacted(path), LONGEST)
         )),
     }
 }
@@ -65,7 +65,7 @@ fn by_command(command: &str) -> Fact<bool> {
     } else {
         Fact::Unknown(format!(
             "its liveness probe runs {}",
-            sanitized(command, LONGEST)
+            sanitized(&redacted(command), LONGEST)
         ))
     }
 }

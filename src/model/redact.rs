@@ -1,0 +1,394 @@
+//! Finds credentials in free text, such as log lines, events and error messages.
+//!
+//! The adapters call this when they read a text, before they truncate it. The rules that diagnose
+//! a fault therefore read redacted text, so only the credential itself may be replaced.
+
+use std::{borrow::Cow, ops::Range, sync::OnceLock};
+
+use regex::Regex;
+
+pub(crate) const REDACTED: &str = "REDACTED";
+
+/// How the name of a credential that a person chooses ends. Its value can be any word.
+const PASSWORD_NAMES: [&str; 6] = ["password", "passwd", "passphrase", "pwd", "_pass", "pin"];
+const SECRET_NAMES: [&str; 3] = ["secret", "secret_id", "secretid"];
+/// How the name of a generated credential ends. Its value is never a short, plain word.
+const TOKEN_NAMES: [&str; 5] = ["token", "credential", "credentials", "signature", "sig"];
+const LONGEST_PLAIN_WORD: usize = 10;
+
+/// Go joins errors with colons, as in `cannot read password: permission denied`. These words start
+/// such a cause, or a field of a log line.
+const CAUSE_WORDS: &str = "accessdenied accessdeniedexception address bad cannot check-and-set \
+    client.timeout code connection context could denied dial eof err error expired failed \
+    forbidden get i/o invalid key lookup missing no nocredentialproviders not open permission \
+    post put read rpc timeout tls token unable unauthorized unexpected unknown x509";
+
+/// In a server's log, a `key` that starts with one of these is a storage path.
+const STORAGE_PATHS: [&str; 6] = [
+    "audit/",
+    "auth/",
+    "core/",
+    "logical/",
+    "namespaces/",
+    "sys/",
+];
+const BLANKS: [char; 2] = [' ', '\t'];
+
+/// A credential that is recognized by its form.
+struct Form {
+    /// Every match contains one of these. Most texts have none, and need no regular expression.
+    hints: &'static [&'static str],
+    /// The first group is the credential.
+    pattern: &'static str,
+    /// Whether a match is a credential, given the text before it, the match and the text after it.
+    confirm: fn(&str, &str, &str) -> bool,
+}
+
+const FORMS: [Form; 8] = [
+    Form {
+        hints: &["PRIVATE KEY"],
+        // A whole key, or the part that is left at the end or the start of a truncated text.
+        pattern: concat!(
+            r"(?s)(-----BEGIN [A-Z ]*PRIVATE KEY-----(?:.*?-----END [A-Z ]*PRIVATE KEY-----|",
+            r"(?:(?:[ \r\n]|\\n)+(?:[A-Za-z0-9+/=]{16,}|[A-Za-z0-9+/=]+\z))*)|",
+            r"\A(?:[A-Za-z0-9+/=]+\r?\n)+-----END [A-Z ]*PRIVATE KEY-----)",
+        ),
+        confirm: |_, _, _| true,
+    },
+    Form {
+        hints: &["s.", "b.", "r."],
+        pattern: r"(?-u)(hv[sbr]\.[\w-]{20,}|[sbr]\.(?:[\w-]{64,}|[A-Za-z0-9]{24,}))",
+        confirm: |before, token, _| is_openbao_token(before, token),
+    },
+    Form {
+        hints: &["eyJ"],
+        pattern: r"(?-u)(eyJ[\w-]+\.[\w-]+\.[\w-]*)",
+        confirm: |_, _, _| true,
+    },
+    Form {
+        hints: &["AKIA", "ASIA"],
+        pattern: r"(?-u)\b((?:AKIA|ASIA)[A-Z0-9]{16})\b",
+        confirm: |_, _, _| true,
+    },
+    Form {
+        hints: &["earer ", "EARER ", "asic "],
+        pattern: r#"(?i-u)\b(?:bearer|authorization[\\":=\[ ]+basic) ([\w+/=.~-]+)"#,
+        confirm: |_, value, _| !starts_a_cause(value),
+    },
+    // The user and password of a URL.
+    Form {
+        hints: &["@"],
+        pattern: r#"://([^/\s"]+)@"#,
+        confirm: |_, _, after| !after.starts_with("@sha256:"),
+    },
+    // The same with an unescaped slash in the password, which must not look like a port.
+    Form {
+        hints: &["@"],
+        pattern: r#"://([^/\s":@]*:[0-9]*[^/\s"0-9][^\s"@]*)@"#,
+        confirm: |_, _, after| !after.starts_with("@sha256:"),
+    },
+    // A connection string without a scheme, such as `user:password@tcp(host)/database`.
+    Form {
+        hints: &["@"],
+        pattern: r#"[A-Za-z0-9_]:([^/\s"][^\s"]*)@(?:(?:tcp|unix)?\(|[A-Za-z0-9.-]+(?::[0-9]|/))"#,
+        confirm: |_, _, after| !after.starts_with("@sha256:"),
+    },
+];
+
+/// Replaces each credential with `REDACTED`.
+pub(crate) fn redacted(text: &str) -> Cow<'_, str> {
+    redacted_as(text, REDACTED)
+}
+
+/// Replaces each credential with `mark`.
+pub(crate) fn redacted_as<'t>(text: &'t str, mark: &str) -> Cow<'t, str> {
+    let mut found = named_values(text);
+    found.extend(known_forms(text));
+    if found.is_empty() {
+        return Cow::Borrowed(text);
+    }
+    found.sort_by_key(|range| range.start);
+    let (mut out, mut done) = (String::new(), 0);
+    for range in found {
+        if range.start >= done {
+            out.push_str(&text[done..range.start]);
+            out.push_str(mark);
+        }
+        done = done.max(range.end);
+    }
+    Cow::Owned(out + &text[done..])
+}
+
+/// Removes the entries of an audit device from a container's log. They describe requests.
+pub(crate) fn without_audit_entries(log: &str) -> String {
+    let is_entry = |line: &str| {
+        let mut types = line.split("\"type\":").skip(1).map(str::trim_start);
+        types.any(|it| it.starts_with("\"request\"") || it.starts_with("\"response\""))
+    };
+    let lines = log.split_inclusive('\n');
+    lines.filter(|line| !is_entry(line)).collect()
+}
+
+/// Whether a setting or variable of this name holds a credential.
+pub(crate) fn is_sensitive(name: &str) -> bool {
+    NameKind::at_end_of(name).is_some()
+}
+
+fn known_forms(text: &str) -> Vec<Range<usize>> {
+    static COMPILED: [OnceLock<Regex>; FORMS.len()] = [const { OnceLock::new() }; FORMS.len()];
+    let mut found = Vec::new();
+    for (form, compiled) in FORMS.iter().zip(&COMPILED) {
+        if !form.hints.iter().any(|hint| text.contains(hint)) {
+            continue;
+        }
+        let compile = || Regex::new(form.pattern).expect("the patterns are constant and tested");
+        let matches = compiled.get_or_init(compile).captures_iter(text);
+        for value in matches.filter_map(|groups| groups.get(1)) {
+            if (form.confirm)(&text[..value.start()], value.as_str(), &text[value.end()..]) {
+                found.push(value.range());
+            }
+        }
+    }
+    found
+}
+
+/// Tells a token from the end of a longer host name or Go function name.
+fn is_openbao_token(before: &str, token: &str) -> bool {
+    let follows_color = before.strip_suffix('m').is_some_and(|code| {
+        let start = code.trim_end_matches(|c: char| c.is_ascii_digit() || c == ';');
+        start.ends_with('[')
+    });
+    let follows_escape = ends_with_any(before, &["\\n", "\\t", "%3D", "%20"]);
+    if !before.ends_with(is_name_char) || follows_color || follows_escape {
+        return true;
+    }
+    token.contains(|c: char| c.is_ascii_uppercase())
+        && (token.contains(|c: char| c.is_ascii_digit()) || !before.ends_with(char::is_alphabetic))
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum NameKind {
+    Password,
+    Secret,
+    Token,
+    Key,
+}
+
+impl NameKind {
+    fn at_end_of(text: &str) -> Option<Self> {
+        // Unseal keys are numbered.
+        let unnumbered = text.trim_end_matches(|c: char| c.is_ascii_digit());
+        let is_numbered = unnumbered.len() < text.len();
+        if ends_with_any(text, &PASSWORD_NAMES) || last_word(text).eq_ignore_ascii_case("pass") {
+            Some(Self::Password)
+        } else if ends_with_any(text, &SECRET_NAMES) {
+            Some(Self::Secret)
+        } else if ends_with_any(text, &TOKEN_NAMES) {
+            Some(Self::Token)
+        } else {
+            let is_key = ends_with_any(unnumbered, &["key"])
+                || (is_numbered && ends_with_any(unnumbered, &["key ", "key_"]));
+            is_key.then_some(Self::Key)
+        }
+    }
+}
+
+/// The values in `name=value` and `name: value`, if the name is that of a credential.
+fn named_values(text: &str) -> Vec<Range<usize>> {
+    let mut found: Vec<Range<usize>> = Vec::new();
+    for (at, _) in text.match_indices([':', '=']) {
+        if found.last().is_none_or(|last| last.end <= at) {
+            found.extend(named_value(text, at));
+        }
+    }
+    found
+}
+
+fn named_value(text: &str, separator: usize) -> Option<Range<usize>> {
+    let (before, after) = (&text[..separator], &text[separator + 1..]);
+    let label = before.trim_end_matches(BLANKS);
+    let name = label.trim_end_matches(['"', '\'', '\\']);
+    let kind = NameKind::at_end_of(name)?;
+    let is_colon = text[separator..].starts_with(':');
+    // In `password= user=a`, the password is empty.
+    let value = if is_colon || label.len() < before.len() {
+        after.trim_start_matches(BLANKS)
+    } else {
+        after
+    };
+    let content = value.trim_start_matches(['"', '\'', '\\']);
+    if kind == NameKind::Key && STORAGE_PATHS.iter().any(|it| content.starts_with(it)) {
+        return None;
+    }
+    let length = match quoted_length(value) {
+        Some(length) => length,
+        None if is_colon && !is_value_after_colon(kind, label, after) => return None,
+        None => {
+            let is_query = name.trim_end_matches(is_name_char).ends_with(['?', '&']);
+            unquoted_length(value, is_query)
+        }
+    };
+    let start = text.len() - value.len();
+    let is_empty = value[..length].chars().all(|c| "\"'\\".contains(c));
+    (!is_empty).then_some(start..start + length)
+}
+
+/// Whether the unquoted text after a colon is a credential. Sentences and addresses have colons too.
+fn is_value_after_colon(kind: NameKind, label: &str, after: &str) -> bool {
+    let value = after.trim_start_matches(BLANKS);
+    if label.ends_with(['"', '\'']) {
+        // A number in JSON, unlike the message about an object in `secrets "bao-token": gone`.
+        return value.starts_with(|c: char| c.is_ascii_digit());
+    }
+    let word = last_word(label);
+    if value.len() == after.len() {
+        // Go prints a struct as `{Password:value}`, but `bao-0.bao-token:8201` is an address.
+        let names = ["password", "x-vault-token", "unseal key", "recovery key"];
+        return ends_with_any(label, &names) && !word.contains('.');
+    }
+    // The kubelet names the entry that a Secret or ConfigMap lacks.
+    let names_an_entry = ["non-existent secret key", "non-existent config key"];
+    let rest = value.trim_start_matches(|c: char| c.is_ascii_lowercase());
+    let is_sentence = matches!(kind, NameKind::Token | NameKind::Key)
+        && word.chars().all(char::is_alphabetic)
+        && rest.starts_with(' ')
+        && value.len() - rest.len() <= LONGEST_PLAIN_WORD;
+    // In `bad token: password="a b"`, the value of the next name is the credential.
+    let (field, rest) = value.split_at(value.len() - value.trim_start_matches(is_name_char).len());
+    let is_field = rest.starts_with('=') && is_sensitive(field);
+    !(is_sentence || is_field || starts_a_cause(value) || ends_with_any(label, &names_an_entry))
+}
+
+fn starts_a_cause(text: &str) -> bool {
+    let mut words = text.split(|c: char| c.is_whitespace() || ":=,\"\\".contains(c));
+    let word = words.next().unwrap_or_default().trim_end_matches('.');
+    let mut causes = CAUSE_WORDS.split(' ');
+    causes.any(|cause| cause.eq_ignore_ascii_case(word))
+}
+
+/// The length of the quoted value that starts `text`. Without a closing quote, it ends with its line.
+fn quoted_length(text: &str) -> Option<usize> {
+    // Inside another quoted text, the quotes of the value are escaped.
+    let escapes = text.len() - text.trim_start_matches('\\').len();
+    let closing = match text[escapes..].chars().next()? {
+        quote @ ('"' | '\'') => quote,
+        // ODBC connection strings quote with braces.
+        '{' => '}',
+        _ => return None,
+    };
+    let mut backslashes = 0;
+    for (at, c) in text.char_indices().skip(escapes + 1) {
+        match c {
+            '\n' => return Some(at),
+            _ if c == closing && backslashes % (2 * escapes + 2) <= escapes => return Some(at + 1),
+            '\\' => backslashes += 1,
+            _ => backslashes = 0,
+        }
+    }
+    Some(text.len())
+}
+
+fn unquoted_length(text: &str, is_query: bool) -> usize {
+    let is_end = |&(at, c): &(usize, char)| match c {
+        '"' => true,
+        '&' => is_query,
+        '\\' => text[at + 1..].starts_with(['"', 'n']),
+        _ => c.is_whitespace(),
+    };
+    let end = text.char_indices().find(is_end);
+    let value = &text[..end.map_or(text.len(), |(at, _)| at)];
+    value.trim_end_matches([',', ';', ':']).len()
+}
+
+fn last_word(text: &str) -> &str {
+    &text[text.trim_end_matches(is_name_char).len()..]
+}
+
+fn is_name_char(c: char) -> bool {
+    c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-')
+}
+
+/// Ignores case.
+fn ends_with_any(text: &str, endings: &[&str]) -> bool {
+    endings.iter().any(|ending| {
+        let start = text.len().checked_sub(ending.len());
+        start.is_some_and(|start| text.as_bytes()[start..].eq_ignore_ascii_case(ending.as_bytes()))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// `§` marks the start and the end of each credential.
+    #[test]
+    fn credentials_are_replaced_and_nothing_else() {
+        for case in [
+            "used §s.PLANTED0123456789abcdefg§.",
+            "§hvs.PLANTED-0123456789_abcdefg§",
+            "\u{1b}[1m§s.plantedplantedplantedplanted§",
+            r"rejected\n§s.PLANTEDplantedPLANTEDplanted§",
+            "jwt §eyJhbGc.PLANTED.sig-1§ expired",
+            "§AKIAPLANTED012345678§",
+            "Authorization: Bearer §PLANTED§",
+            "Authorization: Basic §UExBTlRFRA==§",
+            "X-Vault-Token:§PLANTED§",
+            "Unseal Key 1: §PLANTED+/=§",
+            "Initial Root Token: §PLANTED§",
+            "token=§s.PLANTED0123456789abcdefg§ was rejected",
+            "a=1 password=§PLAN,T&ED§ b=2",
+            "password: §planted§ was rejected",
+            "client_secret:\t§planted§, retrying",
+            "password = §plänted§",
+            "{User:bao Password:§PLANTED§ Port:1}",
+            "key=§PLAN/TED§ encryption_key=§PLANTED§ hmacKey: §PLANTED§",
+            "DB_PASS=§PLANTED§ pass=§PLANTED§ bypass=true",
+            "api_key: §planted§ was rejected",
+            "?sig=§PLANTED§&a=1",
+            r#"pin = §"PLAN \" TED"§ a"#,
+            "password: §'not planted'§ a",
+            "password=§\"truncated planted§\nnext",
+            r#"{"secret_id":§"PLANTED"§,"pin": §1234§, "a": 1}"#,
+            r#"e="{\"token\":§\"PLAN\\\"TED\"§}""#,
+            r#"error="token=§PLANTED§\nCode: 403" a=1"#,
+            "bad token: password=§PLANTED§",
+            "https://§me:PLAN@TED§@proxy/a",
+            "postgres://§me:PLAN/TED§@db:5432/bao",
+            "redis://§:PLANTED§@cache",
+            "me:§PLANTED§@tcp(db:3306)/bao",
+            "me:§PLANTED§@db:5432/bao",
+            "Server=db;Uid=me;Pwd=§{PLAN TED}§;",
+            "a\n§-----BEGIN EC PRIVATE KEY-----\nPLANTED§",
+            "§-----BEGIN PRIVATE KEY-----\nPLANTED\n-----END PRIVATE KEY-----§\nb",
+            "§PLANTED\nPLANTED=\n-----END PRIVATE KEY-----§\nb",
+            "found §-----BEGIN PRIVATE KEY-----§\nError initializing listener",
+        ] {
+            let parts = case.split('§').step_by(2);
+            let expected = parts.collect::<Vec<_>>().join(REDACTED);
+            assert_eq!(redacted(&case.replace('§', "")), expected);
+            assert_eq!(redacted(&expected), expected);
+        }
+    }
+
+    #[test]
+    fn names_addresses_and_causes_are_kept() {
+        for text in [
+            "no cache for key: key=core/versions/2.7.2 full_key=core/versions/2.7.2",
+            "password= token=\"\" user=bao",
+            "error validating token: error verifying token signature: no known key",
+            "error verifying token signature: fetching keys oidc: get keys failed",
+            "failed to persist token: leadership lost while committing log",
+            "invalid bearer token, try again",
+            "MountVolume.SetUp failed for volume \"unseal-key\" : secret \"a\" not found",
+            "references non-existent secret key: tls.crt",
+            "User \"oidc:me@example.com\" or \"system:serviceaccount:bao-secret:default\"",
+            "[{Suffrage:Voter ID:bao-0 Address:bao-0.bao-password:8201}]",
+            "bao-0.bao-s.averylongnamespacenameforbao1.svc",
+            "vault/handler.ServeTheRequestAfterForwarding(0x1)",
+            "registry:5000/openbao:2.7.2@sha256:0123 docker://openbao@sha256:0123",
+            "https://bao:8200/v1/auth/userpass/login/me@example.com",
+        ] {
+            assert_eq!(redacted(text), text);
+        }
+    }
+}
