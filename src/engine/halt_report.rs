@@ -9,7 +9,7 @@ use crate::{
         voters_from_logs::LISTS_MEMBERS,
     },
     model::{
-        halt::{Halt, HaltReason},
+        halt::{Halt, HaltReason, log_evidence},
         names::PodName,
         observation::Observation,
         record::RunRecord,
@@ -78,7 +78,7 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
                 halt.evidence.extend(why_no_vote(name, observed));
             }
             halt.evidence.extend(events(evidence.events));
-            let whose = blamed.map_or("log".to_owned(), |other| format!("log of {}", other.name));
+            let whose = blamed.map(|other| other.name.as_str());
             let asked = blamed.is_none() && is_about_the_process(halt.reason);
             let cause = server_log::cause_of(halt.reason, &evidence.log).filter(|_| asked);
             if let Some(cause) = &cause {
@@ -91,7 +91,7 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
             let log: Vec<String> = evidence.log.iter().filter(is_news).cloned().collect();
             let lines = telling(&log, cause.map(|cause| cause.line));
             halt.evidence
-                .extend(lines.map(|line| format!("{whose}: {line}")));
+                .extend(lines.map(|line| log_evidence(whose, line)));
         } else if let Some(set) = observed.set_of(name) {
             // Of a pod that could not be made only its StatefulSet tells.
             let warnings = kube.warnings(&set.uid).await;
@@ -106,7 +106,7 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
         let last = evidence.log.len().saturating_sub(HOOK_LINES);
         let lines = evidence.log[last..].iter();
         halt.evidence
-            .extend(lines.map(|line| format!("log: {line}")));
+            .extend(lines.map(|line| log_evidence(None, line)));
     }
     let halted_on = HaltedOn {
         observed: observed.clone(),

@@ -30,6 +30,19 @@ pub struct Halt {
     pub next_steps: Box<[NextStep]>,
 }
 
+/// A line of evidence from the log of a server or hook, or of another container of the pod.
+pub(crate) fn log_evidence(container: Option<&str>, line: &str) -> String {
+    match container {
+        Some(container) => format!("log of {container}: {line}"),
+        None => format!("log: {line}"),
+    }
+}
+
+/// Whether [`log_evidence`] wrote this line.
+pub(crate) fn is_log_evidence(line: &str) -> bool {
+    line.starts_with("log: ") || line.starts_with("log of ")
+}
+
 impl Halt {
     /// A halt without evidence or advice yet.
     pub fn new(reason: HaltReason, message: impl Into<String>) -> Self {

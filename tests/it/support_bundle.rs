@@ -50,7 +50,11 @@ impl Case {
 
     /// The result document, and the archive's files by name.
     fn bundle(&self) -> (Value, BTreeMap<String, String>) {
-        let output = self.run("prod -o json");
+        self.bundle_with("")
+    }
+
+    fn bundle_with(&self, flags: &str) -> (Value, BTreeMap<String, String>) {
+        let output = self.run(&format!("prod -o json {flags}"));
         assert_eq!(output.status.code(), Some(0), "{output:?}");
         let result: Value = serde_json::from_slice(&output.stdout).expect("JSON");
         let path = result["archive"].as_str().expect("a path");
@@ -172,6 +176,26 @@ fn the_newest_recording_of_this_cluster_is_included_and_replays() {
     fs::write(&copy, included).expect("written");
     let replay = |file: PathBuf| baoctl(&format!("replay {}", file.display()));
     assert_eq!(replay(copy), replay(runs.join("1.ndjson")));
+}
+
+#[test]
+fn zero_log_lines_also_removes_the_log_lines_of_the_recording() {
+    let case = Case::new("no-logs", OPERATOR);
+    let scenario = case.directory.join("scenario.yaml");
+    let fault = "{ when: { after: 0s }, what: { crashLoop: { log: QUOTED-LINE } } }";
+    fs::write(&scenario, format!("{OPERATOR}faults: [{fault}]\n")).expect("written");
+    let run = play(
+        "rolling",
+        &format!("--scenario {} -o ndjson", scenario.display()),
+    );
+    fs::write(case.directory.join("baoctl/runs/1.ndjson"), run.stdout).expect("written");
+    let (_, files) = case.bundle();
+    assert!(files["recording.ndjson"].contains("QUOTED-LINE"));
+    let (_, files) = case.bundle_with("--log-lines 0 --file without.tar.gz");
+    assert!(files["recording.ndjson"].contains("event: BackOff"));
+    for (name, text) in &files {
+        assert!(!text.contains("QUOTED-LINE"), "{name}: {text}");
+    }
 }
 
 #[test]

@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use crate::{
     k8s::Redactor,
-    model::exit_code::ExitCode,
+    model::{exit_code::ExitCode, halt::is_log_evidence},
     ui::{
         document::{Document, MissingPart, SupportBundle},
         outcome,
@@ -68,9 +68,12 @@ impl Contents {
     }
 
     /// Adds one JSON document per line. A line that a crash left incomplete is dropped.
-    pub(super) fn add_json_lines(&mut self, name: &str, text: &str) {
+    pub(super) fn add_recording(&mut self, name: &str, text: &str, with_logs: bool) {
         let values = text.lines().filter_map(|it| serde_json::from_str(it).ok());
         let lines = values.map(|mut value: Value| {
+            if !with_logs {
+                remove_log_lines(&mut value);
+            }
             self.redactor.value(&mut value);
             value.to_string() + "\n"
         });
@@ -85,6 +88,16 @@ impl Contents {
             missing: self.missing.clone(),
             ..SupportBundle::new(ExitCode::Ok)
         }
+    }
+}
+
+/// Removes the log lines that a halt quotes as evidence.
+fn remove_log_lines(value: &mut Value) {
+    if let Some(Value::Array(lines)) = value.get_mut("evidence") {
+        lines.retain(|line| !line.as_str().is_some_and(is_log_evidence));
+    }
+    if let Value::Object(fields) = value {
+        fields.values_mut().for_each(remove_log_lines);
     }
 }
 

@@ -130,7 +130,7 @@ async fn collect<T: Transport, C: Clock + Clone + 'static>(
         }
     }
     match last_recording(&reach.cluster) {
-        Ok(text) => contents.add_json_lines("recording.ndjson", &text),
+        Ok(text) => contents.add_recording("recording.ndjson", &text, arguments.log_lines > 0),
         Err(why) => contents.add_missing("recording.ndjson", why),
     }
     Ok(contents)
