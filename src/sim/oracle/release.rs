@@ -49,8 +49,11 @@ impl Oracle {
             );
             self.violated("S2", now, text);
         }
-        // S2: an old leader that fails must find a successor.
-        let barred = self.barred(pod, before, now);
+        // S2: no further pod moves to a version that cannot lead. A server that is still to be
+        // replaced does not count: a rollback is the remedy for it, and cannot wait for it.
+        let mut barred = self.barred(pod, before, now);
+        let runs_target = |node: &NodeSeen, pod: &str| node.pod == pod && node.version == self.tag;
+        barred.retain(|pod| before.nodes.iter().any(|node| runs_target(node, pod)));
         if !barred.is_empty() && before.active().is_some_and(|node| node.version != self.tag) {
             let text = format!(
                 "{pod} was released while {} could not lead",
