@@ -123,8 +123,17 @@ async fn of_context(
     let connection = logged_in(target, None).await?;
     let client = connection.client().map_err(unconfigured)?;
     let mut clusters = Vec::new();
+    let mut warnings = Vec::new();
     let filter = filter(target, None, selector);
     let listed = k8s::each_cluster(&client, &filter, |reference, platform, cluster| {
+        let image = cluster.known().and_then(|it| it.spec.image.as_deref());
+        if image.is_some_and(|image| image.contains('@')) {
+            let status = Command::baoctl("status", &reference).optional("--context", context);
+            warnings.push(format!(
+                "the version of {reference} is unverified, because its image is pinned by digest \
+                 and no server was contacted. To see what its servers run: {status}"
+            ));
+        }
         let mut summary = ClusterSummary::of(reference, &cluster);
         summary.context = context.map(str::to_owned);
         summary.resource = Some(platform.resource());
@@ -144,8 +153,6 @@ async fn of_context(
     })?;
     clusters.sort_by(|a, b| a.cluster.cmp(&b.cluster));
     let warning = |error| format!("the list may be incomplete: {error}");
-    Ok(Listed {
-        clusters,
-        warnings: forbidden.iter().map(warning).collect(),
-    })
+    warnings.extend(forbidden.iter().map(warning));
+    Ok(Listed { clusters, warnings })
 }
