@@ -22,15 +22,20 @@ pub(super) fn with_flags(
             run.waivers.push(waiver.clone());
         }
     }
+    let stored = observed.recorded_run();
+    let starts_rollback = run.abandoned.is_some() && stored.is_none_or(|it| it.abandoned.is_none());
     if let Some(taken) = &run.snapshot {
         // A repeated command keeps a recent snapshot. After a longer pause, the user wants the
-        // writes made since. The replacement gets another file, even with --force, and is taken
-        // only under an old leader.
-        let is_due = now.duration_since(taken.at) > SignedDuration::from_hours(1)
-            && one_way_door::is_ahead(run, observed);
-        run.snapshot_wanted = match intent.snapshot.as_ref().filter(|_| is_due) {
-            Some(file) => Some(unused(file, Some(&taken.file)).display().to_string()),
-            None => run.snapshot_wanted.as_ref().map(|_| taken.file.clone()),
+        // writes made since. The replacement gets another file, even with --force.
+        let is_old = now.duration_since(taken.at) > SignedDuration::from_hours(1);
+        let is_due = is_old || starts_rollback || run.pending_snapshot().is_some();
+        let file = intent.snapshot.as_ref();
+        let file = file.filter(|file| is_due || !taken.was_requested_as(file));
+        run.snapshot_wanted = match file {
+            Some(file) if !one_way_door::is_too_late_for_snapshot(run, observed) => {
+                Some(unused(file, Some(&taken.file)).display().to_string())
+            }
+            _ => run.snapshot_wanted.as_ref().map(|_| taken.file.clone()),
         };
         return;
     }
@@ -47,7 +52,9 @@ pub(super) fn with_flags(
         }
         // Where a file lies on this machine is not for the resource to say:
         // without a word of whoever resumes there is none.
-        None if run.waivers.contains(&Waiver::AllowNoSnapshot) => run.snapshot_wanted = None,
+        None if starts_rollback || run.waivers.contains(&Waiver::AllowNoSnapshot) => {
+            run.snapshot_wanted = None
+        }
         None => {}
     }
 }

@@ -6,8 +6,10 @@ use crate::{
     bao::Transport,
     decide::preflight::{Supplement, only_unknown},
     engine,
-    model::{finding::Finding, observation::Observation, record::RunRecord, survey::Survey},
-    ports::{Clock, Freshness},
+    model::{
+        fact::Fact, finding::Finding, observation::Observation, record::RunRecord, survey::Survey,
+    },
+    ports::{Clock, Freshness, PortError},
 };
 
 use super::{
@@ -20,6 +22,7 @@ pub(super) fn supplement<T: Transport, C: Clock + 'static>(reach: &Reach<T, C>) 
     Supplement {
         image_failure_policy: reach.side.kube.image_failure_policy(),
         login_failure: reach.nodes.login_failure(),
+        record: reach.side.kube.supplement.borrow().clone(),
     }
 }
 
@@ -35,13 +38,50 @@ pub(super) async fn evaluated<T: Transport, C: Clock + 'static>(
     let began = clock.monotonic();
     loop {
         let survey = engine::survey(reach.ports(), observed, record, &reach.access);
-        let survey = Box::pin(survey).await;
+        let mut survey = Box::pin(survey).await;
+        if let Err(error) = Box::pin(complete_supplement(reach, record, &survey.observed)).await {
+            // The run must not delete a claim whose origin is unknown.
+            if record.blue_green.is_some() {
+                survey.observed.colour_parts = Fact::Unknown(error.to_string());
+            }
+        }
         let findings = judge(record, &survey);
         if !again(clock, (began, patience), &findings).await {
             return (survey, findings);
         }
         observed = Box::pin(engine::observe(reach.ports(), Freshness::Fresh)).await;
     }
+}
+
+/// Reads the stored supplement of the record, and finds green's earlier claims if it lacks them.
+async fn complete_supplement<T: Transport, C: Clock + 'static>(
+    reach: &Reach<T, C>,
+    run: &RunRecord,
+    observed: &Observation,
+) -> Result<(), PortError> {
+    let kube = &reach.side.kube;
+    let Some(cluster) = observed.cluster.known() else {
+        return Ok(());
+    };
+    let is_recorded = observed.recorded_run().is_some();
+    if is_recorded {
+        kube.load_supplement(cluster).await?;
+    }
+    let parts = observed.colour_parts.known().and_then(Option::as_ref);
+    let (Some(colours), Some(parts)) = (&run.blue_green, parts) else {
+        return Ok(());
+    };
+    if is_recorded && kube.supplement.borrow().earlier_claims.is_some() {
+        return Ok(());
+    }
+    let volumes = &parts.green_volumes;
+    let earlier = if (is_recorded || run.took_over) && !volumes.is_empty() {
+        kube.earlier_claims(cluster, colours, volumes).await?
+    } else {
+        volumes.iter().map(|volume| volume.uid.clone()).collect()
+    };
+    kube.supplement.borrow_mut().earlier_claims = Some(earlier);
+    Ok(())
 }
 
 /// Does what had to wait until the login's account exists, and judges.

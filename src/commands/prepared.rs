@@ -6,7 +6,7 @@ use crate::{
     bao::Transport,
     decide::{
         hand_over, order_choice,
-        outline::outline,
+        outline::outline_with,
         preflight::{self, Invoker, Preflight},
         run_choice::{Beginning, RunChoice, choose_with},
         services, verification,
@@ -142,7 +142,7 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
         },
     );
     let (mut survey, findings) = Box::pin(evaluation).await;
-    let plan = plan(request, &record, &survey, &order_reason);
+    let plan = plan(request, reach, &record, &survey, &order_reason);
     let refused = refused(request, reach, &plan, &findings)?;
     if request.dry_run {
         return Ok(planned(request, plan, findings, refused));
@@ -215,8 +215,20 @@ fn patience<T, C>(reach: &Reach<T, C>) -> Duration {
     }
 }
 
-fn plan(request: &Request<'_>, record: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
-    let mut plan = hand_over::plan(outline(record, survey, order_reason), request.driver_change);
+fn plan<T, C>(
+    request: &Request<'_>,
+    reach: &Reach<T, C>,
+    record: &RunRecord,
+    survey: &Survey,
+    order_reason: &str,
+) -> Plan {
+    let plan = outline_with(
+        record,
+        survey,
+        order_reason,
+        &reach.side.kube.supplement.borrow(),
+    );
+    let mut plan = hand_over::plan(plan, request.driver_change);
     if request.driver_change == DriverChange::ToOperator {
         hand_over::add_rendering(&mut plan, record, &survey.observed);
     }

@@ -191,7 +191,8 @@ async fn decided<T: Transport, C: Clock + Clone + 'static>(
         step_down: request.change.run.step_down_via.into(),
         nonce,
     };
-    let run = engine.run_with(verifier, request.change.run.step_down_timeout);
+    let supplement = reach.side.kube.supplement.clone();
+    let run = engine.run_with(verifier, request.change.run.step_down_timeout, supplement);
     let outcome = show.during(Box::pin(run)).await;
     ended(show, reach, outcome)
 }

@@ -17,6 +17,7 @@ use crate::{
         observation::Observation,
         pause::PauseRequest,
         record::RunRecord,
+        record_supplement::{SharedSupplement, SnapshotSource},
         workload::{Pod, Workload},
     },
     ports::{BaoNodes, Checkpoints, Clock, Freshness, PortError, Progress, Workloads, WriteMode},
@@ -45,6 +46,7 @@ pub(super) struct Act<'a, K, B, C> {
     pub(super) stop: &'a Stop,
     /// The pause request that the start of the run answers.
     pub(super) answers: Option<&'a PauseRequest>,
+    pub(super) supplement: SharedSupplement,
 }
 
 impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
@@ -228,6 +230,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                 },
             )
             .await;
+        let version = observed.node(&node.name).and_then(NodeView::version);
+        self.supplement.borrow_mut().snapshot_source = version.map(|version| SnapshotSource {
+            sha256: taken.sha256.clone(),
+            version: version.clone(),
+        });
         let record = RunRecord {
             snapshot_wanted: Some(taken.file.clone()),
             snapshot: Some(taken),

@@ -119,7 +119,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                         } else {
                             &parts.blue_volumes
                         };
-                        for volume in volumes.iter().filter(|volume| !volume.terminating) {
+                        let kept = self.supplement.borrow().kept_claims(run).to_vec();
+                        for volume in volumes.iter().filter(|it| it.is_deletable(&kept)) {
                             kube.delete_volume(volume, mode).await?;
                         }
                     }

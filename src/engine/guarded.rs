@@ -14,6 +14,7 @@ use crate::{
         halt::{Halt, HaltReason},
         intent::{DriverChange, StepDownVia},
         observation::Observation,
+        record_supplement::SharedSupplement,
     },
     ports::{BaoNodes, Clock, Freshness, PortError, WriteMode},
 };
@@ -96,7 +97,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             self.run.paused_before = None;
         }
         // On the heap, since it is handed on: each hand would have room for it.
-        let act = self.under(ownership);
+        let act = self.under(ownership, run_state.supplement.clone());
         let perform = act
             .perform(&action, observed, &self.run, WriteMode::Real)
             .instrument(debug_span!("act", %action));
@@ -181,7 +182,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     }
 
     /// What performs the acts of a run that holds this lease.
-    pub(super) fn under<'s>(&'s self, ownership: &'s Ownership) -> Act<'s, K, B, C> {
+    pub(super) fn under<'s>(
+        &'s self,
+        ownership: &'s Ownership,
+        supplement: SharedSupplement,
+    ) -> Act<'s, K, B, C> {
         Act {
             ports: self.ports,
             events: &self.events,
@@ -189,6 +194,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             ownership: Some(ownership),
             stop: &self.stop,
             answers: self.answers.as_ref(),
+            supplement,
         }
     }
 

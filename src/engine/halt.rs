@@ -14,6 +14,7 @@ use crate::{
         fact::Fact,
         halt::{Halt, HaltReason},
         observation::Observation,
+        record_supplement::SharedSupplement,
     },
     ports::{BaoNodes, Clock, PortError, WriteMode},
 };
@@ -124,7 +125,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         observed: &Observation,
     ) -> Result<(), Halt> {
         let clock = self.ports.clock;
-        let act = self.under(ownership);
+        let act = self.under(ownership, SharedSupplement::default());
         let action = Action::PublishHalt {
             halt: Box::new(halt.clone()),
             // One time for all tries: a new one would wake the controller again.
@@ -187,7 +188,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
 
     /// Nothing was changed but ownership: hand the resource back at once.
     async fn give_back(&self, ownership: &Ownership, observed: &Observation) -> Result<(), Halt> {
-        let act = self.under(ownership);
+        let act = self.under(ownership, SharedSupplement::default());
         // At rest on what it came from.
         let mut run = self.run.clone();
         run.target.version = run.from.clone();

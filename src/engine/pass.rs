@@ -196,13 +196,18 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
+    fn apply_rules(&self, run_state: &RunState, observed: &Observation) -> Decision {
+        let world = self.world(run_state, observed);
+        rolling::decide_with(&world, &run_state.supplement.borrow())
+    }
+
     async fn decide(&self, run_state: &mut RunState, observed: &mut Observation) -> Decision {
         if stranded::needs_logs(&self.world(run_state, observed)) {
             let lines = Box::pin(log_lines(&self.ports.kube, observed)).await;
             let now = self.ports.clock.monotonic();
             run_state.history.stranded.read_logs(&lines, now);
         }
-        let mut decision = rolling::decide(&self.world(run_state, observed));
+        let mut decision = self.apply_rules(run_state, observed);
         let pods = heirs::to_be_asked(&decision);
         if !pods.is_empty() {
             observed.candidates = Box::pin(candidates(self.ports, observed, &pods)).await;

@@ -6,13 +6,14 @@ use futures::future::{Either, select};
 use tracing::{Instrument as _, debug_span};
 
 use crate::{
-    decide::limits::STEP_DOWN_TIMEOUT,
+    decide::{limits::STEP_DOWN_TIMEOUT, restore_path},
     event::EventKind,
     model::{
         fact::Fact,
         intent::{DriverChange, StepDownVia},
         pause::PauseRequest,
         record::RunRecord,
+        record_supplement::SharedSupplement,
     },
     ports::{BaoNodes, Clock, Freshness, within_or},
 };
@@ -59,14 +60,17 @@ pub struct Engine<'a, K, B, C> {
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Runs to an end. Emits every event of the run, the terminal one last.
     pub async fn run(self) -> Outcome {
-        self.run_with(None, STEP_DOWN_TIMEOUT).await
+        let supplement = SharedSupplement::default();
+        self.run_with(None, STEP_DOWN_TIMEOUT, supplement).await
     }
 
-    /// The same, with the user's `--verify` command and `--step-down-timeout`.
+    /// The same, with the user's `--verify` command, `--step-down-timeout` and the record's
+    /// supplement.
     pub(crate) async fn run_with(
         mut self,
         verifier: Option<Verifier>,
         step_down_timeout: Duration,
+        supplement: SharedSupplement,
     ) -> Outcome {
         let Ports { kube, clock, .. } = self.ports;
         let began = clock.monotonic();
@@ -82,6 +86,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         .await;
         let mut run_state = RunState {
             verifier,
+            supplement,
             ..RunState::default()
         };
         run_state.history.record_before = Some(self.record_before.clone());
@@ -130,7 +135,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             None => not_looked(clock, &run_state),
         };
         if let (End::Halted(halt), Some(on)) = (&mut end, run_state.halted_on.take()) {
-            advise(halt, on, last, &self.run, self.start_timeout);
+            let run = restore_path::restorable(&self.run, &run_state.supplement.borrow());
+            advise(halt, on, last, &run, self.start_timeout);
         }
         let outcome = Outcome {
             end,

@@ -9,7 +9,7 @@ use crate::{
     event::PodTimings,
     model::{
         blocker::Blocker, cluster_health::ClusterHealth, colour_parts::ColourParts, fact::Fact,
-        names::PodName,
+        names::PodName, record_supplement::SharedSupplement,
     },
 };
 
@@ -65,4 +65,5 @@ pub(super) struct RunState {
     pub(super) ends_quickly: bool,
     /// The `--verify` command, if one was given.
     pub(super) verifier: Option<Verifier>,
+    pub(super) supplement: SharedSupplement,
 }

@@ -23,6 +23,7 @@ use crate::{
         observation::Observation,
         raft::Autopilot,
         record::RunRecord,
+        record_supplement::SharedSupplement,
         rights::{PATHS, PathNeed, Purpose},
         room::Room,
         server_config::Server,
@@ -359,7 +360,7 @@ fn free_bytes(run: &RunRecord, access: &Access) -> Fact<Option<u64>> {
 /// The pods that the run makes.
 fn made(observed: &Observation, run: &RunRecord) -> Vec<PodName> {
     match (&run.blue_green, observed.cluster.known()) {
-        (Some(colours), Some(cluster)) => colours
+        (Some(colours), Some(cluster)) if run.abandoned.is_none() => colours
             .green
             .pods(&cluster.reference.name, run.target.replicas),
         _ => Vec::new(),
@@ -392,6 +393,7 @@ async fn dry_runs<K: Kube, B: BaoNodes, C: Clock>(
         step_down: StepDownVia::Direct,
         ownership: None,
         stop: &stop,
+        supplement: SharedSupplement::default(),
         answers: observed
             .cluster
             .known()

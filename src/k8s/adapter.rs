@@ -31,6 +31,7 @@ use crate::{
         cluster::{Cluster, ImageFailurePolicy},
         names::ClusterRef,
         platform::{ApiGroup, OperatorProfile, Platform},
+        record_supplement::SharedSupplement,
     },
     ports::{Clock, Freshness, PortError},
 };
@@ -82,6 +83,7 @@ pub struct Kube<C> {
     pub(super) profile: OnceCell<OperatorProfile>,
     /// What the lease carried when it was last seen.
     pub(super) notes: RefCell<Option<Rc<Notes>>>,
+    pub(crate) supplement: SharedSupplement,
 }
 
 impl<C: Clock + 'static> Kube<C> {
@@ -114,6 +116,7 @@ impl<C: Clock + 'static> Kube<C> {
             chart: OnceCell::new(),
             profile: OnceCell::new(),
             notes: RefCell::default(),
+            supplement: SharedSupplement::default(),
         })
     }
 

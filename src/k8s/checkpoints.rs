@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use kube::{ResourceExt as _, core::DynamicObject};
 use serde_json::{Value, json};
 
-use super::{access, adapter::Kube, names::PAUSE_REQUESTED, run_record::with_unknown_fields};
+use super::{access, adapter::Kube, names::PAUSE_REQUESTED};
 use crate::{
     k8s::{
         chart::lease_record::{Notes, take_pause_request},
@@ -288,11 +288,12 @@ impl<C: Clock + 'static> Kube<C> {
         cluster: &Cluster,
         record: &RunRecord,
     ) -> Result<Value, PortError> {
-        let mut text = to_text(record)?;
+        let mut stored = None;
         if matches!(cluster.run, Fact::Known(Some(_))) {
             let object = self.object_of(cluster).await?;
-            text = with_unknown_fields(text, object.annotations().get(RunRecord::ANNOTATION));
+            stored = object.annotations().get(RunRecord::ANNOTATION).cloned();
         }
+        let text = self.record_text(record, stored.as_ref());
         Ok(json!({ RunRecord::ANNOTATION: text }))
     }
 

@@ -1,11 +1,20 @@
 //! The run record as the text of an annotation, which other releases also read and write.
 
+use kube::ResourceExt as _;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::{
-    k8s::client::errors::clean,
-    model::{fact::Fact, record::RunRecord, sanitize::sanitized, waiver::Waiver},
+    k8s::{adapter::Kube, client::errors::clean},
+    model::{
+        cluster::Cluster,
+        fact::Fact,
+        record::RunRecord,
+        record_supplement::{RecordSupplement, SnapshotSource},
+        sanitize::sanitized,
+        waiver::Waiver,
+    },
+    ports::{Clock, Freshness, PortError},
 };
 
 /// The longest text taken over as it is from a run record, which has file
@@ -64,28 +73,67 @@ fn sanitized_record(mut record: RunRecord) -> RunRecord {
     record
 }
 
-/// Returns the record `text` with the fields of the `stored` record that this release does not
-/// know, if both describe the same run.
-pub(super) fn with_unknown_fields(text: String, stored: Option<&String>) -> String {
-    stored
-        .and_then(|stored| merged(&text, stored))
-        .unwrap_or(text)
+impl<C: Clock + 'static> Kube<C> {
+    /// Reads the supplement of the cluster's unfinished run.
+    pub(crate) async fn load_supplement(&self, cluster: &Cluster) -> Result<(), PortError> {
+        let text = if cluster.chart.is_some() {
+            let notes = self.notes(Freshness::Watched).await?;
+            notes.get(RunRecord::ANNOTATION).cloned()
+        } else {
+            let object = self.object_of(cluster).await?;
+            object.annotations().get(RunRecord::ANNOTATION).cloned()
+        };
+        let stored = text.and_then(|text| serde_json::from_str(&text).ok());
+        self.supplement
+            .replace(supplement_of(&stored.unwrap_or_default()));
+        Ok(())
+    }
+
+    /// The text to store in place of the `stored` record.
+    pub(super) fn record_text(&self, record: &RunRecord, stored: Option<&String>) -> String {
+        to_text(record, &self.supplement.borrow(), stored)
+    }
 }
 
-/// Returns `None` if there is nothing to add.
-fn merged(text: &str, stored: &str) -> Option<String> {
-    let mut record: Value = serde_json::from_str(text).ok()?;
-    let mut stored: Value = serde_json::from_str(stored).ok()?;
-    let known = json!(RunRecord::deserialize(&stored).ok()?);
-    if known == stored || known["id"] != record["id"] {
-        return None;
+fn supplement_of(stored: &Value) -> RecordSupplement {
+    let snapshot = &stored["snapshot"];
+    let version = Deserialize::deserialize(&snapshot["version"]).ok();
+    let source = snapshot["sha256"].as_str().zip(version);
+    RecordSupplement {
+        snapshot_source: source.map(|(sha256, version)| SnapshotSource {
+            sha256: sha256.to_owned(),
+            version,
+        }),
+        earlier_claims: Vec::deserialize(&stored["blueGreen"]["earlierClaims"]).ok(),
     }
+}
+
+fn to_text(record: &RunRecord, supplement: &RecordSupplement, stored: Option<&String>) -> String {
+    let mut value = json!(record);
+    if let Some(version) = supplement.snapshot_version(record) {
+        value["snapshot"]["version"] = json!(version);
+    }
+    if let (Some(_), Some(claims)) = (&record.blue_green, &supplement.earlier_claims) {
+        value["blueGreen"]["earlierClaims"] = json!(claims);
+    }
+    if let Some(stored) = stored {
+        keep_unknown_fields(record, stored, &mut value);
+    }
+    value.to_string()
+}
+
+/// Adds the fields of the `stored` record that [`RunRecord`] does not have, if both describe the
+/// same run.
+fn keep_unknown_fields(record: &RunRecord, stored: &str, value: &mut Value) -> Option<()> {
+    let mut stored: Value = serde_json::from_str(stored).ok()?;
+    let known = RunRecord::deserialize(&stored).ok();
+    let known = known.filter(|known| known.id == record.id)?;
     // What was recorded about one snapshot does not describe its replacement.
-    if known["snapshot"] != record["snapshot"] {
+    if known.snapshot != record.snapshot {
         stored.as_object_mut()?.remove("snapshot");
     }
-    copy_unknown(&stored, &known, &mut record);
-    Some(record.to_string())
+    copy_unknown(&stored, &json!(known), value);
+    Some(())
 }
 
 /// Copies each field of `stored` that did not survive parsing into `known`.
@@ -122,7 +170,11 @@ mod tests {
         let rewritten = |change: fn(&mut RunRecord)| -> Value {
             let mut record = RunRecord::deserialize(&stored).expect("a record");
             change(&mut record);
-            let text = with_unknown_fields(json!(record).to_string(), Some(&stored.to_string()));
+            let text = to_text(
+                &record,
+                &RecordSupplement::default(),
+                Some(&stored.to_string()),
+            );
             assert_eq!(parse(&text), Fact::Known(Some(record)));
             let written: Value = serde_json::from_str(&text).expect("JSON");
             json!([written["future"], written["snapshot"]["future"]])

@@ -44,6 +44,7 @@ pub mod platform;
 pub mod public_service;
 pub mod raft;
 pub mod record;
+pub(crate) mod record_supplement;
 pub(crate) mod redact;
 pub mod retention;
 pub mod revision;

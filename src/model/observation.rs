@@ -14,6 +14,7 @@ use super::{
     names::{PodName, Pool},
     node::NodeView,
     raft::Membership,
+    record::RunRecord,
     revision::Revision,
     workload::{Pod, Workload},
 };
@@ -58,6 +59,11 @@ pub struct Observation {
 }
 
 impl Observation {
+    /// The record of the unfinished run, if there is one and it could be read.
+    pub(crate) fn recorded_run(&self) -> Option<&RunRecord> {
+        self.cluster.known()?.run.known()?.as_ref()
+    }
+
     /// The workload of a pool, if it is there and was seen.
     #[must_use]
     pub fn workload(&self, pool: Pool) -> Option<&Workload> {

@@ -18,3 +18,10 @@ pub struct Volume {
     #[serde(default)]
     pub owners: Vec<String>,
 }
+
+impl Volume {
+    /// Whether it is neither being deleted nor one of the `kept` UIDs.
+    pub(crate) fn is_deletable(&self, kept: &[String]) -> bool {
+        !self.terminating && !kept.contains(&self.uid)
+    }
+}

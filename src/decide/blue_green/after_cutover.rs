@@ -165,11 +165,9 @@ pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) 
     if colours.config(falling).is_some() && falling.revision.controller_revision().is_none() {
         return delete(ColourPart::ConfigMap);
     }
-    // Green's are of no use to anybody, and a trap for the next try
-    // (`docs/facts/openbao.md` O26).
+    // Green's claims would block the next attempt (`docs/facts/openbao.md` O26).
     let mut volumes = colours.volumes(falling).iter();
-    let any_stays = volumes.any(|volume| !volume.terminating);
-    if (colours.back || colours.run.delete_blue_volumes) && any_stays {
+    if volumes.any(|volume| !volume.terminating && !retention::is_kept(colours, volume)) {
         return delete(ColourPart::Volumes);
     }
     hook::cleared(world).unwrap_or(Decision::Act(Action::Relinquish))

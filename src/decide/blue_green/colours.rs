@@ -36,6 +36,8 @@ pub(super) struct Colours<'a> {
     pub parts: &'a ColourParts,
     /// The members by the leader's list.
     pub members: &'a Membership,
+    /// UIDs of green's claims that existed before the upgrade, and must not be deleted.
+    pub kept_claims: &'a [String],
     /// Ids that autopilot gives no vote, and takes it from where they have one.
     non_voters: &'a [String],
 }
@@ -62,6 +64,7 @@ impl<'a> Colours<'a> {
         world: &World<'a>,
         cluster: &Cluster,
         run: &'a BlueGreenRun,
+        kept_claims: &'a [String],
     ) -> Result<Self, Decision> {
         let observed = world.observed;
         if let Fact::Unknown(why) = &observed.voters {
@@ -113,6 +116,7 @@ impl<'a> Colours<'a> {
             hook: cluster.spec.blue_green_spec.pre_promotion_hook.clone(),
             parts,
             members,
+            kept_claims,
             non_voters: &autopilot.non_voters,
         })
     }

@@ -5,6 +5,7 @@ use crate::model::{
     blocker::Blocker,
     cluster::Cluster,
     halt::{Halt, HaltReason},
+    volume::Volume,
 };
 
 use super::colours::Colours;
@@ -35,7 +36,9 @@ pub(super) fn made(
     let is_left_over = colours.members_of(green).next().is_none();
     if !volumes.is_empty() && is_left_over {
         // A node on an old volume looks perfect and is no member (O26).
-        if !colours.run.delete_leftover_volumes && !colours.status.has_deployed(&revision) {
+        let is_kept = |volume: &Volume| colours.kept_claims.contains(&volume.uid);
+        let is_own = colours.status.has_deployed(&revision) && !volumes.iter().any(is_kept);
+        if !colours.run.delete_leftover_volumes && !is_own {
             let names: Vec<&str> = volumes.iter().map(|volume| volume.name.as_str()).collect();
             return Some(Decision::Halt(Halt::new(
                 HaltReason::VolumesLeft,

@@ -41,11 +41,21 @@ use super::{
 
 /// Decides, once the cluster is this run's to drive.
 #[must_use]
-pub(super) fn next(world: &World<'_>, cluster: &Cluster, run: &BlueGreenRun) -> Decision {
-    let colours = match Colours::of(world, cluster, run) {
+pub(super) fn next(
+    world: &World<'_>,
+    cluster: &Cluster,
+    run: &BlueGreenRun,
+    kept_claims: &[String],
+) -> Decision {
+    let colours = match Colours::of(world, cluster, run, kept_claims) {
         Ok(colours) => colours,
         Err(unseen) => return led_unlisted(world, cluster).unwrap_or(unseen),
     };
+    if colours.back
+        && let Some(decision) = preparing::snapshot(world)
+    {
+        return decision;
+    }
     // Only the end is left.
     if phase::is_at_rest(&colours) && is_declared(world.run, cluster) {
         return blue_image::restored(world, &colours)

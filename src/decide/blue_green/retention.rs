@@ -1,8 +1,8 @@
-//! Keeps blue's volume claims when its StatefulSet is scaled down and deleted.
+//! Keeps volume claims when their StatefulSet is scaled down and deleted.
 //!
 //! The garbage collector deletes a claim because of its owner references. The StatefulSet
 //! controller derives those from the retention policy, later and only for pods that exist
-//! (`docs/facts/kubernetes.md` K32). So the policy changes while blue's pods still run, and
+//! (`docs/facts/kubernetes.md` K32). So the policy changes while the pods still run, and
 //! the claims themselves are checked before the StatefulSet is deleted.
 
 use serde_json::json;
@@ -22,12 +22,28 @@ pub(in crate::decide) fn must_retain(run: &BlueGreenRun, blue: &Workload) -> boo
     !run.delete_blue_volumes && !blue.retention.retains()
 }
 
+/// Whether a claim of the outgoing StatefulSet must survive the run.
+pub(super) fn is_kept(colours: &Colours<'_>, volume: &Volume) -> bool {
+    if colours.back {
+        colours.kept_claims.contains(&volume.uid)
+    } else {
+        !colours.run.delete_blue_volumes
+    }
+}
+
+fn keeps_any(colours: &Colours<'_>) -> bool {
+    let mut volumes = colours.volumes(&colours.falling).iter();
+    if colours.back {
+        volumes.any(|volume| is_kept(colours, volume))
+    } else {
+        !colours.run.delete_blue_volumes
+    }
+}
+
 /// The policy change that must precede a scale-down or a deletion, if one is needed.
-///
-/// Abort and rollback always delete green's claims, so green's policy does not matter.
 pub(super) fn policy_change(colours: &Colours<'_>) -> Option<Decision> {
-    let blue = colours.falling.set.filter(|_| !colours.back)?;
-    must_retain(colours.run, blue).then(|| {
+    let set = colours.falling.set?;
+    (keeps_any(colours) && !set.retention.retains()).then(|| {
         Decision::Act(Action::RetainVolumes {
             revision: colours.falling.revision.clone(),
         })
@@ -36,13 +52,14 @@ pub(super) fn policy_change(colours: &Colours<'_>) -> Option<Decision> {
 
 /// Returns `None` if deleting the outgoing StatefulSet deletes no claim that must be kept.
 pub(super) fn before_deletion(colours: &Colours<'_>, set: &Workload) -> Option<Decision> {
-    if colours.back || colours.run.delete_blue_volumes {
+    if !keeps_any(colours) {
         return None;
     }
     if let Some(decision) = policy_change(colours) {
         return Some(decision);
     }
     let owned = owned_by(set, colours.volumes(&colours.falling));
+    let owned = owned.filter(|(volume, _)| is_kept(colours, volume));
     let mut volumes: Vec<String> = owned.map(|(volume, _)| volume.name.clone()).collect();
     volumes.dedup();
     if !volumes.is_empty() {
@@ -72,16 +89,19 @@ fn owned_by<'a>(
     })
 }
 
-/// The commands that remove the owner references that the controller left on blue's claims.
+/// The commands that remove the owner references that the controller left on the outgoing
+/// StatefulSet's claims.
 pub(in crate::decide) fn disown_commands(
     run: &RunRecord,
     observed: &Observation,
     cluster: &ClusterRef,
 ) -> Vec<NextStep> {
-    let blue = (run.blue_green.as_ref()).map(|run| run.blue.statefulset(&cluster.name));
+    let outgoing = run
+        .rising_and_falling()
+        .map(|(_, it)| it.statefulset(&cluster.name));
     let set = observed
         .workloads()
-        .find(|set| Some(&set.name) == blue.as_ref());
+        .find(|set| Some(&set.name) == outgoing.as_ref());
     let parts = observed.colour_parts.known().and_then(Option::as_ref);
     let Some((set, parts)) = set.zip(parts) else {
         return Vec::new();
@@ -95,5 +115,9 @@ pub(in crate::decide) fn disown_commands(
             command.flag("-p", patch),
         )
     };
-    owned_by(set, &parts.blue_volumes).map(command).collect()
+    let volumes = match run.abandoned {
+        Some(_) => &parts.green_volumes,
+        None => &parts.blue_volumes,
+    };
+    owned_by(set, volumes).map(command).collect()
 }

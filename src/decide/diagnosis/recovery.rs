@@ -130,16 +130,19 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
     let status = cluster.status.blue_green.clone().unwrap_or_default();
     let can_roll_back = one_way_door::shut_by(&run.from, run, observed).is_none()
         && colours.is_none_or(|colours| !status.removes_blue(&colours.green));
+    let may_have_led = colours.is_none() && one_way_door::may_have_led(run, observed).is_some();
     if let Some(abandoned) = &run.abandoned {
         let command = forward(upgrade_subcommand(cluster)).flag("--to", abandoned);
-        return vec![if can_roll_back {
-            resume
-        } else {
-            NextStep::run(
-                "A rollback is no longer possible. To finish the upgrade",
-                command,
-            )
-        }];
+        if !can_roll_back {
+            let description = "A rollback is no longer possible. To finish the upgrade";
+            return vec![NextStep::run(description, command)];
+        }
+        let description = format!(
+            "There is no leader, and {abandoned} may have led. To finish the upgrade, which \
+             works in either case"
+        );
+        let forward = may_have_led.then(|| NextStep::run(description, command));
+        return forward.into_iter().chain([resume]).collect();
     }
     let undo = match colours {
         Some(colours) if !green_has_votes(beginning, colours) => NextStep::run(
@@ -148,7 +151,7 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
         ),
         _ => NextStep::run("To roll back", beginning.command("upgrade rollback")),
     };
-    let undo = (can_roll_back && run.from_image.is_some()).then_some(undo);
+    let undo = (can_roll_back && !may_have_led && run.from_image.is_some()).then_some(undo);
     let mut pods = observed.workloads().flat_map(|set| &set.pods);
     if pods.any(|pod| is_failing_on_target(pod, run, observed)) {
         let retarget = colours.is_none();

@@ -1,11 +1,13 @@
 //! The way back once a one-way door is shut: a snapshot of before the upgrade,
 //! restored into another cluster.
 
+use crate::decide::versions::is_one_way;
 use crate::model::{
     command::Command,
     names::ClusterRef,
     next_step::{self, NextStep},
-    record::SnapshotRecord,
+    record::{RunRecord, SnapshotRecord},
+    record_supplement::RecordSupplement,
     version::Version,
 };
 
@@ -25,6 +27,17 @@ pub fn steps(
     next_step::lines(&next_steps(older, snapshot, cluster))
 }
 
+/// The run without its snapshot, if that was written by a version whose data the old one cannot
+/// use. Advice must not offer such a snapshot as a way to return.
+pub(crate) fn restorable(run: &RunRecord, supplement: &RecordSupplement) -> RunRecord {
+    let mut run = run.clone();
+    let version = supplement.snapshot_version(&run);
+    if version.is_some_and(|version| is_one_way(&run.from, version)) {
+        run.snapshot = None;
+    }
+    run
+}
+
 pub(crate) fn next_steps(
     older: &Version,
     snapshot: Option<&SnapshotRecord>,
@@ -39,7 +52,7 @@ pub(crate) fn next_steps(
             snapshot.file.as_str(),
         ),
         None => (
-            "use one of your own backups; this run took none".to_owned(),
+            "use one of your own backups; this run took none before the upgrade".to_owned(),
             "FILE",
         ),
     };

@@ -8,6 +8,7 @@ use crate::model::{
     observation::Observation,
     plan::{Plan, PlanStep},
     record::RunRecord,
+    record_supplement::RecordSupplement,
     run_kind::RunKind,
     server_config::changes,
     survey::Survey,
@@ -17,7 +18,7 @@ use crate::model::{
 use super::outline_colours;
 use crate::decide::{
     at_rest::asks_for_target,
-    downtime, gates, hung_step_down, leadership,
+    downtime, gates, hung_step_down, leadership, one_way_door,
     order_choice::expected_moves,
     preflight::{config::to_be_replaced, services::sent_to_sealed_pods},
     preparing::runs_the_target,
@@ -30,8 +31,18 @@ use crate::decide::{
 /// Lays out what is left to do for a run.
 #[must_use]
 pub fn outline(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
+    outline_with(run, survey, order_reason, &RecordSupplement::default())
+}
+
+/// The same, with the fields of the record that only this crate can read.
+pub(crate) fn outline_with(
+    run: &RunRecord,
+    survey: &Survey,
+    order_reason: &str,
+    supplement: &RecordSupplement,
+) -> Plan {
     let servers = survey.servers.known().map_or(&[][..], Vec::as_slice);
-    let plan = steps(run, survey, order_reason);
+    let plan = steps(run, survey, order_reason, supplement.kept_claims(run));
     Plan {
         step_down_fallback: hung_step_down::in_plan(run, &survey.observed)
             .filter(|_| plan.leader_moves > 0),
@@ -45,7 +56,7 @@ pub fn outline(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
     }
 }
 
-fn steps(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
+fn steps(run: &RunRecord, survey: &Survey, order_reason: &str, kept_claims: &[String]) -> Plan {
     let observed = &survey.observed;
     let leader = leadership::leader(observed).ok().map(|leader| leader.pod);
     let reference = observed.cluster.known().map_or_else(
@@ -56,7 +67,7 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
         |cluster| cluster.reference.clone(),
     );
     if let Some(colours) = &run.blue_green {
-        return outline_colours::outline(run, colours, observed, reference);
+        return outline_colours::outline(run, colours, observed, reference, kept_claims);
     }
     let mut draft = Draft {
         run,
@@ -115,6 +126,7 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
     } else {
         draft.finish();
     }
+    let has_passed_it = one_way_door::shut_by(&run.from, run, observed).is_some();
     let led_by_the_new = leader.is_some_and(|leader| draft.is_done(leader));
     Plan {
         cluster: reference,
@@ -137,7 +149,7 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
             expected_moves(order, ordinal, run.target.replicas)
         },
         steps: draft.steps,
-        point_of_no_return: draft.point_of_no_return,
+        point_of_no_return: draft.point_of_no_return.filter(|_| !has_passed_it),
         colours: None,
         waivers: run.waivers.clone(),
         config_changes: Vec::new(),

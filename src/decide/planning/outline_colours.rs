@@ -3,11 +3,13 @@
 use crate::model::{
     blue_green::PromotionHook,
     blue_green_run::{BlueGreenRun, Until},
+    colour_parts::ColourParts,
     hook::HookJob,
     names::{ClusterRef, Pool},
     observation::Observation,
     plan::{Plan, PlanStep},
     record::RunRecord,
+    volume::Volume,
     workload::Workload,
 };
 
@@ -24,6 +26,7 @@ pub(crate) fn outline(
     colours: &BlueGreenRun,
     observed: &Observation,
     cluster: ClusterRef,
+    kept_claims: &[String],
 ) -> Plan {
     let resource = observed.cluster.known();
     let leader = leadership::leader(observed).ok();
@@ -45,10 +48,14 @@ pub(crate) fn outline(
         replicas: observed.workload(Pool::ReadReplicas),
         hook: resource.and_then(|it| it.spec.blue_green_spec.pre_promotion_hook.as_ref()),
         cluster: &cluster.name,
+        kept_claims,
         steps: Vec::new(),
         point_of_no_return: None,
     };
     draft.own();
+    if let Some(file) = run.pending_snapshot() {
+        draft.say(format!("save a Raft snapshot to {file} and verify it"));
+    }
     if run.abandoned.is_some() {
         draft.back();
     } else {
@@ -84,11 +91,12 @@ struct Draft<'a> {
     replicas: Option<&'a Workload>,
     hook: Option<&'a PromotionHook>,
     cluster: &'a str,
+    kept_claims: &'a [String],
     steps: Vec<PlanStep>,
     point_of_no_return: Option<usize>,
 }
 
-impl Draft<'_> {
+impl<'a> Draft<'a> {
     fn own(&mut self) {
         if is_locked(self.run, self.observed) && is_recorded(self.run, self.observed) {
             return;
@@ -105,9 +113,6 @@ impl Draft<'_> {
         let resource = format!("openbaocluster/{}", self.cluster);
         let green = colours.green.statefulset(self.cluster);
         let blue = colours.blue.statefulset(self.cluster);
-        if let Some(file) = run.pending_snapshot() {
-            self.say(format!("save a Raft snapshot to {file} and verify it"));
-        }
         if !seen(self.observed, |cluster| is_declared(run, cluster)) {
             self.write(
                 &format!(
@@ -118,6 +123,7 @@ impl Draft<'_> {
             );
         }
         if !self.is_made(&green) {
+            self.delete_leftover_claims();
             self.write(
                 "clear the self-init configuration, so that green does not initialize a new cluster",
                 format!("configmap/{}-config-init config.hcl", self.cluster),
@@ -179,9 +185,12 @@ impl Draft<'_> {
             );
         }
         let volumes = if colours.delete_blue_volumes {
-            " and delete its volumes"
+            format!(
+                " and delete its volumes: {}",
+                names(self.volumes(|it| &it.blue_volumes))
+            )
         } else {
-            "; keep its volumes"
+            "; keep its volumes".to_owned()
         };
         self.write(
             &format!("remove blue from Raft, delete its pods{volumes}"),
@@ -246,14 +255,56 @@ impl Draft<'_> {
             &format!("set spec.version back to {}", self.run.target.version),
             format!("openbaocluster/{} spec.version, spec.image", self.cluster),
         );
+        let config = colours.green.config_map(self.cluster);
         self.write(
-            "remove green from Raft, delete its pods and delete its volumes",
-            format!(
-                "statefulset/{green}, configmap/{}, persistentvolumeclaims",
-                colours.green.config_map(self.cluster)
-            ),
+            "remove green from Raft and delete its pods",
+            format!("statefulset/{green}, configmap/{config}"),
         );
+        let volumes = self.volumes(|parts| &parts.green_volumes).into_iter();
+        let (created, kept): (Vec<_>, Vec<_>) =
+            volumes.partition(|volume| volume.is_deletable(self.kept_claims));
+        if !kept.is_empty() {
+            self.say(format!(
+                "keep the volume claims that this upgrade did not create: {}",
+                names(kept)
+            ));
+        }
+        self.delete_claims("green's", created);
         self.rest();
+    }
+
+    /// Claims are replaced only if green has no StatefulSet and no Raft member.
+    fn delete_leftover_claims(&mut self) {
+        let green = &self.colours.green;
+        let pods = green.pods(self.cluster, self.run.target.replicas);
+        let members = self.observed.membership.known();
+        let has_member = members.is_some_and(|it| pods.iter().any(|pod| it.peer(pod).is_some()));
+        let status = self.observed.cluster.known();
+        let status = status.and_then(|cluster| cluster.status.blue_green.as_ref());
+        let may_delete = self.colours.delete_leftover_volumes
+            || self.kept_claims.is_empty() && status.is_some_and(|it| it.has_deployed(green));
+        if may_delete && !has_member && !self.observed.has_green(green) {
+            self.delete_claims("the leftover", self.volumes(|parts| &parts.green_volumes));
+        }
+    }
+
+    fn delete_claims(&mut self, which: &str, volumes: Vec<&Volume>) {
+        if !volumes.is_empty() {
+            self.write(
+                &format!(
+                    "delete {which} volume claims and their data: {}",
+                    names(volumes)
+                ),
+                "persistentvolumeclaims".to_owned(),
+            );
+        }
+    }
+
+    /// The claims that are not being deleted already.
+    fn volumes(&self, of: fn(&ColourParts) -> &Vec<Volume>) -> Vec<&'a Volume> {
+        let parts = self.observed.colour_parts.known().and_then(Option::as_ref);
+        let volumes = parts.into_iter().flat_map(of);
+        volumes.filter(|volume| !volume.terminating).collect()
     }
 
     fn replicas(&mut self, what: &str) {
@@ -285,4 +336,9 @@ impl Draft<'_> {
     fn write(&mut self, text: &str, writes: String) {
         self.steps.push(PlanStep::writing(text, writes));
     }
+}
+
+fn names(volumes: Vec<&Volume>) -> String {
+    let names: Vec<&str> = volumes.into_iter().map(|it| it.name.as_str()).collect();
+    names.join(", ")
 }

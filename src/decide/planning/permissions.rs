@@ -73,7 +73,8 @@ pub(crate) fn permissions_with(
         .filter(|need| need.object != Object::Cluster || holds(&Condition::Operated));
     let mut list: Vec<Permission> = Vec::new();
     for need in needs {
-        for verb in need.verbs {
+        let is_used = |verb: &&&str| run.abandoned.is_none() || !need.is_only_for_green(verb);
+        for verb in need.verbs.iter().filter(is_used) {
             let permission = Permission {
                 group: need.group_in(resource.operator.group).to_owned(),
                 resource: need.resource.to_owned(),

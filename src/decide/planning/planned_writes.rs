@@ -147,33 +147,27 @@ fn of_colours(run: &RunRecord, run_colours: &BlueGreenRun, observed: &Observatio
             version: run.target.version.clone(),
             image: run.target.image.clone(),
         },
-        Action::WritePhase {
-            status: Box::new(BlueGreenStatus {
-                green_revision: Some(run_colours.green.clone()),
-                ..BlueGreenStatus::at_rest(run_colours.blue.clone(), run.from_image.clone())
-                    .entering(BlueGreenPhase::DeployingGreen, run.started_at)
-            }),
-        },
     ];
     let parts = observed.colour_parts.known().and_then(Option::as_ref);
-    if parts.is_some_and(ColourParts::founds) {
-        writes.push(Action::EmptySelfInit);
+    let mut status = BlueGreenStatus::at_rest(run_colours.blue.clone(), run.from_image.clone());
+    let mut serving = &run_colours.blue;
+    if run.abandoned.is_none() {
+        serving = &run_colours.green;
+        status = BlueGreenStatus {
+            green_revision: Some(serving.clone()),
+            ..status.entering(BlueGreenPhase::DeployingGreen, run.started_at)
+        };
     }
-    if !observed.has_green(&run_colours.green) {
-        if parts.is_some_and(|parts| parts.green_config.is_none()) {
-            writes.push(Action::CreateConfig {
-                revision: run_colours.green.clone(),
-            });
-        }
-        writes.push(Action::CreateStatefulSet {
-            revision: run_colours.green.clone(),
-            image: run.target.image.clone(),
-        });
+    writes.push(Action::WritePhase {
+        status: Box::new(status),
+    });
+    if run.abandoned.is_none() {
+        writes.extend(creation_of_green(run, run_colours, observed));
     }
     writes.extend(of_pool(run, observed, Pool::ReadReplicas));
     if parts.is_some_and(|parts| parts.public_service.is_some()) {
         writes.push(Action::MoveService {
-            revision: run_colours.green.clone(),
+            revision: serving.clone(),
         });
     }
     let blue =
@@ -193,5 +187,29 @@ fn of_colours(run: &RunRecord, run_colours: &BlueGreenRun, observed: &Observatio
         });
     }
     writes.push(Action::Complete);
+    writes
+}
+
+fn creation_of_green(
+    run: &RunRecord,
+    colours: &BlueGreenRun,
+    observed: &Observation,
+) -> Vec<Action> {
+    let parts = observed.colour_parts.known().and_then(Option::as_ref);
+    let mut writes = Vec::new();
+    if parts.is_some_and(ColourParts::founds) {
+        writes.push(Action::EmptySelfInit);
+    }
+    if !observed.has_green(&colours.green) {
+        if parts.is_some_and(|parts| parts.green_config.is_none()) {
+            writes.push(Action::CreateConfig {
+                revision: colours.green.clone(),
+            });
+        }
+        writes.push(Action::CreateStatefulSet {
+            revision: colours.green.clone(),
+            image: run.target.image.clone(),
+        });
+    }
     writes
 }

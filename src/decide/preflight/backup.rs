@@ -1,9 +1,13 @@
 //! Checks of what there would be to go back to.
 
+use std::path::Path;
+
 use crate::model::{
     cluster::{Backup, Cluster},
     fact::Fact,
     finding::{Finding, Verdict},
+    record::{RunRecord, SnapshotRecord},
+    record_supplement::RecordSupplement,
     waiver::Waiver,
 };
 
@@ -16,9 +20,16 @@ const OLD_HOURS: i64 = 25;
 /// MiB below which the disk is called small where the size is not known.
 const SMALL_MIB: u64 = 256;
 
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
+pub(super) fn check(
+    preflight: &Preflight<'_>,
+    supplement: &RecordSupplement,
+    findings: &mut Vec<Finding>,
+) {
     findings.push(in_progress(preflight));
-    findings.push(snapshot(preflight));
+    findings.push(match &preflight.run.snapshot {
+        Some(taken) => further_snapshot(preflight, taken, supplement),
+        None => snapshot(preflight),
+    });
     findings.push(if_applicable(preflight, "backup.recent", || {
         recent(preflight)
     }));
@@ -46,26 +57,65 @@ fn in_progress(preflight: &Preflight<'_>) -> Finding {
     })
 }
 
-fn snapshot(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "backup.snapshot";
-    let demanded = preflight
-        .survey
-        .observed
-        .cluster
-        .known()
-        .is_some_and(|cluster| {
-            let spec = &cluster.spec;
-            spec.pre_upgrade_snapshot
-                || (spec.blue_green && spec.blue_green_spec.pre_upgrade_snapshot)
-        });
-    let waived = preflight.intent.waives(&Waiver::AllowNoSnapshot)
-        || preflight.run.waivers.contains(&Waiver::AllowNoSnapshot);
-    if let Some(record) = &preflight.run.snapshot {
+const SNAPSHOT: &str = "backup.snapshot";
+
+/// The check for a run that already has a snapshot.
+fn further_snapshot(
+    preflight: &Preflight<'_>,
+    taken: &SnapshotRecord,
+    supplement: &RecordSupplement,
+) -> Finding {
+    let run = preflight.run;
+    let version = supplement.snapshot_version(run);
+    let by = version.map(|it| format!(" by {it}")).unwrap_or_default();
+    let saved = format!(
+        "already saved to {} at index {}{by}",
+        taken.file, taken.index
+    );
+    if let Some(file) = run.pending_snapshot() {
         return Finding::pass(
-            ID,
-            format!("already saved to {} at index {}", record.file, record.index),
+            SNAPSHOT,
+            format!("{saved}; another will be saved to {file}"),
         );
     }
+    let stored = preflight.survey.observed.recorded_run();
+    match (
+        &preflight.intent.snapshot,
+        stored.and_then(RunRecord::pending_snapshot),
+    ) {
+        (Some(file), _) if !taken.was_requested_as(file) => Finding::warn(
+            SNAPSHOT,
+            format!(
+                "{saved}; none will be saved to {}, because a {} server has been the leader",
+                file.display(),
+                run.target.version
+            ),
+        ),
+        (None, Some(file)) => Finding::warn(
+            SNAPSHOT,
+            format!("{saved}; the newer snapshot {file} was requested, but has not been taken"),
+        )
+        .remedy("To take it, pass --snapshot FILE again"),
+        _ => Finding::pass(SNAPSHOT, saved),
+    }
+}
+
+fn snapshot(preflight: &Preflight<'_>) -> Finding {
+    const ID: &str = SNAPSHOT;
+    // The spec requires a snapshot before an upgrade, and a rollback is not one.
+    let demanded = preflight.run.abandoned.is_none()
+        && preflight
+            .survey
+            .observed
+            .cluster
+            .known()
+            .is_some_and(|cluster| {
+                let spec = &cluster.spec;
+                spec.pre_upgrade_snapshot
+                    || (spec.blue_green && spec.blue_green_spec.pre_upgrade_snapshot)
+            });
+    let waived = preflight.intent.waives(&Waiver::AllowNoSnapshot)
+        || preflight.run.waivers.contains(&Waiver::AllowNoSnapshot);
     // Its file is not taken from the record: that is for whoever resumes to say.
     let begun_with = preflight.run.snapshot_wanted.is_some();
     let demand = if demanded {
@@ -76,7 +126,13 @@ fn snapshot(preflight: &Preflight<'_>) -> Finding {
         "this upgrade is irreversible, so you can undo it only by restoring a snapshot"
     };
     match &preflight.intent.snapshot {
-        Some(file) => Finding::pass(ID, format!("will be saved to {}", file.display())),
+        Some(file) => {
+            let file = preflight
+                .run
+                .pending_snapshot()
+                .map_or(file.as_path(), Path::new);
+            Finding::pass(ID, format!("will be saved to {}", file.display()))
+        }
         None if !demanded && !begun_with && !is_door_ahead(preflight) => {
             Finding::new(ID, Verdict::Skipped, "no snapshot was requested")
         }

@@ -2,7 +2,7 @@
 
 use crate::model::{
     blue_green_run::BlueGreenRun, command::Command, fact::Fact, finding::Finding, names::PodName,
-    revision::Revision,
+    record_supplement::RecordSupplement, revision::Revision,
 };
 
 use super::{Preflight, judge, room};
@@ -28,12 +28,20 @@ pub const CHECKS: &[(&str, &str)] = &[
     ("colours.hook", "the pre-promotion hook can run"),
 ];
 
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
+pub(super) fn check(
+    preflight: &Preflight<'_>,
+    supplement: &RecordSupplement,
+    findings: &mut Vec<Finding>,
+) {
     let Some(run) = &preflight.run.blue_green else {
         return;
     };
     findings.push(blue(preflight, run));
-    findings.push(volumes(preflight, run));
+    findings.push(volumes(
+        preflight,
+        run,
+        supplement.kept_claims(preflight.run),
+    ));
     findings.push(room::check(preflight));
     findings.push(certificate(preflight));
     findings.push(hook(preflight, run));
@@ -121,6 +129,9 @@ fn hook(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
 /// Green's pods present the certificate that blue's present.
 fn certificate(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = "colours.certificate";
+    if preflight.run.abandoned.is_some() {
+        return Finding::skipped(ID, "an abort or rollback creates no green pods");
+    }
     let cluster = preflight.survey.observed.cluster.known();
     if cluster.is_some_and(|cluster| cluster.spec.plain_http) {
         return Finding::pass(ID, "the servers do not use TLS");
@@ -147,30 +158,36 @@ fn certificate(preflight: &Preflight<'_>) -> Finding {
     )
 }
 
-fn volumes(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
+fn volumes(preflight: &Preflight<'_>, run: &BlueGreenRun, kept_claims: &[String]) -> Finding {
     const ID: &str = "colours.volumes";
-    if preflight.resuming {
-        return Finding::skipped(ID, "the green volumes belong to this run");
-    }
-    let parts = match &preflight.survey.observed.colour_parts {
-        Fact::Known(Some(parts)) => parts,
+    let observed = &preflight.survey.observed;
+    let volumes = match &observed.colour_parts {
+        Fact::Known(Some(parts)) => &parts.green_volumes[..],
+        Fact::Known(None) if preflight.resuming => &[],
         Fact::Known(None) => return Finding::unknown(ID, "the green volumes were not read"),
         Fact::Unknown(why) => {
             return Finding::unknown(ID, format!("the green volumes could not be read: {why}"));
         }
     };
-    let names: Vec<&str> = parts
-        .green_volumes
-        .iter()
+    let names: Vec<&str> = (volumes.iter())
+        .filter(|volume| !preflight.resuming || kept_claims.contains(&volume.uid))
         .map(|volume| volume.name.as_str())
         .collect();
-    if names.is_empty() {
-        return Finding::pass(ID, "none");
+    match (names.is_empty(), preflight.resuming) {
+        (true, true) => return Finding::skipped(ID, "the green volumes belong to this run"),
+        (true, false) => return Finding::pass(ID, "none"),
+        (false, _) => {}
     }
     let found = format!(
-        "these volumes are left over from an earlier attempt: {}",
+        "these volumes are left over from an earlier upgrade: {}",
         names.join(", ")
     );
+    if preflight.run.abandoned.is_some() {
+        return Finding::pass(ID, format!("{found}; the run keeps them"));
+    }
+    if preflight.resuming && observed.has_green(&run.green) {
+        return Finding::warn(ID, format!("{found}; green's servers use them"));
+    }
     if run.delete_leftover_volumes {
         return Finding::warn(ID, format!("{found}; the run deletes them"));
     }

@@ -41,6 +41,7 @@ use crate::{
         login_failure::LoginFailure,
         next_step::NextStep,
         record::RunRecord,
+        record_supplement::RecordSupplement,
         survey::Survey,
         waiver::Waiver,
     },
@@ -79,6 +80,7 @@ pub struct Invoker<'a> {
 pub(crate) struct Supplement {
     pub(crate) image_failure_policy: ImageFailurePolicy,
     pub(crate) login_failure: Option<LoginFailure>,
+    pub(crate) record: RecordSupplement,
 }
 
 /// Evaluates every check.
@@ -95,18 +97,18 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
     cluster::check(preflight, &mut findings);
     ownership_marks::check(preflight, &mut findings);
     operator::check(preflight, supplement.image_failure_policy, &mut findings);
-    version::check(preflight, &mut findings);
+    version::check(preflight, &supplement.record, &mut findings);
     workload::check(preflight, &mut findings);
     findings.push(storage::check(preflight));
     findings.push(config::differences(preflight));
     findings.push(seal::unchanged(preflight));
     services::check(preflight, &mut findings);
-    colours::check(preflight, &mut findings);
+    colours::check(preflight, &supplement.record, &mut findings);
     nodes::check(preflight, &mut findings);
     raft::check(preflight, &mut findings);
     findings.push(node_id::check(preflight));
     autopilot::check(preflight, &mut findings);
-    backup::check(preflight, &mut findings);
+    backup::check(preflight, &supplement.record, &mut findings);
     chart::check(preflight, &mut findings);
     no_token::check(preflight, &mut findings);
     blocked::link(preflight, &mut findings);

@@ -5,12 +5,19 @@ use crate::{
         another_target, downtime, image_version, one_way_door, rendering, restore_path,
         versions::{is_one_way, known_bad, removed_storage, stops_before_the_door, vulnerable},
     },
-    model::{finding::Finding, next_step::NextStep, version::Version, waiver::Waiver},
+    model::{
+        finding::Finding, next_step::NextStep, record_supplement::RecordSupplement,
+        version::Version, waiver::Waiver,
+    },
 };
 
 use super::{Preflight, config::judge_replaced, is_door_ahead, plugins, seal};
 
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
+pub(super) fn check(
+    preflight: &Preflight<'_>,
+    supplement: &RecordSupplement,
+    findings: &mut Vec<Finding>,
+) {
     let run = preflight.run;
     let (from, to) = (&run.from, &run.target.version);
     // Going back to the version a run came from is its own way out, for as long
@@ -19,7 +26,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     findings.push(Finding::pass("version.semver", format!("{from} to {to}")));
     findings.push(image_tag(preflight, to));
     findings.push(if to < from {
-        downgrade(preflight)
+        downgrade(preflight, supplement)
     } else if let Some(newest) = one_way_door::shut_by(to, run, &preflight.survey.observed) {
         Finding::fail(
             "version.no-downgrade",
@@ -28,7 +35,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
                  leader"
             ),
         )
-        .steps(beyond_the_door(preflight))
+        .steps(beyond_the_door(preflight, supplement))
     } else {
         Finding::pass(
             "version.no-downgrade",
@@ -84,13 +91,13 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     });
 }
 
-fn downgrade(preflight: &Preflight<'_>) -> Finding {
+fn downgrade(preflight: &Preflight<'_>, supplement: &RecordSupplement) -> Finding {
     const ID: &str = "version.no-downgrade";
     let run = preflight.run;
     let (from, to) = (&run.from, &run.target.version);
     if !run.follows_template() || run.template_image.is_some() {
         return Finding::fail(ID, format!("{to} is older than {from}"))
-            .steps(by_snapshot(preflight, to));
+            .steps(by_snapshot(preflight, supplement, to));
     }
     let message = format!(
         "the template has {to} and the pods run {from}, so any pod that restarts is downgraded"
@@ -175,18 +182,22 @@ fn one_way(preflight: &Preflight<'_>, from: &Version, to: &Version) -> Finding {
 }
 
 /// Forward to what was given up, or by a snapshot.
-fn beyond_the_door(preflight: &Preflight<'_>) -> Vec<NextStep> {
+fn beyond_the_door(preflight: &Preflight<'_>, supplement: &RecordSupplement) -> Vec<NextStep> {
     let run = preflight.run;
     let mut steps = another_target::forward(run, &preflight.intent.cluster);
-    steps.extend(by_snapshot(preflight, &run.from));
+    steps.extend(by_snapshot(preflight, supplement, &run.from));
     steps
 }
 
 /// The data is not backward compatible: an older version gets that of a
 /// snapshot, or none.
-fn by_snapshot(preflight: &Preflight<'_>, older: &Version) -> Vec<NextStep> {
-    let snapshot = preflight.run.snapshot.as_ref();
-    restore_path::next_steps(older, snapshot, &preflight.intent.cluster)
+fn by_snapshot(
+    preflight: &Preflight<'_>,
+    supplement: &RecordSupplement,
+    older: &Version,
+) -> Vec<NextStep> {
+    let snapshot = restore_path::restorable(preflight.run, supplement).snapshot;
+    restore_path::next_steps(older, snapshot.as_ref(), &preflight.intent.cluster)
 }
 
 /// Whether a check is not waived by its id: it has a flag of its own, or there

@@ -3,14 +3,13 @@
 use serde_json::json;
 
 use crate::{
-    decide::{another_target, in_the_way::obstacles},
+    decide::{another_target, in_the_way::obstacles, one_way_door},
     model::{
         blue_green::BlueGreenPhase,
         blue_green_run::{BlueGreenRun, Until},
         cluster::Cluster,
         command::Command,
         fact::Fact,
-        names::ClusterRef,
         record::RunRecord,
         revision::Revision,
         version::Version,
@@ -32,9 +31,8 @@ pub(super) fn chosen(
     stored: Option<&RunRecord>,
     beginning: &Beginning<'_>,
 ) -> Result<RunChoice, Refusal> {
-    let reference = &beginning.cluster.reference;
     if beginning.cluster.chart.is_some() {
-        return Err(of_a_chart(goal, stored, reference));
+        return Err(of_a_chart(goal, stored, beginning));
     }
     if let ColourGoal::Declared { image, options } = goal {
         let version = beginning.declared_version(stored)?;
@@ -150,12 +148,25 @@ fn continued(
 }
 
 /// What such a cluster has in its place.
-fn of_a_chart(goal: &ColourGoal, stored: Option<&RunRecord>, cluster: &ClusterRef) -> Refusal {
+fn of_a_chart(goal: &ColourGoal, stored: Option<&RunRecord>, beginning: &Beginning<'_>) -> Refusal {
+    let cluster = &beginning.cluster.reference;
     // Forward may be through the door that somebody wants to go back from.
     let unfinished = stored.filter(|_| matches!(goal, ColourGoal::Abort | ColourGoal::Rollback));
     let why = format!("{cluster} uses the Helm chart, and this command requires the operator");
     let refusal = Refusal::new(why);
     match unfinished {
+        Some(run) if !one_way_door::is_known_reversible(run, beginning.observed) => {
+            let newest = another_target::newest(run);
+            let refusal = refusal.hint(format!(
+                "Do not set the template back to {}: if a {newest} server has been the leader, \
+                 no older server can lead",
+                run.from
+            ));
+            match run.abandoned {
+                Some(_) => refusal.steps(another_target::forward(run, cluster)),
+                None => refusal.run("To finish the upgrade", run.resume_command(cluster)),
+            }
+        }
         Some(run) => refusal.steps([another_target::back(run, cluster, "")]),
         None => refusal.run(
             "To upgrade the pods to their template",

@@ -32,8 +32,8 @@ pub(crate) use self::{
 };
 
 use crate::{
-    decide::storage_type,
-    model::{fact::Fact, intent::DriverChange, record::RunRecord},
+    decide::{storage_type, versions::is_one_way},
+    model::{fact::Fact, intent::DriverChange, record::RunRecord, waiver::Waiver},
 };
 
 /// Looks at the resource and decides.
@@ -102,6 +102,37 @@ pub(crate) fn choose_with(
 
 /// Applies the goal to the unfinished run, if there is one.
 fn for_goal(
+    goal: &Goal,
+    stored: Option<&RunRecord>,
+    beginning: &Beginning<'_>,
+) -> Result<RunChoice, Refusal> {
+    let mut choice = by_strategy(goal, stored, beginning)?;
+    if let (RunChoice::Run { run, .. }, Some(stored)) = (&mut choice, stored) {
+        drop_waivers_of_other_target(run, stored);
+    }
+    Ok(choice)
+}
+
+/// A risk that the user accepted for one version is not accepted for another.
+fn drop_waivers_of_other_target(run: &mut RunRecord, stored: &RunRecord) {
+    let to = &run.target.version;
+    let mut accepted = stored
+        .abandoned
+        .iter()
+        .chain([&stored.from, &stored.target.version]);
+    if accepted.any(|version| version == to) {
+        return;
+    }
+    let is_irreversible = is_one_way(&run.from, to);
+    run.waivers.retain(|waiver| match waiver {
+        Waiver::AcceptOneWay => false,
+        Waiver::AllowNoSnapshot => !is_irreversible,
+        Waiver::IgnoreCheck(id) => !id.starts_with("version."),
+        Waiver::AllowDowntime | Waiver::WaitForUnseal | Waiver::NoToken => true,
+    });
+}
+
+fn by_strategy(
     goal: &Goal,
     stored: Option<&RunRecord>,
     beginning: &Beginning<'_>,

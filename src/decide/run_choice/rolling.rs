@@ -1,6 +1,6 @@
 //! Which rolling upgrade this is: a new one, or the unfinished one.
 
-use crate::model::{node::NodeView, record::RunRecord, version::Version, waiver::Waiver};
+use crate::model::{node::NodeView, record::RunRecord, version::Version};
 
 use super::{
     choice::RunChoice,
@@ -90,10 +90,6 @@ fn retarget(
             .or_else(declared)
             .or_else(derived);
         changed.target.ask_for(image.unwrap_or_default());
-        // What was accepted for one version does not hold for another.
-        changed
-            .waivers
-            .retain(|waiver| *waiver != Waiver::AcceptOneWay);
         return Ok(RunChoice::resumed(changed));
     }
     Err(Refusal::new(format!(

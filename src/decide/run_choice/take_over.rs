@@ -157,14 +157,17 @@ pub(super) fn required(beginning: &Beginning<'_>, subcommand: &'static str) -> R
     let cluster = beginning.cluster;
     let from = cluster.status.current_version.as_deref();
     let to = cluster.operator_upgrade().unwrap_or(&cluster.spec.version);
+    let purpose = match (subcommand, from) {
+        ("upgrade abort" | "upgrade rollback", Some(from)) => {
+            format!("To pause the operator, and set the cluster and its spec back to {from}")
+        }
+        _ => "To pause the operator and take over".to_owned(),
+    };
     Refusal::new(format!(
         "the unfinished upgrade from {} to {to} is the operator's; nothing was changed",
         from.unwrap_or("an unknown version")
     ))
-    .run(
-        "To pause the operator and take over",
-        beginning.command(subcommand),
-    )
+    .run(purpose, beginning.command(subcommand))
     .run(
         "To see why it is stuck",
         Command::baoctl("status", &cluster.reference),

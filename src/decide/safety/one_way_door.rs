@@ -63,10 +63,19 @@ pub(crate) fn is_ahead(run: &RunRecord, observed: &Observation) -> bool {
     door_ahead(run) && shut_by(&run.from, run, observed).is_none()
 }
 
-/// Whether a snapshot taken now could be restored on the old version.
+/// Whether a snapshot taken now can replace the run's first one: the old version leads. A rollback
+/// may start under the new version, provided that the old one can read its data.
 pub(crate) fn can_refresh_snapshot(run: &RunRecord, observed: &Observation) -> bool {
-    is_ahead(run, observed)
-        && leadership::leader(observed).is_ok_and(|leader| leader.node.version().is_some())
+    let leader = leadership::leader(observed).ok();
+    leader.is_some_and(|it| it.node.version().is_some()) && !is_too_late_for_snapshot(run, observed)
+}
+
+/// Whether the new version has led, so that the run's first snapshot must stay in its record.
+pub(crate) fn is_too_late_for_snapshot(run: &RunRecord, observed: &Observation) -> bool {
+    match run.abandoned {
+        Some(_) => shut_by(&run.from, run, observed).is_some(),
+        None => newest_led(run, observed).is_some_and(|newest| *newest > run.from),
+    }
 }
 
 /// Whether servers respond, but none of them claims to be the leader.
@@ -82,6 +91,11 @@ pub(crate) fn may_have_led<'a>(run: &'a RunRecord, observed: &Observation) -> Op
     let newest = run.abandoned.iter().chain([&run.target.version]).max()?;
     let is_unknown = is_leaderless(observed) && shut_by(&run.from, run, observed).is_none();
     (is_unknown && is_one_way(&run.from, newest)).then_some(newest)
+}
+
+/// Whether the old version is known to be able to lead, so that a rollback is safe to suggest.
+pub(crate) fn is_known_reversible(run: &RunRecord, observed: &Observation) -> bool {
+    shut_by(&run.from, run, observed).is_none() && may_have_led(run, observed).is_none()
 }
 
 /// Whether there is no leader after the point of no return. No step may then wait for a leader,

@@ -8,6 +8,7 @@ use crate::model::{
     intent::DriverChange,
     names::Pool,
     record::RunRecord,
+    record_supplement::RecordSupplement,
 };
 
 use super::{
@@ -28,10 +29,15 @@ use crate::decide::{
 /// seen now: nothing remembers which step it was at.
 #[must_use]
 pub fn decide(world: &World<'_>) -> Decision {
-    timeouts::bounded(next(world), world)
+    decide_with(world, &RecordSupplement::default())
 }
 
-fn next(world: &World<'_>) -> Decision {
+/// The same, with the fields of the record that only this crate can read.
+pub(crate) fn decide_with(world: &World<'_>, supplement: &RecordSupplement) -> Decision {
+    timeouts::bounded(next(world, supplement), world)
+}
+
+fn next(world: &World<'_>, supplement: &RecordSupplement) -> Decision {
     let cluster = match &world.observed.cluster {
         Fact::Known(cluster) => cluster,
         Fact::Unknown(why) => return Decision::unseen("the cluster resource", why),
@@ -68,7 +74,7 @@ fn next(world: &World<'_>) -> Decision {
         return decision;
     }
     if let Some(run) = &world.run.blue_green {
-        return blue_green::next(world, cluster, run);
+        return blue_green::next(world, cluster, run, supplement.kept_claims(world.run));
     }
     if !follows && let Some(decision) = prepare(world, cluster) {
         return decision;

@@ -8,10 +8,7 @@ use kube::ResourceExt;
 use serde_json::json;
 
 use crate::{
-    k8s::{
-        adapter::Kube, client::wire, names::PAUSE_REQUESTED, operator::cluster::pause_of,
-        run_record::with_unknown_fields,
-    },
+    k8s::{adapter::Kube, client::wire, names::PAUSE_REQUESTED, operator::cluster::pause_of},
     model::{pause::PauseRequest, record::RunRecord},
     ports::{Clock, Freshness, PortError, WriteMode},
 };
@@ -50,10 +47,9 @@ impl<C: Clock + 'static> Kube<C> {
         record: &RunRecord,
         mode: WriteMode,
     ) -> Result<(), PortError> {
-        let text = to_text(record)?;
         let holder = (mode == WriteMode::Real).then(|| record.holder());
         let change = |notes: &mut Notes| {
-            store_record(notes, text);
+            self.store_record(notes, record);
             true
         };
         self.annotate(holder.as_deref(), change, mode).await
@@ -66,16 +62,20 @@ impl<C: Clock + 'static> Kube<C> {
         answered: Option<&PauseRequest>,
         mode: WriteMode,
     ) -> Result<(), PortError> {
-        let text = to_text(record)?;
         let holder = (mode == WriteMode::Real).then(|| record.holder());
         let change = |notes: &mut Notes| {
             let is_answered = take_pause_request(notes, answered);
             if is_answered {
-                store_record(notes, text);
+                self.store_record(notes, record);
             }
             is_answered
         };
         self.annotate(holder.as_deref(), change, mode).await
+    }
+
+    fn store_record(&self, notes: &mut Notes, record: &RunRecord) {
+        let text = self.record_text(record, notes.get(RunRecord::ANNOTATION));
+        notes.insert(RunRecord::ANNOTATION.to_owned(), text);
     }
 
     /// Changes what the lease carries, exactly as it was read a moment before: whoever
@@ -138,15 +138,6 @@ pub(crate) fn take_pause_request(notes: &mut Notes, request: Option<&PauseReques
     }
     notes.remove(PAUSE_REQUESTED);
     true
-}
-
-fn store_record(notes: &mut Notes, text: String) {
-    let text = with_unknown_fields(text, notes.get(RunRecord::ANNOTATION));
-    notes.insert(RunRecord::ANNOTATION.to_owned(), text);
-}
-
-fn to_text(record: &RunRecord) -> Result<String, PortError> {
-    serde_json::to_string(record).map_err(|error| PortError::Other(error.to_string()))
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ pub(super) mod blue_green;
 pub(super) mod by_name;
 pub(super) mod cluster;
 pub(super) mod colours;
+mod earlier_claims;
 pub(super) mod hook;
 pub(super) mod job_spec;
 pub(super) mod jobs;

@@ -123,6 +123,11 @@ impl Need {
         }
     }
 
+    /// Whether only the creation of green and its hook use the verb, so that a rollback does not.
+    pub(crate) fn is_only_for_green(&self, verb: &str) -> bool {
+        self.purposes == COLOURS && (verb == "create" || self.resource == "resourcequotas")
+    }
+
     const fn of(self, object: Object) -> Self {
         Self { object, ..self }
     }

@@ -1,0 +1,66 @@
+//! Finds the claims with green's name that existed before an upgrade.
+//!
+//! Names depend only on the version, image and replica count. The claims that an earlier upgrade
+//! kept therefore look like green's when the spec returns to those values.
+
+use jiff::Timestamp;
+use k8s_openapi::{api::core::v1::PersistentVolumeClaim, apimachinery::pkg::apis::meta::v1::Time};
+use kube::ResourceExt as _;
+
+use crate::{
+    k8s::adapter::Kube,
+    model::{
+        blue_green_run::BlueGreenRun, cluster::Cluster, names::Pool, revision::Revision,
+        volume::Volume,
+    },
+    ports::{Clock, Freshness, PortError},
+};
+
+impl<C: Clock + 'static> Kube<C> {
+    /// Returns the UIDs of the `volumes` that the unfinished upgrade is not known to have created.
+    pub(crate) async fn earlier_claims(
+        &self,
+        cluster: &Cluster,
+        colours: &BlueGreenRun,
+        volumes: &[Volume],
+    ) -> Result<Vec<String>, PortError> {
+        let (claims, _) = self
+            .list::<PersistentVolumeClaim>("persistentvolumeclaims", "")
+            .await?;
+        let start = self.upgrade_start(cluster, colours).await?;
+        let is_new = |volume: &Volume| {
+            let mut claims = claims.iter();
+            let claim = claims.find(|claim| claim.uid().as_ref() == Some(&volume.uid));
+            let created = claim.and_then(|claim| claim.creation_timestamp());
+            created
+                .zip(start)
+                .is_some_and(|(Time(at), start)| at >= start)
+        };
+        let earlier = volumes.iter().filter(|volume| !is_new(volume));
+        Ok(earlier.map(|volume| volume.uid.clone()).collect())
+    }
+
+    /// The earliest time at which the upgrade is known to have been running.
+    async fn upgrade_start(
+        &self,
+        cluster: &Cluster,
+        colours: &BlueGreenRun,
+    ) -> Result<Option<Timestamp>, PortError> {
+        let object = self.read_object().await?;
+        let lock = &object.data["status"]["operationLock"];
+        let acquired = lock["acquiredAt"].as_str().and_then(|at| at.parse().ok());
+        let acquired = acquired.filter(|_| lock["operation"] == "Upgrade");
+        let run = cluster.run.known().and_then(Option::as_ref);
+        let green = self.created(&colours.green).await?;
+        // A StatefulSet or a lock that is older than blue remains from the previous upgrade.
+        let blue = self.created(&colours.blue).await?;
+        let evidence = [acquired, run.map(|run| run.started_at), green].into_iter();
+        Ok(evidence.flatten().filter(|at| Some(*at) > blue).min())
+    }
+
+    async fn created(&self, revision: &Revision) -> Result<Option<Timestamp>, PortError> {
+        let name = revision.statefulset(&self.reference.name);
+        let set = self.statefulset(&name, Pool::Voters, Freshness::Fresh);
+        Ok(set.await?.and_then(|set| Some(set.creation_timestamp()?.0)))
+    }
+}
