@@ -42,6 +42,7 @@ pub mod servers;
 pub mod sim_time;
 mod snapshot_seen;
 mod somebody;
+mod starting_state;
 pub mod strategy;
 pub mod token;
 pub mod world;

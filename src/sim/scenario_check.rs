@@ -144,7 +144,7 @@ impl Scenario {
 
 impl Scenario {
     /// Whether it is rehearsed without a token.
-    pub(super) fn has_no_token(&self) -> bool {
+    pub(crate) fn has_no_token(&self) -> bool {
         let mut waivers = self.waivers.iter().flatten();
         waivers.any(|waiver| *waiver == Waiver::NoToken)
     }

@@ -1,16 +1,60 @@
 //! What is recorded and demanded about a snapshot, in the oracle's words.
 
-use serde_json::Value;
+use std::{fmt::Write as _, fs};
 
-use super::{oracle::SnapshotSeen, servers::is_one_way, world::World};
+use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
+
+use super::{
+    oracle::{SavedSnapshot, SnapshotSeen},
+    servers::is_one_way,
+    world::World,
+};
 
 impl World {
+    fn record_value(&self) -> Value {
+        let record = self.recorded().map(serde_json::from_str);
+        record.and_then(Result::ok).unwrap_or_default()
+    }
+
+    /// Shows the invariant checker the snapshot in the record after a write.
+    pub(super) fn judge_recorded_snapshot(&mut self) {
+        let record = self.record_value();
+        let Some(run) = record["id"].as_str() else {
+            return;
+        };
+        let snapshot = &record["snapshot"];
+        let text = |name: &str| snapshot[name].as_str().unwrap_or_default().to_owned();
+        let saved = snapshot["index"].as_u64().map(|index| SavedSnapshot {
+            file: text("file"),
+            sha256: text("sha256"),
+            index,
+        });
+        let now = self.now();
+        self.oracle.recorded_snapshot(run, saved, now);
+    }
+
+    /// Checks what a process leaves: the files of its snapshots and, on success, the version.
+    pub(crate) fn judge_exit(&mut self, is_success: bool) {
+        let (view, now) = (self.view(), self.now());
+        self.oracle.snapshot_files(digest_of_file, now);
+        if is_success {
+            self.oracle.exited_with_success(&view, now);
+        }
+    }
+
+    /// Makes the recorded snapshot look older than a day, without simulating that day.
+    pub(crate) fn age_snapshot(&mut self) {
+        let mut record = self.record_value();
+        if let Some(at) = record.pointer_mut("/snapshot/at") {
+            *at = json!("2026-01-01T00:00:00Z");
+            self.overwrite_record(&record.to_string());
+        }
+    }
+
     /// As it is stored, without the code that wrote it.
     pub(super) fn snapshot_seen(&self) -> SnapshotSeen {
-        let record = self.recorded();
-        let record: Value = record
-            .and_then(|text| serde_json::from_str(text).ok())
-            .unwrap_or_default();
+        let record = self.record_value();
         let asks = |pointer| {
             let asked = self.resource().and_then(|object| object.pointer(pointer));
             asked.and_then(Value::as_bool) == Some(true)
@@ -28,4 +72,11 @@ impl World {
             index: record.pointer("/snapshot/index").and_then(Value::as_u64),
         }
     }
+}
+
+fn digest_of_file(file: &str) -> Option<String> {
+    let digest = Sha256::digest(fs::read(file).ok()?);
+    digest.iter().try_fold(String::new(), |mut hex, byte| {
+        write!(hex, "{byte:02x}").ok().map(|()| hex)
+    })
 }

@@ -19,6 +19,21 @@ impl World {
         self.edit_as(SOMEBODY, kind, change);
     }
 
+    /// Replaces the run record, under the name of the manager that owns it.
+    pub(super) fn overwrite_record(&mut self, text: &str) {
+        let key = match self.resource() {
+            Some(_) => self.keys.resource.clone(),
+            None => Key::new(
+                Kind::Lease,
+                &self.namespace,
+                &format!("baoctl-{}", self.cluster),
+            ),
+        };
+        let change = json!({ "metadata": { "annotations": { "baoctl.openbao.org/run": text } } });
+        let now = self.now();
+        self.kubernetes.edit(&key, change, "baoctl", now);
+    }
+
     fn edit_as(&mut self, manager: &str, kind: Kind, change: Value) {
         let key = match kind {
             Kind::StatefulSet => Key::new(kind, &self.namespace, self.first_set()),

@@ -126,6 +126,7 @@ impl World {
     /// Has the oracle judge a write that was done.
     pub(super) fn judge_write(&mut self, request: &Request<Bytes>, view: &View, before: &Before) {
         let path = request.uri().path().to_owned();
+        self.judge_recorded_snapshot();
         // The lease is what the others are judged by.
         if path.contains("/leases") {
             let (holder, now) = (self.lease_seen(), self.now());
@@ -161,7 +162,8 @@ impl World {
         let flag = |name: &str| record["blueGreen"][name] == true;
         let is_rolled_back = !record["abandoned"].is_null();
         let blue = (flag("deleteBlueVolumes") && !is_rolled_back).then_some(blue);
-        let green = (flag("deleteLeftoverVolumes") || is_rolled_back).then_some(green);
+        let is_own = is_rolled_back && !self.oracle.protects_green_claims();
+        let green = (flag("deleteLeftoverVolumes") || is_own).then_some(green);
         blue.into_iter().chain(green).cloned().collect()
     }
 

@@ -23,6 +23,7 @@ use super::{
     repeat::repeat,
     seeds::count,
     snapshot_file::with_own_file,
+    variation::Variation,
 };
 
 /// Runs them.
@@ -37,6 +38,7 @@ pub(super) fn run(
     let undisturbed = perform(
         Billing {
             scenario: with_own_file(scenario.clone(), 0),
+            variation: Variation::default(),
             seed,
             repeat: again.clone(),
             patient: false,
@@ -74,6 +76,7 @@ pub(super) fn run(
         .zip(points.clone())
         .map(|(number, (write, side))| Billing {
             scenario: with_own_file(with_crash(scenario, write, side), number),
+            variation: Variation::default(),
             seed,
             repeat: again.clone().flag("--crashes", write),
             patient: true,

@@ -84,7 +84,11 @@ impl Least {
     fn upgrade(&self) -> ExitCode {
         let told = Rc::new(RefCell::new(Told::default()));
         let (_stopper, stop) = Stop::new();
-        let run = (1, command_line::Purpose::Upgrade);
+        let run = super::process::Process {
+            number: 1,
+            purpose: command_line::Purpose::Upgrade,
+            variation: super::variation::Variation::default(),
+        };
         let screen = machine(Format::Json);
         let file = SnapshotFile::of(&self.scenario);
         let process = process(

@@ -42,6 +42,7 @@ mod test_cluster;
 #[cfg(test)]
 mod two_colours;
 mod unpauses;
+mod variation;
 #[cfg(test)]
 mod verify;
 mod world;

@@ -35,13 +35,15 @@ use crate::{
 use super::{
     calls,
     event_tap::Told,
-    play::{Performance, Rehearsed, play},
+    play::{Performance, Rehearsed, play_with},
+    variation::Variation,
 };
 
 /// One rehearsal of the list.
 #[derive(Debug)]
 pub(super) struct Billing {
     pub(super) scenario: Scenario,
+    pub(super) variation: Variation,
     pub(super) seed: u64,
     /// The command that shows it again.
     pub(super) repeat: Command,
@@ -92,7 +94,7 @@ pub(super) fn perform(billing: Billing, screen: Screen) -> Result<Played, Error>
         called: Arc::new(AtomicBool::new(false)),
         patient: billing.patient,
     };
-    let rehearsed = play(&billing.scenario, performance, &told)?;
+    let rehearsed = play_with(&billing.scenario, billing.variation, performance, &told)?;
     let result = told.take().result;
     Ok(Played {
         billing,

@@ -28,8 +28,13 @@ use crate::{
 };
 
 use super::{
-    AFTERMATH, HANDED_OVER, command_line::Purpose, event_tap::Told, process::process,
-    snapshot_file::SnapshotFile, surprise,
+    AFTERMATH, HANDED_OVER,
+    command_line::Purpose,
+    event_tap::Told,
+    process::{Process, process},
+    snapshot_file::{SnapshotDirectory, SnapshotFile},
+    surprise,
+    variation::Variation,
 };
 
 /// Most processes of one rehearsal: a run that needs more does not get on.
@@ -180,6 +185,40 @@ pub(super) fn play(
     performance: Performance<'_>,
     told: &Rc<RefCell<Told>>,
 ) -> Result<Rehearsed, Error> {
+    play_with(scenario, Variation::default(), performance, told)
+}
+
+/// The same with a variation.
+pub(super) fn play_with(
+    scenario: &Scenario,
+    variation: Variation,
+    performance: Performance<'_>,
+    told: &Rc<RefCell<Told>>,
+) -> Result<Rehearsed, Error> {
+    if !variation.snapshot || scenario.snapshot.is_some() {
+        return play_processes(scenario, variation, performance, told);
+    }
+    let directory = SnapshotDirectory::create(performance.seed).map_err(|error| {
+        let message = format!("cannot create a temporary directory for the snapshot: {error}");
+        Error::new(ExitCode::Unexpected, message).hint("Set TMPDIR to a writable directory")
+    })?;
+    let scenario = Scenario {
+        snapshot: Some(directory.file()),
+        ..scenario.clone()
+    };
+    play_processes(&scenario, variation, performance, told)
+}
+
+#[expect(
+    clippy::too_many_lines,
+    reason = "one arm for each way in which a process ends"
+)]
+fn play_processes(
+    scenario: &Scenario,
+    variation: Variation,
+    performance: Performance<'_>,
+    told: &Rc<RefCell<Told>>,
+) -> Result<Rehearsed, Error> {
     let Performance {
         seed,
         repeat,
@@ -190,6 +229,11 @@ pub(super) fn play(
         patient,
     } = performance;
     let world = Shared::new(fixture::world(scenario, seed));
+    variation.prepare(&mut world.lock(), scenario);
+    let starts_back = variation.starts_with_rollback(scenario);
+    if starts_back {
+        world.lock().turn_back(scenario);
+    }
     let stage = Executor::new(world.clone(), pace, called)?;
     let snapshot = SnapshotFile::of(scenario);
     let (mut killed, mut again, mut promotes, mut forward) = (0, 0, false, false);
@@ -199,14 +243,29 @@ pub(super) fn play(
     };
     let (code, failure) = loop {
         let number = killed + again + u32::from(promotes) + 1;
-        let purpose = match (promotes, scenario.back && number > 1 && !forward) {
+        let purpose = match (
+            promotes,
+            scenario.back && (number > 1 || starts_back) && !forward,
+        ) {
             (true, _) => Purpose::Promote,
             (false, true) => Purpose::GoBack,
             (false, false) => Purpose::Upgrade,
         };
-        let run = (number, purpose);
-        let process = process(&world, scenario, run, &snapshot, screen, told, stop);
-        match stage.play(process) {
+        if variation.snapshot {
+            world.lock().age_snapshot();
+        }
+        let run = Process {
+            number,
+            purpose,
+            variation,
+        };
+        let ended = stage.play(process(
+            &world, scenario, run, &snapshot, screen, told, stop,
+        ));
+        world
+            .lock()
+            .judge_exit(matches!(ended, Ended::With(Ok(ExitCode::Ok))));
+        match ended {
             Ended::With(result)
                 if patient && again < REFUSALS && code_of(&result) == ExitCode::PreflightFailed =>
             {
@@ -223,7 +282,9 @@ pub(super) fn play(
                 promotes = true;
                 type_again();
             }
-            Ended::With(Ok(code)) if scenario.back && number == 1 && code != ExitCode::Ok => {
+            Ended::With(Ok(code))
+                if scenario.back && !starts_back && number == 1 && code != ExitCode::Ok =>
+            {
                 again += 1;
                 world.lock().turn_back(scenario);
                 type_again();

@@ -33,6 +33,7 @@ use super::{
     command_line::{Purpose, command_line, printed},
     event_tap::{EventTap, Told, show_strikes},
     snapshot_file::SnapshotFile,
+    variation::{Variation, simulated_verifier},
 };
 
 /// The user who rehearses, as the embedded API server knows them.
@@ -47,18 +48,33 @@ pub(super) fn request(cli: &Cli, screen: Screen) -> Result<Request<'_>, Error> {
     }
 }
 
-/// Runs the `number`-th process of a rehearsal.
+/// One of a rehearsal's processes.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Process {
+    /// Counted from 1.
+    pub(super) number: u32,
+    pub(super) purpose: Purpose,
+    pub(super) variation: Variation,
+}
+
+/// Runs one process of a rehearsal.
 pub(super) async fn process(
     world: &Shared,
     scenario: &Scenario,
-    (number, purpose): (u32, Purpose),
+    run: Process,
     snapshot: &SnapshotFile,
     screen: Screen,
     told: &Rc<RefCell<Told>>,
     stop: &Stop,
 ) -> Result<ExitCode, Error> {
+    let Process {
+        number,
+        purpose,
+        variation,
+    } = run;
     let mut words = command_line(scenario, purpose);
-    if number > 1 {
+    variation.apply(&mut words, purpose, scenario);
+    if number > 1 || variation != Variation::default() {
         let now = world.lock().now().wall();
         // Where the screen is gone the run learns it by its own events.
         let _ = told
@@ -90,6 +106,7 @@ pub(super) async fn invoke(
     let request = request(&cli, screen)?;
     let reach = reach(world, scenario, &request).await?;
     let (events, receiver): (Events, Receiver<Event>) = Events::channel();
+    let verify = &request.change.verify;
     let invocation = Invocation {
         events,
         show: Show::new(
@@ -100,7 +117,8 @@ pub(super) async fn invoke(
         nonce: format!("{number:08x}"),
         stop: stop.clone(),
         begun: Arc::default(),
-        verifier: None,
+        verifier: (verify.verify.as_ref())
+            .map(|_| simulated_verifier(world, verify.verify_timeout)),
     };
     let work = Box::pin(carry_out(request, &reach, invocation));
     if told.borrow().screen.is_none() {

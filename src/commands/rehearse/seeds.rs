@@ -21,6 +21,7 @@ use super::{
     parallel::{Billing, List, Played, perform_all},
     repeat::repeat,
     snapshot_file::with_own_file,
+    variation::Variation,
 };
 
 /// Runs them.
@@ -32,14 +33,15 @@ pub(super) fn run(
 ) -> Result<ExitCode, Error> {
     let amount = amount(&arguments.faults);
     let length = seeds.end.saturating_sub(seeds.start);
-    let list = seeds.map(|seed| Billing {
-        scenario: with_own_file(
-            with_chance(&clusters(scenario, seed, arguments), &amount, seed),
+    let list = seeds.map(|seed| {
+        let (cluster, variation) = clusters(scenario, seed, arguments);
+        Billing {
+            scenario: with_own_file(with_chance(&cluster, &amount, seed), seed),
+            variation,
             seed,
-        ),
-        seed,
-        repeat: repeat(seed, arguments),
-        patient: false,
+            repeat: repeat(seed, arguments),
+            patient: false,
+        }
     });
     let report = RehearsalReport::new(title(scenario, &amount));
     let list = List {
@@ -64,13 +66,18 @@ fn with_random_faults(name: &str) -> String {
     format!("{name} with random faults")
 }
 
-/// The cluster of a seed, where each has its own.
-pub(super) fn clusters(scenario: &Scenario, seed: u64, arguments: &RehearseArgs) -> Scenario {
-    if arguments.any_cluster {
-        any_cluster(scenario, &mut SimRng::seeded(seed ^ 0xc105))
-    } else {
-        scenario.clone()
+/// The cluster and the variation of a seed, if each seed has its own.
+pub(super) fn clusters(
+    scenario: &Scenario,
+    seed: u64,
+    arguments: &RehearseArgs,
+) -> (Scenario, Variation) {
+    if !arguments.any_cluster {
+        return (scenario.clone(), Variation::default());
     }
+    let cluster = any_cluster(scenario, &mut SimRng::seeded(seed ^ 0xc105));
+    let variation = Variation::draw(&cluster, seed);
+    (cluster, variation)
 }
 
 /// The scenario with what goes wrong by chance with this seed.

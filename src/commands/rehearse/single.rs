@@ -23,7 +23,7 @@ use super::{
     calls,
     command_line::{in_life, with_faults},
     event_tap::Told,
-    play::{Performance, Rehearsed, play},
+    play::{Performance, Rehearsed, play_with},
     repeat::repeat,
     seeds::{amount, clusters, with_chance},
 };
@@ -45,7 +45,7 @@ pub(super) fn run(
     let called = Arc::new(AtomicBool::new(false));
     calls::listen(stopper, Arc::clone(&called))?;
     let seed = arguments.seed;
-    let cluster = clusters(scenario, seed, arguments);
+    let (cluster, variation) = clusters(scenario, seed, arguments);
     let drawn = with_chance(&cluster, &amount(&arguments.faults), seed);
     let performance = Performance {
         seed,
@@ -56,7 +56,7 @@ pub(super) fn run(
         called,
         patient: false,
     };
-    let rehearsed = play(&drawn, performance, &told)?;
+    let rehearsed = play_with(&drawn, variation, performance, &told)?;
     let code = rehearsed.exit_code();
     let mut told = told.take();
     let mut document = match told.result.take() {
@@ -127,7 +127,7 @@ mod tests {
             called: Arc::new(AtomicBool::new(false)),
             patient: false,
         };
-        let rehearsed = play(&scenario, performance, &told).expect("played");
+        let rehearsed = super::super::play::play(&scenario, performance, &told).expect("played");
         assert_eq!(rehearsed.code, Some(ExitCode::Interrupted));
         let Some(Document::UpgradeResult(result)) = told.take().result else {
             panic!("a result")

@@ -1,6 +1,6 @@
 //! The file a rehearsal takes its snapshot to.
 
-use std::{fs, path::PathBuf};
+use std::{env, fs, io, os::unix::fs::DirBuilderExt as _, path::PathBuf};
 
 use crate::sim::scenario::Scenario;
 
@@ -40,6 +40,35 @@ impl Drop for SnapshotFile {
         {
             // A run that was refused has made none.
             tracing::debug!(%error, file = %file.display(), "no snapshot to take away");
+        }
+    }
+}
+
+/// A private directory for the snapshots of a rehearsal that was given no file.
+pub(super) struct SnapshotDirectory(PathBuf);
+
+impl SnapshotDirectory {
+    /// The name appears in the output, so it depends only on the seed unless it is in use.
+    pub(super) fn create(seed: u64) -> io::Result<Self> {
+        let mut attempt = 1;
+        loop {
+            let path = env::temp_dir().join(format!("baoctl-rehearsal-{seed}-{attempt}"));
+            match fs::DirBuilder::new().mode(0o700).create(&path) {
+                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => attempt += 1,
+                result => return result.map(|()| Self(path)),
+            }
+        }
+    }
+
+    pub(super) fn file(&self) -> PathBuf {
+        self.0.join("prod.snap")
+    }
+}
+
+impl Drop for SnapshotDirectory {
+    fn drop(&mut self) {
+        if let Err(error) = fs::remove_dir_all(&self.0) {
+            tracing::debug!(%error, directory = %self.0.display(), "could not remove the snapshots");
         }
     }
 }

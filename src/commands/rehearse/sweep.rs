@@ -14,6 +14,7 @@ use super::{
     repeat::repeat,
     seeds::count,
     snapshot_file::with_own_file,
+    variation::Variation,
 };
 
 /// What a sweep is called.
@@ -45,6 +46,7 @@ impl Sweep {
         let again = repeat(seed, arguments);
         let billing = |scenario: Scenario, number| Billing {
             scenario: with_own_file(scenario, number),
+            variation: Variation::default(),
             seed,
             repeat: again.clone().arg(self.flag),
             patient: self.patient,

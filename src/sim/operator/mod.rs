@@ -123,7 +123,6 @@ impl Operator {
     }
 
     /// Ends its process. A pass in progress is lost, and a restart reconciles everything.
-    #[cfg(test)]
     pub(crate) fn kill(&mut self) {
         *self = Self::new(&self.shape, self.rng.split());
         self.runs = false;

@@ -1,4 +1,4 @@
-//! S17: no volume claim is deleted unless the run was asked to delete it.
+//! S17: a claim is deleted only because of a flag, or by the rollback of the upgrade that created it.
 
 use std::collections::BTreeSet;
 
@@ -10,6 +10,8 @@ use crate::sim::sim_time::SimTime;
 pub(super) struct Claims {
     /// StatefulSets whose claims the run was asked to delete.
     disposable: Vec<String>,
+    /// Green's claims existed before the upgrade.
+    are_earlier: bool,
     /// StatefulSets and pods that baoctl removed, and whose claims must survive that.
     protected: BTreeSet<String>,
 }
@@ -18,6 +20,15 @@ impl Oracle {
     /// Sets the StatefulSets whose claims the next write may delete.
     pub(in crate::sim) fn allow_discarding(&mut self, sets: Vec<String>) {
         self.claims.disposable = sets;
+    }
+
+    /// Green's claims exist before the upgrade, so only a flag may delete them.
+    pub(in crate::sim) const fn protect_green_claims(&mut self) {
+        self.claims.are_earlier = true;
+    }
+
+    pub(in crate::sim) const fn protects_green_claims(&self) -> bool {
+        self.claims.are_earlier
     }
 
     /// Checks a write that can delete claims, directly or through the garbage collector.

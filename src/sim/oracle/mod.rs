@@ -32,6 +32,7 @@ use super::sim_time::SimTime;
 
 pub use repetition::Ending;
 pub use rules::Rule;
+pub(super) use safeguard::SavedSnapshot;
 pub use safeguard::SnapshotSeen;
 pub use verdict::{Left, Traffic};
 pub use view::{NodeSeen, PodSeen, SetSeen, View};
@@ -162,6 +163,7 @@ pub struct Oracle {
     /// Members whose votes baoctl had taken, and did not give back.
     taken: BTreeSet<String>,
     claims: claims::Claims,
+    snapshots: safeguard::Snapshots,
     /// The run may replace every pod a second time, for the operator's template.
     has_second_rollout: bool,
     /// Once the last process has exited: the pods that it left for the operator to replace.
@@ -192,6 +194,7 @@ impl Oracle {
         self.verdict.judged += 1;
         if view.door_is_shut {
             self.shut_since.get_or_insert(now);
+            self.snapshots.last_old_index.get_or_insert(view.committed);
         }
         self.follow_fitness(view, now);
         self.follow_members(view, now);

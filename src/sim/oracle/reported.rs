@@ -60,6 +60,11 @@ impl Oracle {
         self.asked_to_pause = true;
     }
 
+    /// baoctl starts now. What the operator did until then is not its responsibility.
+    pub(in crate::sim) fn start_after_operator(&mut self) {
+        self.verdict.violations.clear();
+    }
+
     /// From here on the upgrade is the operator's to finish.
     pub const fn hand_over(&mut self) {
         self.handed_over = true;

@@ -136,7 +136,19 @@ const RULES: &[Rule] = &[
     Rule {
         id: "S17",
         of: Of::Both,
-        says: "no volume claim is deleted, directly or by a retention policy, unless the run was asked to delete it",
+        says: "no volume claim is deleted, directly or by a retention policy, unless a flag allows it or a rollback removes a claim that its upgrade created",
+        unjudged: None,
+    },
+    Rule {
+        id: "S18",
+        of: Of::Both,
+        says: "a recorded snapshot is not dropped or overwritten, and is replaced only by one that the old version can restore",
+        unjudged: None,
+    },
+    Rule {
+        id: "S19",
+        of: Of::Both,
+        says: "a command exits with code 0 only if no voter runs another version than its target",
         unjudged: None,
     },
     Rule {

@@ -1,4 +1,4 @@
-//! Judges the write that calls a run done (S8).
+//! Checks the write (S8) and the exit code (S19) that report success.
 
 use std::time::Duration;
 
@@ -11,6 +11,16 @@ use crate::sim::sim_time::SimTime;
 const LISTED_LATE: Duration = Duration::from_secs(5);
 
 impl Oracle {
+    pub(in crate::sim) fn exited_with_success(&mut self, view: &View, now: SimTime) {
+        self.check("S19");
+        let others = view.older_voters(&self.tag);
+        if !others.is_empty() {
+            let (others, target) = (others.join(", "), &self.target);
+            let text = format!("baoctl exited with code 0, but {others} do not run {target}");
+            self.violated("S19", now, text);
+        }
+    }
+
     pub(super) fn success(&mut self, version: &str, before: &View, now: SimTime) {
         if version != self.target {
             return;

@@ -1,0 +1,194 @@
+//! What `--any-cluster` varies beyond a scenario: the flags, and who started the upgrade.
+
+use std::{io, time::Duration};
+
+use super::command_line::Purpose;
+use crate::{
+    engine::Verifier,
+    model::verification::VerifyContext,
+    ports::{Execution, VerifyCommand},
+    sim::{
+        rng::SimRng,
+        scenario::Scenario,
+        world::{Shared, World},
+    },
+};
+
+/// Selects the half of the seeds that vary. With this value, the regression seeds do not, and so
+/// keep the runs that once failed.
+const SELECTOR: u64 = 0x1cee_df5b_351e_2db9;
+
+/// The default changes nothing.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Variation {
+    /// Each command has `--snapshot`, and finds any recorded snapshot old enough to refresh.
+    pub(super) snapshot: bool,
+    /// Each command has `--verify`.
+    verify: bool,
+    /// A rollback uses `upgrade rollback` where `upgrade rolling --to` would also work.
+    rollback_command: bool,
+    start: Start,
+}
+
+/// The cluster's state at the first command.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+enum Start {
+    #[default]
+    Idle,
+    /// The spec and the status name the target, but the image does not contain it.
+    StaleImage,
+    /// The operator has been upgrading for `span`, and each command has `--take-over`.
+    Operator {
+        span: Duration,
+        keeps_running: bool,
+        /// An earlier upgrade left claims with green's names.
+        earlier_claims: bool,
+    },
+}
+
+impl Variation {
+    pub(super) fn draw(scenario: &Scenario, seed: u64) -> Self {
+        let hash = seed.wrapping_add(1).wrapping_mul(SELECTOR);
+        if (hash ^ (hash >> 32)).wrapping_mul(SELECTOR) >> 63 == 0 {
+            return Self::default();
+        }
+        let mut rng = SimRng::seeded(seed ^ SELECTOR);
+        let cluster = &scenario.cluster;
+        let longest = Duration::from_secs(if cluster.is_blue_green() { 120 } else { 30 });
+        let operator = Start::Operator {
+            span: rng.between(Duration::from_secs(1), longest),
+            keeps_running: rng.permille(500),
+            earlier_claims: cluster.is_blue_green() && rng.permille(300),
+        };
+        let start = match rng.below(20) {
+            _ if cluster.is_chart() => Start::Idle,
+            0 => Start::StaleImage,
+            1..=10 => operator,
+            _ => Start::Idle,
+        };
+        Self {
+            snapshot: rng.permille(600) && !scenario.has_no_token(),
+            verify: rng.permille(500),
+            rollback_command: !cluster.is_chart() && rng.permille(600),
+            start,
+        }
+    }
+
+    /// Brings the cluster to its state at the first command.
+    pub(super) fn prepare(self, world: &mut World, scenario: &Scenario) {
+        match self.start {
+            Start::Idle => {}
+            Start::StaleImage => world.name_target_without_image(scenario),
+            Start::Operator {
+                span,
+                keeps_running,
+                earlier_claims,
+            } => {
+                if earlier_claims {
+                    world.keep_earlier_claims(scenario.cluster.replicas);
+                }
+                world.let_operator_upgrade(scenario, span);
+                if !keeps_running {
+                    world.operator.kill();
+                }
+            }
+        }
+    }
+
+    /// Whether the first command is already a rollback.
+    pub(super) fn starts_with_rollback(self, scenario: &Scenario) -> bool {
+        scenario.back && self.rollback_command && matches!(self.start, Start::Operator { .. })
+    }
+
+    /// Adapts the scenario's command line.
+    pub(super) fn apply(self, words: &mut Vec<String>, purpose: Purpose, scenario: &Scenario) {
+        if purpose == Purpose::GoBack && self.rollback_command {
+            "rollback".clone_into(&mut words[2]);
+            for flag in ["--to", "--order"] {
+                if let Some(place) = words.iter().position(|word| word == flag) {
+                    words.drain(place..=place + 1);
+                }
+            }
+        }
+        let file = scenario.snapshot.as_ref();
+        if let Some(file) = file.filter(|_| self.snapshot && purpose == Purpose::GoBack) {
+            words.extend(["--snapshot".to_owned(), file.display().to_string()]);
+        }
+        if matches!(self.start, Start::Operator { .. }) {
+            words.push("--take-over".to_owned());
+        }
+        if self.verify {
+            words.extend(["--verify", "smoke-test"].map(str::to_owned));
+        }
+    }
+}
+
+/// What runs in place of any `--verify` command.
+pub(super) fn simulated_verifier(world: &Shared, timeout: Duration) -> Verifier {
+    Verifier::new(Box::new(SmokeTest(world.clone())), timeout)
+}
+
+/// Passes if the cluster has an active server, as a login would.
+#[derive(Clone)]
+struct SmokeTest(Shared);
+
+impl std::fmt::Debug for SmokeTest {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("SmokeTest")
+    }
+}
+
+impl VerifyCommand for SmokeTest {
+    fn start(&self, _: &VerifyContext) -> io::Result<Box<dyn Execution>> {
+        Ok(Box::new(self.clone()))
+    }
+}
+
+impl Execution for SmokeTest {
+    fn result(&mut self) -> Option<Result<(), String>> {
+        Some(match self.0.lock().servers.truth().active {
+            Some(_) => Ok(()),
+            None => Err("exited with code 1".to_owned()),
+        })
+    }
+
+    fn into_output(self: Box<Self>) -> Vec<String> {
+        Vec::new()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        model::version::Version,
+        sim::{fault_generator::any_cluster, scenario::OperatorState},
+    };
+
+    fn drawn(seed: u64) -> (Scenario, Variation) {
+        let scenario = Scenario::undisturbed(Version::new(2, 7, 2));
+        let scenario = any_cluster(&scenario, &mut SimRng::seeded(seed ^ 0xc105));
+        let variation = Variation::draw(&scenario, seed);
+        (scenario, variation)
+    }
+
+    #[test]
+    fn all_features_are_drawn_together_with_each_recent_operator() {
+        for operator in [OperatorState::V0_6, OperatorState::V0_7] {
+            let has_all = |(scenario, it): (Scenario, Variation)| {
+                scenario.cluster.operator == operator
+                    && it.starts_with_rollback(&scenario)
+                    && it.snapshot
+                    && it.verify
+            };
+            assert!((0..2000).map(drawn).any(has_all), "{operator:?}");
+        }
+    }
+
+    #[test]
+    fn regression_seeds_do_not_vary() {
+        for seed in [443, 1009, 2446, 100_961, 1_002_287, 8_100_169, 8_100_432] {
+            assert_eq!(drawn(seed).1, Variation::default(), "{seed}");
+        }
+    }
+}

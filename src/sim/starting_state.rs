@@ -1,0 +1,56 @@
+//! States that a cluster can be in before baoctl's first command, and that no scenario describes.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::{kubernetes::Kind, scenario::Scenario, world::World};
+
+impl World {
+    /// Declares the target and lets the operator upgrade for `span`. The scenario's faults then
+    /// count from the end of that time.
+    pub(crate) fn let_operator_upgrade(&mut self, scenario: &Scenario, span: Duration) {
+        self.plan(&[]);
+        let spec = json!({ "version": scenario.to, "image": self.target_image });
+        self.edit(Kind::OpenBaoCluster, json!({ "spec": spec }));
+        self.go_on_alone(self.now() + span);
+        self.oracle.start_after_operator();
+        self.plan(&scenario.faults);
+    }
+
+    /// Makes the OpenBaoCluster name the target, although its image contains the old version.
+    pub(crate) fn name_target_without_image(&mut self, scenario: &Scenario) {
+        for patch in [
+            json!({ "status": { "currentVersion": scenario.to } }),
+            json!({ "spec": { "version": scenario.to } }),
+        ] {
+            self.edit(Kind::OpenBaoCluster, patch);
+        }
+    }
+
+    /// Creates claims with green's names, as an earlier upgrade that kept them would have.
+    pub(crate) fn keep_earlier_claims(&mut self, replicas: u32) {
+        let Some(green) = self.sets.get(1).cloned() else {
+            return;
+        };
+        let now = self.now();
+        for ordinal in 0..replicas {
+            let pod = format!("{green}-{ordinal}");
+            self.kubernetes
+                .insert(claim(&self.namespace, &pod), "kubectl", now);
+        }
+        self.oracle.protect_green_claims();
+        // Creation times have a resolution of one second.
+        self.go_on_alone(now + Duration::from_secs(2));
+    }
+}
+
+fn claim(namespace: &str, pod: &str) -> Value {
+    json!({
+        "apiVersion": "v1",
+        "kind": "PersistentVolumeClaim",
+        "metadata": { "name": format!("data-{pod}"), "namespace": namespace },
+        "spec": { "accessModes": ["ReadWriteOnce"] },
+        "status": { "phase": "Bound" },
+    })
+}
