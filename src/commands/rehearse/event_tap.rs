@@ -25,6 +25,9 @@ pub(super) struct Told {
     pub(super) result: Option<Document>,
     /// Why the last process halted, if it did.
     pub(super) halt: Option<HaltReason>,
+    /// The plan that a process showed last.
+    #[cfg(test)]
+    pub(super) plan: Option<crate::model::plan::Plan>,
     /// Events shown so far, by all processes.
     shown: u64,
 }
@@ -55,6 +58,10 @@ impl Told {
     }
 
     fn show(&mut self, event: &Event) -> io::Result<()> {
+        #[cfg(test)]
+        if let EventKind::Planned { plan } = &event.event {
+            self.plan = Some((**plan).clone());
+        }
         let Some(screen) = &mut self.screen else {
             return Ok(());
         };

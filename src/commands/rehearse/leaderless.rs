@@ -142,3 +142,59 @@ fn an_old_snapshot_is_refreshed_into_another_file_under_the_old_leader() {
         fs::remove_file(refreshed).expect("the second file");
     });
 }
+
+#[test]
+fn no_rollback_is_suggested_and_the_point_of_no_return_is_not_planned_again() {
+    on_a_thread(|| {
+        let mut cluster = leaderless("--allow-no-snapshot");
+        let mut record = cluster.record().expect("a record");
+        record["tookOver"] = json!(true);
+        cluster.set_record(&record);
+        assert_eq!(cluster.status().next, ["baoctl resume prod -n vault"]);
+        assert_eq!(cluster.plan(UPGRADE).point_of_no_return, None);
+    });
+}
+
+#[test]
+fn a_snapshot_that_the_new_version_wrote_is_not_offered_for_a_restore() {
+    on_a_thread(|| {
+        let file = env::temp_dir().join(format!("baoctl-late-{}.snap", process::id()));
+        let mut cluster = Cluster::new(
+            "name: late\nto: 2.7.2\nfaults:\n\
+             - { when: { event: pointOfNoReturn }, what: { crash: {} } }\n\
+             - { when: { event: snapshotVerified, after: 1s }, what: { crash: {} } }\n",
+        );
+        let line = format!("{UPGRADE} --allow-no-snapshot");
+        assert_eq!(cluster.paste(&line), KILLED);
+        let flags = format!("--snapshot {}", file.display());
+        assert_eq!(cluster.resume(&flags), KILLED);
+        fs::remove_file(&file).expect("a snapshot");
+        let record = cluster.record().expect("a record");
+        assert_eq!(record["snapshot"]["version"], "2.7.2");
+        assert_eq!(cluster.paste(ROLLBACK), REFUSED);
+        let advice = format!("{:?}", cluster.finding("version.no-downgrade").next_steps);
+        assert!(advice.contains("took none before the upgrade"), "{advice}");
+    });
+}
+
+#[test]
+fn a_resume_warns_if_it_drops_a_requested_snapshot() {
+    on_a_thread(|| {
+        let file = env::temp_dir().join(format!("baoctl-dropped-{}.snap", process::id()));
+        let mut cluster = Cluster::new(
+            "name: dropped\nto: 2.7.2\nfaults: [{ when: { event: podDone }, what: { crash: {} } }]\n",
+        );
+        let line = format!("{UPGRADE} --snapshot {}", file.display());
+        assert_eq!(cluster.paste(&line), KILLED);
+        fs::remove_file(&file).expect("a snapshot");
+        let mut record = cluster.record().expect("a record");
+        record["snapshotWanted"] = json!("newer.snap");
+        cluster.set_record(&record);
+        assert_eq!(cluster.resume(""), DONE, "{}", cluster.report());
+        let message = cluster.finding("backup.snapshot").message;
+        assert!(
+            message.contains("by 2.6.2; the newer snapshot newer.snap"),
+            "{message}"
+        );
+    });
+}

@@ -13,7 +13,7 @@ use crate::{
     cli::{Cli, output::Format},
     commands::{screen::machine, status},
     engine::{Stop, StopReason},
-    model::{exit_code::ExitCode, finding::Finding},
+    model::{exit_code::ExitCode, finding::Finding, plan::Plan},
     ports::Clock as _,
     sim::{
         clock::VirtualClock,
@@ -125,6 +125,22 @@ impl Cluster {
     /// Runs a command line as it was printed.
     pub(super) fn paste(&mut self, line: &str) -> Ended<ExitCode> {
         self.run(line.split_whitespace().map(str::to_owned).collect())
+    }
+
+    /// The plan of a command that has `--dry-run`.
+    pub(super) fn plan(&mut self, line: &str) -> Plan {
+        self.paste(&format!("{line} --dry-run"));
+        match self.told.borrow().result.clone() {
+            Some(Document::UpgradePlan(document)) if document.plan.is_some() => {
+                document.plan.expect("a plan")
+            }
+            other => panic!("no plan: {other:?}"),
+        }
+    }
+
+    /// The plan that the last command showed before it ran.
+    pub(super) fn shown_plan(&self) -> Plan {
+        self.told.borrow().plan.clone().expect("a plan")
     }
 
     /// What `baoctl status` shows.

@@ -1,7 +1,9 @@
 //! Upgrades that baoctl did not start, or that were changed from outside.
 
 mod declared;
+mod earlier_claims;
 mod interference;
+mod rollback_checks;
 mod stuck;
 mod sweep;
 

@@ -1,0 +1,91 @@
+//! A rollback or a changed target has its own plan, checks and waivers.
+
+use std::{env, fs, process, time::Duration};
+
+use super::{BLUE_GREEN, NEW, OLD, ROLLING, cluster};
+use crate::{
+    commands::rehearse::{
+        test_cluster::{DONE, REFUSED},
+        two_colours::on_a_thread,
+    },
+    decide::{
+        permissions::{Access, permissions},
+        planned_writes::writes,
+    },
+    model::action::Action,
+};
+
+#[test]
+fn abort_and_rollback_take_the_requested_snapshot() {
+    on_a_thread(|| {
+        for (until, command) in [("ready", "abort"), ("cutover", "rollback")] {
+            for has_one in [false, true] {
+                let name = format!("baoctl-{command}-{has_one}-{}.snap", process::id());
+                let file = env::temp_dir().join(name).display().to_string();
+                let flag = format!("--snapshot {file}");
+                let mut cluster = cluster(BLUE_GREEN, None);
+                let first = if has_one { &flag } else { "" };
+                cluster.paste(&format!(
+                    "baoctl upgrade bluegreen prod -n vault --to {NEW} --until {until} {first}"
+                ));
+                cluster.expect_rollback();
+                let line = format!("baoctl upgrade {command} prod -n vault {flag}");
+                assert_eq!(cluster.paste(&line), DONE, "{}", cluster.report());
+                fs::remove_file(&file).expect("a snapshot");
+                if has_one {
+                    fs::remove_file(format!("{file}.2")).expect("a second snapshot");
+                }
+                let steps = cluster.shown_plan().steps;
+                assert!(steps.iter().any(|step| step.text.contains(&file)));
+            }
+        }
+    });
+}
+
+#[test]
+fn an_abort_needs_nothing_that_creates_green() {
+    on_a_thread(|| {
+        let mut cluster = cluster(BLUE_GREEN, None);
+        cluster.stop_operator();
+        cluster.declare(NEW);
+        cluster.wait(Duration::from_secs(1));
+        let mut example = crate::decide::example::Example::three(OLD);
+        let colours = cluster
+            .plan("baoctl upgrade bluegreen prod -n vault --take-over")
+            .colours;
+        example.run.blue_green = colours;
+        let access = Access {
+            as_operator: None,
+            port_forward: true,
+            jwt: false,
+            ca_from_secret: false,
+            step_down_job: false,
+            keeps_files: false,
+            no_trust: None,
+            has_spare_token: false,
+        };
+        let resource = cluster.discovered();
+        for is_abort in [false, true] {
+            example.run.abandoned = is_abort.then(|| NEW.parse().expect("a version"));
+            let dry_runs = writes(&example.run, &example.observed);
+            let creates = |it: &Action| matches!(it, Action::CreateStatefulSet { .. });
+            assert_eq!(dry_runs.iter().any(creates), !is_abort);
+            let mut needed = permissions(&resource, &access, &example.run).into_iter();
+            let may_create = needed.any(|it| it.verb == "create" && it.resource == "statefulsets");
+            assert_eq!(may_create, !is_abort);
+        }
+    });
+}
+
+#[test]
+fn a_snapshot_waiver_does_not_follow_the_run_to_an_irreversible_target() {
+    on_a_thread(|| {
+        let mut cluster = cluster(ROLLING, Some("imageMissing"));
+        let upgrade = "baoctl upgrade rolling prod -n vault --to";
+        cluster.paste(&format!("{upgrade} {NEW} --allow-no-snapshot"));
+        assert!(cluster.record().is_some(), "{}", cluster.report());
+        let ended = cluster.paste(&format!("{upgrade} 2.7.2 --accept-one-way"));
+        assert_eq!(ended, REFUSED, "{}", cluster.report());
+        assert!(cluster.finding("backup.snapshot").verdict.stops());
+    });
+}
