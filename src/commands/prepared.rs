@@ -16,6 +16,7 @@ use crate::{
     event::EventKind,
     model::{
         cluster::Cluster,
+        command::Command,
         exit_code::ExitCode,
         fact::Fact,
         finding::{Finding, Verdict},
@@ -111,6 +112,10 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
         }
         RunChoice::EndPause(pause) => return Ok(Prepared::EndPause(pause)),
     };
+    if let Some(pause) = unapproved_pause(request, &cluster, &user) {
+        report_pause(show, &cluster, pause);
+        return Ok(Prepared::Over(ExitCode::Paused));
+    }
     Box::pin(learn_from_logs(&reach.ports().kube, &observed, &mut record)).await;
     verify::record(&request.change.verify, &mut record, &cluster.reference)?;
     let intent = intent(request, &cluster, &record);
@@ -167,12 +172,7 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
             show.result.error = Some(error.body());
             return Ok(Prepared::Over(ExitCode::PreflightFailed));
         }
-        for finding in new_warnings(&findings, after_login) {
-            let message = format!("{}: {}", finding.id, finding.message);
-            let now = reach.side.clock.wall();
-            events.emit(now, EventKind::Warning { message }).await;
-            show.result.findings.push(finding);
-        }
+        warn(events, reach, show, new_warnings(&findings, after_login)).await;
     }
     let answers = cluster.pause_requested;
     Ok(Prepared::Run(Box::new(Ready {
@@ -181,6 +181,40 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
         resumed,
         answers: answers.filter(|request| request.is_for(&user, intent.end_pause)),
     })))
+}
+
+/// A pause of this user that the run may not end. Preflight refuses the pauses of other users.
+fn unapproved_pause<'a>(
+    request: &Request<'_>,
+    cluster: &'a Cluster,
+    user: &str,
+) -> Option<&'a PauseRequest> {
+    let pause = cluster.pause_requested.as_ref();
+    pause.filter(|pause| pause.by == user && !request.ends_pause.allows(pause))
+}
+
+fn report_pause(show: &mut Show, cluster: &Cluster, pause: &PauseRequest) {
+    show.result.message = Some(format!(
+        "the cluster was not changed, because it was paused after this upgrade was approved \
+         (by {pause})"
+    ));
+    let resume = Command::baoctl("resume", &cluster.reference);
+    show.result
+        .advise(vec![NextStep::run("To end the pause", resume)]);
+}
+
+async fn warn<T, C: Clock>(
+    events: &Events,
+    reach: &Reach<T, C>,
+    show: &mut Show,
+    findings: Vec<Finding>,
+) {
+    for finding in findings {
+        let message = format!("{}: {}", finding.id, finding.message);
+        let now = reach.side.clock.wall();
+        events.emit(now, EventKind::Warning { message }).await;
+        show.result.findings.push(finding);
+    }
 }
 
 /// The warnings of checks that did not warn when preflight was shown.

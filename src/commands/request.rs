@@ -3,7 +3,10 @@
 use crate::{
     cli::{change::ChangeArgs, resume::ResumeArgs, target::TargetArgs, upgrade::UpgradeCommand},
     decide::run_choice::{ColourGoal, ColourOptions, Goal},
-    model::intent::{DriverChange, OrderChoice},
+    model::{
+        intent::{DriverChange, OrderChoice},
+        pause::PauseRequest,
+    },
     ui::Screen,
 };
 
@@ -20,6 +23,25 @@ pub(super) struct Request<'a> {
     /// the run began.
     pub(super) until_no_return: Option<bool>,
     pub(super) change: &'a ChangeArgs,
+    pub(super) ends_pause: EndsPause<'a>,
+}
+
+/// Which of the user's own pauses a run may end.
+#[derive(Clone, Copy)]
+pub(super) enum EndsPause<'a> {
+    /// Any, because the user has just started this command.
+    Any,
+    /// Only the one that existed when the user approved the run, which can be hours earlier.
+    Approved(Option<&'a PauseRequest>),
+}
+
+impl EndsPause<'_> {
+    pub(super) fn allows(self, pause: &PauseRequest) -> bool {
+        match self {
+            Self::Any => true,
+            Self::Approved(approved) => approved == Some(pause),
+        }
+    }
 }
 
 /// `baoctl upgrade ...`.
@@ -84,6 +106,7 @@ pub(super) fn of_upgrade<'a>(
             _ => None,
         },
         change,
+        ends_pause: EndsPause::Any,
     }
 }
 
@@ -106,5 +129,6 @@ pub(super) fn of_resume<'a>(
         order: typed.order.order.into(),
         until_no_return: None,
         change: &typed.change,
+        ends_pause: EndsPause::Any,
     }
 }
