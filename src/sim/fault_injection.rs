@@ -43,7 +43,7 @@ fn refused((code, left): (u16, u32), to: Option<WrittenTo>) -> WriteFault {
 
 impl World {
     /// Lets a fault strike now.
-    pub(super) fn strike(&mut self, fault: &Fault) {
+    pub(crate) fn strike(&mut self, fault: &Fault) {
         let now = self.now();
         let pod = fault.on().map(|on| self.who(on));
         self.record_strike(fault, pod.clone().flatten());
