@@ -19,8 +19,8 @@ pub enum FleetCommand {
     /// Upgrade the clusters of a fleet file in waves
     ///
     /// Runs preflight everywhere and asks for confirmation once. A wave starts when the previous
-    /// one is done and still healthy after its soak. After a failure, no other cluster starts. To
-    /// continue, run the same command again.
+    /// one is done and has been healthy for its soak; the last wave is checked too. After a
+    /// failure, no other cluster starts. To continue, run the same command again.
     #[command(after_long_help = help::with_exit_codes(""))]
     Upgrade(FleetUpgradeArgs),
     /// Print Kubernetes Jobs and RBAC that upgrade a fleet unattended
@@ -122,8 +122,12 @@ pub struct RehearseFleetArgs {
     /// Number of simulated clusters that each selector matches
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=1000))]
     pub(crate) matches: u16,
-    /// Make the upgrade of this cluster halt on a missing image; can be repeated
-    #[arg(long, value_name = "NAMESPACE/NAME")]
+    /// Inject a fault into this cluster; can be repeated
+    ///
+    /// FAULT is image (the default: the target image is missing), pause (you pause the cluster
+    /// after the plan), restarts (a pod keeps restarting after the upgrade) or outage (the cluster
+    /// loses its quorum after the upgrade).
+    #[arg(long, value_name = "NAMESPACE/NAME[=FAULT]")]
     pub(crate) fail: Vec<String>,
     /// Simulation speed as a multiple of real time: 1 to 1000, or max. Defaults to 10 on a
     /// terminal, and to max otherwise

@@ -19,6 +19,7 @@ use super::{
     after_stop::{next_of, unadvised},
     carried_flags::CarriedFlags,
     clock::SystemClock,
+    connect::Tls,
     consent::stopped,
     first_reads::FirstReads,
     pause::{end_lone_pause, end_pause, pause_ended},
@@ -52,15 +53,9 @@ pub(super) async fn run(request: Request<'_>) -> Result<ExitCode, Error> {
     }
 }
 
-/// Like [`run`], for one cluster of several: the caller owns the screen and the signals.
-pub(super) async fn run_among_others(
-    request: Request<'_>,
-    renderer: Box<dyn Renderer>,
-    stop: Stop,
-) -> Result<ExitCode, Error> {
-    let reach = reach(&request, open(&request).await?).await?;
-    let invocation = Invocation::new(&request, &reach, renderer, stop, Arc::default());
-    Box::pin(carry_out(request, &reach, invocation)).await
+/// Connects to the cluster of a request, for a caller that owns the screen and the signals.
+pub(super) async fn connect(request: &Request<'_>) -> Result<Reach<Tls, SystemClock>, Error> {
+    reach(request, open(request).await?).await
 }
 
 async fn open(request: &Request<'_>) -> Result<Side<SystemClock>, Error> {
@@ -78,7 +73,7 @@ async fn open(request: &Request<'_>) -> Result<Side<SystemClock>, Error> {
 async fn reach(
     request: &Request<'_>,
     side: Side<SystemClock>,
-) -> Result<Reach<impl Transport + use<>, SystemClock>, Error> {
+) -> Result<Reach<Tls, SystemClock>, Error> {
     let step_down = request.change.run.step_down_via.into();
     let waivers = Some(&request.change.waivers);
     let cluster = side.cluster().await?;
@@ -104,9 +99,9 @@ pub(super) struct Invocation {
 }
 
 impl Invocation {
-    fn new<T: Transport>(
+    pub(super) fn new<T, C>(
         request: &Request<'_>,
-        reach: &Reach<T, SystemClock>,
+        reach: &Reach<T, C>,
         renderer: Box<dyn Renderer>,
         stop: Stop,
         begun: Arc<Notify>,

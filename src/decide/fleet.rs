@@ -1,23 +1,105 @@
-//! Whether a cluster of a finished wave lets the next wave start.
+//! The gate after each wave of a fleet: whether a cluster is healthy, and has been for its soak.
 
-use jiff::Timestamp;
+use std::time::Duration;
 
-use super::cluster_health::cluster_health;
+use jiff::{SignedDuration, Timestamp};
+
+use super::{cluster_health::cluster_health, image_version, leadership};
 use crate::model::{
-    cluster_health::ClusterHealth, exit_code::ExitCode, fact::Fact, node::NodeView,
-    observation::Observation, version::Version, workload::Pod,
+    cluster_health::ClusterHealth,
+    exit_code::ExitCode,
+    fact::Fact,
+    node::NodeView,
+    observation::Observation,
+    version::Version,
+    workload::{ContainerState, Pod},
 };
 
-/// Why a cluster holds the next wave back.
+/// How often a disruption restarts a cluster's soak. The next one fails the gate.
+const SOAK_RESTARTS: u32 = 2;
+/// A server reports its time in whole seconds, and a response takes time, so the start of a
+/// leadership differs slightly between observations.
+const JITTER: SignedDuration = SignedDuration::from_secs(5);
+
+/// Why a cluster fails the gate.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Unhealthy {
     pub(crate) code: ExitCode,
     pub(crate) why: String,
 }
 
-/// Since when every pod has been Ready, if the cluster is healthy on the target. The soak counts
-/// from then, so it needs no record of when the upgrade ended.
-pub(crate) fn healthy_since(observed: &Observation, to: &Version) -> Result<Timestamp, Unhealthy> {
+/// A cluster that is healthy on the target.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Healthy {
+    /// When it was observed.
+    pub(crate) at: Timestamp,
+    /// The end of its last disruption. The soak counts from then, so it needs no record of when
+    /// the upgrade ended.
+    pub(crate) since: Timestamp,
+    /// What happened then, such as "prod-1 became Ready".
+    pub(crate) event: String,
+}
+
+/// The soak of one cluster, across observations.
+#[derive(Debug, Clone)]
+pub(crate) struct Soak {
+    length: Duration,
+    since: Option<Timestamp>,
+    restarts: u32,
+}
+
+/// What an observation means for a soak.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct SoakProgress {
+    /// Zero if the cluster has passed.
+    pub(crate) left: Duration,
+    /// A disruption since the previous observation has restarted the soak.
+    pub(crate) restarted: bool,
+}
+
+impl Soak {
+    pub(crate) const fn new(length: Duration) -> Self {
+        Self {
+            length,
+            since: None,
+            restarts: 0,
+        }
+    }
+
+    /// A cluster passes only if one observation shows a whole soak without a disruption.
+    pub(crate) fn observe(&mut self, healthy: &Healthy) -> Result<SoakProgress, Unhealthy> {
+        let elapsed = Duration::try_from(healthy.at.duration_since(healthy.since));
+        let left = self.length.saturating_sub(elapsed.unwrap_or_default());
+        let before = *self.since.get_or_insert(healthy.since);
+        let restarted = !left.is_zero() && healthy.since.duration_since(before) > JITTER;
+        if restarted {
+            self.since = Some(healthy.since);
+            self.restarts += 1;
+        }
+        if self.restarts > SOAK_RESTARTS {
+            let why = format!(
+                "it was disrupted {} times during its soak of {} s; most recently, {} at {}",
+                self.restarts,
+                self.length.as_secs(),
+                healthy.event,
+                healthy.since.strftime("%Y-%m-%d %H:%M:%SZ")
+            );
+            let code = ExitCode::Halted;
+            return Err(Unhealthy { code, why });
+        }
+        Ok(SoakProgress { left, restarted })
+    }
+}
+
+/// The version that a cluster is upgraded from: that of its voters, or the oldest one that a
+/// server reports if they differ. Returns `None` if no server responds.
+pub(crate) fn from_version(observed: &Observation) -> Option<&Version> {
+    let oldest = || observed.nodes.values().filter_map(NodeView::version).min();
+    image_version::of_voters(observed).or_else(oldest)
+}
+
+/// Whether every pod is Ready and runs the target under one leader, and since when.
+pub(crate) fn health(observed: &Observation, to: &Version) -> Result<Healthy, Unhealthy> {
     let unhealthy = |code, why| Err(Unhealthy { code, why });
     let cluster = match (&observed.cluster, &observed.voters, &observed.read_replicas) {
         (Fact::Unknown(why), ..) | (_, Fact::Unknown(why), _) | (.., Fact::Unknown(why)) => {
@@ -32,7 +114,7 @@ pub(crate) fn healthy_since(observed: &Observation, to: &Version) -> Result<Time
     if cluster.run != Fact::Known(None) || cluster.operator_upgrade().is_some() {
         return unhealthy(ExitCode::Halted, "an upgrade is unfinished".to_owned());
     }
-    let mut since = None;
+    let mut events = Vec::new();
     for workload in observed.workloads() {
         for name in workload.pod_names() {
             let pod = workload.pods.iter().find(|pod| pod.pod.name == name);
@@ -40,19 +122,23 @@ pub(crate) fn healthy_since(observed: &Observation, to: &Version) -> Result<Time
                 return unhealthy(ExitCode::Halted, format!("{name} is not Ready"));
             };
             match observed.node(&name).and_then(NodeView::version) {
-                Some(version) if version == to => {
-                    since = since.max(Some(ready_since(pod, observed)));
-                }
+                Some(version) if version == to => events.push(pod_event(pod, observed)),
                 Some(other) => return unhealthy(ExitCode::Halted, format!("{name} runs {other}")),
                 None => return unhealthy(ExitCode::Halted, format!("{name} does not respond")),
             }
         }
     }
-    Ok(since.unwrap_or(observed.at))
+    let (since, event) = events.into_iter().fold(leader_event(observed)?, Ord::max);
+    Ok(Healthy {
+        at: observed.at,
+        // A clock that is ahead leaves the whole soak to come.
+        since: since.min(observed.at),
+        event,
+    })
 }
 
 /// Every voter serves, under one leader.
-pub(crate) fn serving(health: &ClusterHealth) -> Result<(), Unhealthy> {
+fn serving(health: &ClusterHealth) -> Result<(), Unhealthy> {
     let code = if health.unseen.is_some() {
         ExitCode::Unreachable
     } else if health.at_risk() {
@@ -66,27 +152,50 @@ pub(crate) fn serving(health: &ClusterHealth) -> Result<(), Unhealthy> {
     Err(Unhealthy { code, why })
 }
 
-/// Without a time, or with one from a clock that is ahead, the whole soak is still to come.
-fn ready_since(pod: &Pod, observed: &Observation) -> Timestamp {
-    pod.ready_since
-        .map_or(observed.at, |at| at.min(observed.at))
+/// When a pod's server last became available. A quick restart may leave the pod Ready.
+fn pod_event(pod: &Pod, observed: &Observation) -> (Timestamp, String) {
+    let name = &pod.pod.name;
+    match (pod.ready_since, &pod.container) {
+        (None, _) => (observed.at, format!("{name} had no time of readiness")),
+        (Some(ready), ContainerState::Running { since: Some(start) }) if *start > ready => {
+            (*start, format!("{name} restarted"))
+        }
+        (Some(ready), _) => (ready, format!("{name} became Ready")),
+    }
+}
+
+/// When the leader became active. After a blue/green upgrade, that is the cutover: the pods can
+/// have been Ready for hours before they served a request.
+fn leader_event(observed: &Observation) -> Result<(Timestamp, String), Unhealthy> {
+    let leader = leadership::leader(observed).map_err(|blocker| Unhealthy {
+        code: ExitCode::Halted,
+        why: blocker.to_string(),
+    })?;
+    let since = observed
+        .at
+        .checked_sub(leader.active_for().unwrap_or_default());
+    let event = format!("{} became the leader", leader.pod.pod.name);
+    Ok((since.unwrap_or(observed.at), event))
 }
 
 #[cfg(test)]
 mod tests {
-    use jiff::SignedDuration;
-
     use super::*;
     use crate::decide::example::Example;
 
     fn at_rest() -> Example {
         let mut example = Example::three("2.7.2");
         example.cluster().run = Fact::Known(None);
+        let start = example.observed.at - SignedDuration::from_hours(1);
+        for pod in &mut example.voters_mut().pods {
+            pod.ready_since = Some(start);
+            pod.container = ContainerState::Running { since: Some(start) };
+        }
         example
     }
 
     fn judged(example: &Example) -> Result<Timestamp, Unhealthy> {
-        healthy_since(&example.observed, &Version::new(2, 7, 2))
+        health(&example.observed, &Version::new(2, 7, 2)).map(|it| it.since)
     }
 
     #[test]
@@ -100,6 +209,62 @@ mod tests {
         assert_eq!(judged(&example), Ok(times[1]));
         example.voters_mut().pods[0].ready_since = None;
         assert_eq!(judged(&example), Ok(example.observed.at));
+    }
+
+    #[test]
+    fn the_soak_counts_from_a_restart_that_left_the_pod_ready() {
+        let mut example = at_rest();
+        let since = example.observed.at - SignedDuration::from_mins(2);
+        example.voters_mut().pods[1].container = ContainerState::Running { since: Some(since) };
+        assert_eq!(judged(&example), Ok(since));
+    }
+
+    #[test]
+    fn the_soak_counts_from_the_cutover_by_the_leaders_own_clock() {
+        let mut example = at_rest();
+        let server_time = example.observed.at - SignedDuration::from_hours(3);
+        let leads_for = SignedDuration::from_mins(1);
+        for node in example.observed.nodes.values_mut() {
+            if let (Fact::Known(health), Fact::Known(leader)) = (&mut node.health, &mut node.leader)
+            {
+                health.server_time = Some(server_time);
+                leader.active_time = leader.is_self.then_some(server_time - leads_for);
+            }
+        }
+        assert_eq!(judged(&example), Ok(example.observed.at - leads_for));
+    }
+
+    #[test]
+    fn a_disruption_restarts_the_soak_twice_and_then_fails_it() {
+        let mut soak = Soak::new(Duration::from_secs(600));
+        let mut observe = |since, at| {
+            let time = |second| Timestamp::from_second(second).expect("a time");
+            let healthy = Healthy {
+                at: time(at),
+                since: time(since),
+                event: "prod-1 restarted".to_owned(),
+            };
+            let progress = soak.observe(&healthy);
+            progress.map(|it| (it.left.as_secs(), it.restarted))
+        };
+        assert_eq!(observe(0, 100), Ok((500, false)));
+        assert_eq!(observe(1, 600), Ok((1, false)), "rounding is no disruption");
+        assert_eq!(observe(590, 601), Ok((589, true)));
+        assert_eq!(observe(1100, 1190), Ok((510, true)));
+        let why = observe(1650, 1700).expect_err("a third disruption").why;
+        assert!(why.contains("3 times") && why.contains("prod-1 restarted"));
+    }
+
+    #[test]
+    fn the_version_to_upgrade_from_is_the_one_that_servers_report() {
+        let mut example = Example::three("2.6.1");
+        example.cluster().status.current_version = Some("2.7.2".to_owned());
+        let reported = Version::new(2, 6, 1);
+        for silent in 0..3 {
+            assert_eq!(from_version(&example.observed), Some(&reported));
+            example.silent(silent);
+        }
+        assert_eq!(from_version(&example.observed), None);
     }
 
     #[test]
@@ -130,7 +295,7 @@ mod tests {
                 "case {at}"
             );
         }
-        let other = healthy_since(&at_rest().observed, &Version::new(2, 7, 3));
+        let other = health(&at_rest().observed, &Version::new(2, 7, 3));
         assert!(other.is_err_and(|it| it.why.contains("runs 2.7.2")));
     }
 }

@@ -35,6 +35,10 @@ pub(crate) enum FleetEventKind {
     AwaitingWave { wave: String },
     /// A finished wave soaks for this long before its health is checked.
     Soaking { wave: String, seconds: u64 },
+    /// A cluster was disrupted during the soak of its wave, so its soak starts again.
+    SoakRestarted { cluster: ClusterId, cause: String },
+    /// A Job's pod continues the upgrade of a pod that it replaces, which had passed the gate.
+    ResumingWithoutGate { cluster: ClusterId },
     /// The upgrade of a cluster starts.
     ClusterStarted { cluster: ClusterId },
     /// An event of one cluster's upgrade.

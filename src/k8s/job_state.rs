@@ -1,5 +1,6 @@
 //! The state of an Indexed Job that runs a wave of a fleet.
 
+use jiff::Timestamp;
 use k8s_openapi::api::batch::v1::Job;
 use kube::{Api, Client};
 
@@ -9,25 +10,37 @@ use crate::ports::PortError;
 /// How far a Job is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum JobState {
-    Missing,
     Unfinished,
     Complete,
     /// At least one index has failed. Others may still be running.
     Failed,
 }
 
-pub(crate) async fn job_state(
+/// The Job of a wave.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct WaveJob {
+    pub(crate) created: Timestamp,
+    pub(crate) state: JobState,
+}
+
+/// Reads a Job. Returns `None` if it does not exist.
+pub(crate) async fn wave_job(
     client: &Client,
     namespace: &str,
     name: &str,
-) -> Result<JobState, PortError> {
+) -> Result<Option<WaveJob>, PortError> {
     let job = Api::<Job>::namespaced(client.clone(), namespace)
         .get_opt(name)
         .await;
     let job = job.map_err(|error| port_error(&format!("job {name}"), error))?;
-    let Some(status) = job.map(|job| job.status.unwrap_or_default()) else {
-        return Ok(JobState::Missing);
+    let Some(job) = job else {
+        return Ok(None);
     };
+    let Some(created) = job.metadata.creation_timestamp.map(|time| time.0) else {
+        let why = format!("job {name} has no creationTimestamp");
+        return Err(PortError::Invalid(why));
+    };
+    let status = job.status.unwrap_or_default();
     let is = |kind: &str| {
         status
             .conditions
@@ -39,11 +52,12 @@ pub(crate) async fn job_state(
         .failed_indexes
         .as_ref()
         .is_some_and(|it| !it.is_empty());
-    Ok(if has_failed_index || is("Failed") || is("FailureTarget") {
+    let state = if has_failed_index || is("Failed") || is("FailureTarget") {
         JobState::Failed
     } else if is("Complete") {
         JobState::Complete
     } else {
         JobState::Unfinished
-    })
+    };
+    Ok(Some(WaveJob { created, state }))
 }

@@ -29,7 +29,7 @@ pub(crate) use client::login::LoginError;
 pub use client::request_deadline::RequestDeadline;
 pub use clusters::{all_clusters, chart_clusters, clusters};
 pub(crate) use clusters::{by_statefulset, clusters_in};
-pub(crate) use job_state::{JobState, job_state};
+pub(crate) use job_state::{JobState, WaveJob, wave_job};
 pub use kube::Client;
 pub(crate) use listing::{ClusterFilter, each_cluster};
 pub use operator::account::{OperatorAccount, find_operator};

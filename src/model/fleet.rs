@@ -67,7 +67,7 @@ pub enum MemberState {
     Stopped,
     /// Its upgrade was refused or halted.
     Failed,
-    /// It was not healthy on the target when the next wave was due.
+    /// It failed the health check or the soak after its wave.
     Unhealthy,
 }
 

@@ -80,6 +80,70 @@ fn a_halt_leaves_the_next_wave_untouched_and_fails_its_test_case() {
     assert!(junit.contains("name=\"b/three\""), "{junit}");
 }
 
+/// The exit code and the report of a rehearsal.
+fn rehearse(name: &str, waves: &str, flags: &str) -> (Option<i32>, Value) {
+    let scratch = Scratch::new(name);
+    let fleet = file(&scratch, waves);
+    let output = baoctl(&format!("rehearse fleet {fleet} -o json {flags}"));
+    let report = serde_json::from_slice(&output.stdout);
+    let report = report.unwrap_or_else(|_| panic!("{output:?}"));
+    (output.status.code(), report)
+}
+
+#[test]
+fn a_canary_that_keeps_restarting_fails_its_soak() {
+    let (code, report) = rehearse("fleet-restarts", TWO_WAVES, "--fail a/one=restarts");
+    assert_eq!(states(&report), ["unhealthy", "pending", "pending"]);
+    assert_eq!(code, Some(5), "{report}");
+    let message = report["clusters"][0]["message"].to_string();
+    assert!(message.contains("during its soak"), "{message}");
+}
+
+#[test]
+fn an_outage_in_the_last_wave_fails_the_fleet() {
+    let waves = "- { name: only, clusters: [{ namespace: a, name: one }] }\n";
+    let (code, report) = rehearse("fleet-outage", waves, "--fail a/one=outage");
+    assert_eq!(states(&report), ["unhealthy"]);
+    assert_eq!(code, Some(6), "{report}");
+}
+
+#[test]
+fn a_pause_of_the_same_user_after_the_plan_stops_the_fleet() {
+    for kind in ["openbaocluster", "statefulset"] {
+        let waves = format!(
+            "- {{ name: first, clusters: [{{ namespace: a, name: one, kind: {kind} }}] }}\n\
+             - {{ name: second, clusters: [{{ namespace: a, name: two }}] }}\n"
+        );
+        let (code, report) = rehearse("fleet-pause", &waves, "--fail a/one=pause");
+        assert_eq!(states(&report), ["stopped", "pending"], "{report}");
+        assert_eq!(code, Some(7), "{report}");
+        let step = &report["clusters"][0]["nextSteps"][0];
+        assert_eq!(step["description"], "To end the pause");
+    }
+}
+
+#[test]
+fn a_rehearsal_checks_the_image_of_each_cluster() {
+    for (tag, state) in [
+        ("2.6.0", "blocked"),
+        ("2.6.3", "upgraded"),
+        ("stable", "upgraded"),
+    ] {
+        let waves = format!(
+            "- {{ name: one, clusters: [{{ namespace: a, name: b, image: 'example.com/bao:{tag}' }}] }}\n"
+        );
+        let (_, report) = rehearse("fleet-image", &waves, "");
+        assert_eq!(states(&report), [state], "{report}");
+        let mut findings = report["clusters"][0]["findings"]
+            .as_array()
+            .into_iter()
+            .flatten();
+        let is_refused =
+            findings.any(|it| it["id"] == "version.image-tag" && it["verdict"] == "fail");
+        assert_eq!(is_refused, state == "blocked", "{report}");
+    }
+}
+
 #[test]
 fn an_irreversible_upgrade_needs_its_waiver_in_the_file() {
     let scratch = Scratch::new("fleet-waiver");

@@ -6,7 +6,7 @@ use jiff::Timestamp;
 
 use super::member::{Member, Selected, Selection};
 use crate::{
-    decide::fleet::Unhealthy,
+    decide::fleet::{Healthy, Unhealthy},
     engine::Stop,
     error::Error,
     event::EventKind,
@@ -14,6 +14,8 @@ use crate::{
         exit_code::ExitCode,
         finding::{Finding, Verdict},
         fleet::{FleetStrategy, MemberReport, MemberState},
+        next_step::NextStep,
+        pause::PauseRequest,
         version::Version,
     },
     ui::document::{Document, UpgradeResult},
@@ -31,29 +33,52 @@ pub(in crate::commands) trait Clusters {
     /// The clusters that the selector on this line matches, sorted.
     async fn select(&self, selection: &Selection<'_>, line: usize) -> Result<Vec<Selected>, Error>;
 
+    /// Reads the cluster's Kubernetes object.
+    async fn read(&self, member: &Member) -> Result<Found, Error>;
+
     /// Reads the cluster, and runs its upgrade with `--dry-run`.
     async fn check(&self, member: &Member) -> Result<Checked, Error>;
 
-    /// Runs its upgrade to the end.
+    /// Runs its upgrade to the end, with the strategy and the pause that the user approved.
     async fn upgrade(
         &self,
         member: &Member,
-        strategy: FleetStrategy,
+        approved: &Found,
         events: EventSink,
         stop: &Stop,
     ) -> Document;
 
-    /// Since when it has been healthy on the target.
-    async fn healthy_since(&self, member: &Member) -> Result<Timestamp, Unhealthy>;
+    /// Observes whether it is healthy on the target.
+    async fn health(&self, member: &Member) -> Result<Healthy, Unhealthy>;
+}
+
+/// A cluster before its upgrade.
+#[derive(Debug, Clone)]
+pub(in crate::commands) struct Found {
+    /// The UID of the cluster's object, which shows if two contexts lead to it.
+    pub(in crate::commands) uid: String,
+    pub(super) strategy: FleetStrategy,
+    /// The only pause that its upgrade may end.
+    pub(super) pause: Option<PauseRequest>,
+    pub(super) unfinished: Option<UnfinishedRun>,
+}
+
+/// A run that is recorded on a cluster.
+#[derive(Debug, Clone)]
+pub(super) struct UnfinishedRun {
+    pub(super) to: Version,
+    pub(super) started_at: Timestamp,
+    /// The Kubernetes user of this command started it.
+    pub(super) is_own: bool,
+    /// How to finish it outside the fleet.
+    pub(super) resume: NextStep,
 }
 
 /// What a dry run found.
 pub(in crate::commands) struct Checked {
-    /// The UID of the cluster's object, which shows if two contexts lead to it.
-    pub(in crate::commands) uid: String,
-    pub(in crate::commands) strategy: FleetStrategy,
-    pub(in crate::commands) from: Option<Version>,
-    pub(in crate::commands) document: Document,
+    pub(in crate::commands) found: Found,
+    pub(super) from: Option<Version>,
+    pub(super) document: Document,
 }
 
 /// The result of a command that ended with an error.

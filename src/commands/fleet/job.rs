@@ -3,14 +3,16 @@
 //! The Jobs of all waves start together, and Kubernetes cannot stop starting indexes without
 //! terminating the running ones. Each pod therefore decides whether its cluster may start.
 
-use std::time::Duration;
+use std::{
+    ops::ControlFlow::{self, Break, Continue},
+    time::Duration,
+};
 
 use super::{
     FleetRun, before_any_change,
-    clusters::Clusters as _,
+    clusters::{Clusters, UnfinishedRun},
     member::{self, Scope},
     progress::Progress,
-    real::{RealClusters, strategy_of},
     schedule::Schedule,
 };
 use crate::{
@@ -23,7 +25,7 @@ use crate::{
     },
     error::Error,
     event::fleet::FleetEventKind,
-    k8s::{self, JobState},
+    k8s::{self, JobState, WaveJob},
     model::{exit_code::ExitCode, fleet::MemberState},
     ui::{Screen, fleet::FleetView},
 };
@@ -59,101 +61,115 @@ pub(super) async fn run(
     let at = at.ok_or_else(|| usage(format!("the wave has no index {}", arguments.index)))?;
 
     let (progress, output) = Progress::show(FleetView::new(screen))?;
-    let jobs = Jobs {
-        run: &run,
-        target,
-        clusters: &clusters,
-        progress: &progress,
-    };
-    let ended = async {
-        let allowed = async {
-            let previous = wave.checked_sub(1);
-            if let Some(previous) = previous {
-                jobs.wait_for(previous).await?;
-            }
-            let (_, cluster) = clusters.read(&members[at]).await?;
-            let unfinished = cluster.run.known().and_then(Option::as_ref);
-            // A replacement for a lost pod finishes its upgrade, whatever happened to the others.
-            if unfinished.is_none_or(|it| it.target.version != run.fleet.to) {
-                if let Some(previous) = previous
-                    && !schedule.has_soaked(previous, &progress).await
-                {
-                    return Ok(None);
-                }
-                jobs.state(wave).await?;
-            }
-            Ok(Some(strategy_of(&cluster)))
-        };
-        let Some(strategy) = before_any_change(&stop, allowed).await? else {
-            return Ok(());
-        };
-        schedule.reports[at].strategy = Some(strategy);
-        schedule
-            .run_wave(&waves[wave].value, vec![at], &progress)
-            .await;
-        Ok::<(), Error>(())
-    };
-    let ended = Box::pin(ended).await;
+    let read_job = async |name: &str| read_job(target, name).await;
+    let ended = Box::pin(run_index(&mut schedule, at, &read_job, &progress)).await;
     drop(progress);
     let view = output
         .join()
         .map_err(|_| Error::new(ExitCode::Unexpected, "the output failed"))?;
-    ended?;
+    let ended = ended?;
     let reports = schedule.reports.into_iter().enumerate();
     let reports = reports.filter(|(other, it)| *other == at || it.state == MemberState::Unhealthy);
-    let mut report = run.report(reports.map(|(_, it)| it).collect());
-    report.started = true;
-    // An index that did not upgrade its cluster must never count as complete.
-    if let (ExitCode::Ok, Some((why, _))) = (report.exit_code, stop.requested())
-        && report.count(MemberState::Pending) > 0
-    {
-        report.ended(why.exit_code());
-    }
+    let report = run.result(reports.map(|(_, it)| it).collect(), ended, &stop);
     run.close(view, report)
 }
 
-/// The Jobs of the fleet, in the namespace of this pod.
-struct Jobs<'a> {
-    run: &'a FleetRun,
-    target: &'a TargetArgs,
-    clusters: &'a RealClusters,
-    progress: &'a Progress,
+/// Reads a Job in the namespace of this pod.
+async fn read_job(target: &TargetArgs, name: &str) -> Result<Option<WaveJob>, Error> {
+    let connection = connection(target).await?;
+    let client = connection.client().map_err(unconfigured)?;
+    let namespace = target.namespace.as_deref();
+    let namespace = namespace.unwrap_or_else(|| connection.default_namespace());
+    let reads = FirstReads::patient(target.request_timeout);
+    let clock = SystemClock::start();
+    let job = reads
+        .read(&clock, || k8s::wave_job(&client, namespace, name))
+        .await;
+    job.map_err(|error| ApiServer::of(&connection).unread(error))
 }
 
-impl Jobs<'_> {
-    async fn wait_for(&self, wave: usize) -> Result<(), Error> {
-        let name = self.run.fleet.waves[wave].value.name.to_string();
-        let mut notice = Some(FleetEventKind::AwaitingWave { wave: name });
-        while self.state(wave).await? != JobState::Complete {
-            if let Some(notice) = notice.take() {
-                self.progress.send(self.clusters.now(), notice);
-            }
-            self.clusters.sleep(POLL).await;
-        }
-        Ok(())
+/// Upgrades one member once the previous wave has passed its gate.
+pub(super) async fn run_index(
+    schedule: &mut Schedule<'_, impl Clusters>,
+    at: usize,
+    read_job: &impl AsyncFn(&str) -> Result<Option<WaveJob>, Error>,
+    progress: &Progress,
+) -> Result<ControlFlow<()>, Error> {
+    let (wave, stop) = (schedule.members[at].wave, schedule.stop);
+    let admitted = before_any_change(stop, admit(schedule, at, read_job, progress)).await?;
+    if admitted.is_break() || schedule.upgrade(wave, vec![at], progress).await.is_break() {
+        schedule.report_unfinished();
+        return Ok(Break(()));
     }
+    // No later Job checks the last wave.
+    if wave + 1 == schedule.fleet.waves.len() {
+        return Ok(schedule.gate(wave, &[at], progress).await);
+    }
+    Ok(Continue(()))
+}
 
-    /// The state of a wave's Job. A failed index is an error, which fails this index too.
-    async fn state(&self, wave: usize) -> Result<JobState, Error> {
-        let name = self.run.fleet.job_name(&self.run.fleet.waves[wave].value);
-        let connection = connection(self.target).await?;
-        let client = connection.client().map_err(unconfigured)?;
-        let namespace = self.target.namespace.as_deref();
-        let namespace = namespace.unwrap_or_else(|| connection.default_namespace());
-        let reads = FirstReads::patient(self.target.request_timeout);
-        let clock = SystemClock::start();
-        let state = reads
-            .read(&clock, || k8s::job_state(&client, namespace, &name))
-            .await;
-        let why = match state.map_err(|error| ApiServer::of(&connection).unread(error))? {
-            JobState::Failed => format!("an index of Job {name} failed"),
-            JobState::Missing => format!("Job {name} does not exist"),
-            state => return Ok(state),
-        };
-        let error = Error::new(
-            ExitCode::PreflightFailed,
-            format!("this cluster was not started, because {why}"),
-        );
-        Err(error.hint("Fix the cause, then delete the Jobs and apply the manifests again"))
+/// Waits until the member may start. Breaks if the previous wave fails its gate.
+async fn admit(
+    schedule: &mut Schedule<'_, impl Clusters>,
+    at: usize,
+    read_job: &impl AsyncFn(&str) -> Result<Option<WaveJob>, Error>,
+    progress: &Progress,
+) -> Result<ControlFlow<()>, Error> {
+    let (fleet, clusters, member) = (schedule.fleet, schedule.clusters, &schedule.members[at]);
+    let job_of = async |wave: usize| {
+        let name = fleet.job_name(&fleet.waves[wave].value);
+        let missing = || not_started(&format!("Job {name} does not exist"));
+        Ok::<_, Error>((read_job(&name).await?.ok_or_else(missing)?, name))
+    };
+    let state_of = async |wave: usize| match job_of(wave).await? {
+        (job, name) if job.state == JobState::Failed => {
+            Err(not_started(&format!("an index of Job {name} failed")))
+        }
+        (job, _) => Ok(job.state),
+    };
+    let previous = member.wave.checked_sub(1);
+    if let Some(previous) = previous {
+        let wave = fleet.waves[previous].value.name.to_string();
+        let mut notice = Some(FleetEventKind::AwaitingWave { wave });
+        while state_of(previous).await? != JobState::Complete {
+            if let Some(notice) = notice.take() {
+                progress.send(clusters.now(), notice);
+            }
+            clusters.sleep(POLL).await;
+        }
     }
+    let mut found = clusters.read(member).await?;
+    let (job, _) = job_of(member.wave).await?;
+    // Applying the manifests approves only the pauses that exist by then.
+    found.pause.take_if(|pause| pause.at >= job.created);
+    // Only a pod of this Job that passed the gate can have started such a run. Like a running
+    // upgrade, it finishes whatever happens to the other clusters.
+    let is_of_this_job =
+        |run: &UnfinishedRun| run.is_own && run.started_at >= job.created && run.to == fleet.to;
+    let is_replacement = found.unfinished.as_ref().is_some_and(is_of_this_job);
+    schedule.reports[at].strategy = Some(found.strategy);
+    schedule.found[at] = Some(found);
+    if is_replacement {
+        let cluster = member.id.clone();
+        progress.send(
+            clusters.now(),
+            FleetEventKind::ResumingWithoutGate { cluster },
+        );
+        return Ok(Continue(()));
+    }
+    if let Some(previous) = previous {
+        let members = schedule.of_wave(previous);
+        if schedule.gate(previous, &members, progress).await.is_break() {
+            return Ok(Break(()));
+        }
+    }
+    state_of(member.wave).await?;
+    Ok(Continue(()))
+}
+
+fn not_started(why: &str) -> Error {
+    let message = format!("this cluster was not started, because {why}");
+    Error::new(ExitCode::PreflightFailed, message)
+        .hint("Fix the cause, then delete the Jobs and apply the manifests again")
+        .hint("If this cluster has an unfinished upgrade, `baoctl resume` finishes it regardless")
 }

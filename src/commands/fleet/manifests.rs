@@ -12,9 +12,11 @@ use serde_yaml::Spanned;
 
 use super::{
     FleetRun,
+    clusters::Clusters as _,
     file::{Access, Fleet, Wave},
     member::{self, Member, Scope},
-    real::{RealClusters, strategy_of, upgrade_of},
+    operations::{strategy_of, upgrade_of},
+    real::RealClusters,
     values::{AsOperator, Connect},
 };
 use crate::{
@@ -190,7 +192,10 @@ async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, 
             local: None,
         });
     }
-    let cli = clusters.command(&member, FleetStrategy::Rolling, "--dry-run")?;
+    let cli =
+        clusters
+            .shared
+            .command(&member, FleetStrategy::Rolling, clusters.now(), "--dry-run")?;
     let change = upgrade_of(&cli)?.change();
     let reads = FirstReads::once(cli.target.request_timeout);
     let side = Side::open(

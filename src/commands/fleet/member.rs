@@ -166,9 +166,9 @@ impl Entry {
 
 /// What the command lines of all members have in common.
 #[derive(Debug, Clone)]
-pub(super) struct Shared {
+pub(in crate::commands) struct Shared {
     pub(super) target: TargetArgs,
-    pub(super) to: Version,
+    pub(in crate::commands) to: Version,
     pub(super) snapshot_dir: PathBuf,
     /// Replaces `--kubeconfig` for members that have a context.
     pub(super) remote_kubeconfig: Option<PathBuf>,
@@ -271,10 +271,29 @@ impl Member {
         self.entry.set_image
     }
 
+    pub(in crate::commands) fn image(&self) -> Option<String> {
+        self.entry.image.as_ref().map(ToString::to_string)
+    }
+
+    pub(in crate::commands) fn without_image(&self) -> Self {
+        let mut member = self.clone();
+        member.entry.image = None;
+        member
+    }
+
+    /// This member without the settings that only writes need. A Job may not impersonate the
+    /// operator on the clusters of the previous wave.
+    pub(super) fn observer(&self) -> Self {
+        let mut member = self.clone();
+        let access = &mut member.entry.access;
+        (access.as_operator, access.maintenance_override) = (None, None);
+        member
+    }
+
     fn flags(&self) -> Vec<OsString> {
         let (entry, access) = (&self.entry, &self.entry.access);
         let texts = [
-            ("--image", entry.image.as_ref().map(ToString::to_string)),
+            ("--image", self.image()),
             ("--start-timeout", entry.start_timeout.map(String::from)),
             ("--auth-mount", access.auth_mount.clone()),
             ("--auth-role", access.auth_role.clone()),

@@ -6,6 +6,7 @@ mod file;
 mod job;
 mod manifests;
 pub(super) mod member;
+pub(super) mod operations;
 mod progress;
 mod real;
 mod schedule;
@@ -15,6 +16,7 @@ use std::{
     cell::RefCell,
     collections::BTreeSet,
     fs, io,
+    ops::ControlFlow,
     path::{Path, PathBuf},
     sync::Arc,
 };
@@ -147,8 +149,13 @@ impl FleetRun {
         })
     }
 
-    pub(super) const fn to(&self) -> &Version {
-        &self.fleet.to
+    pub(super) fn shared(&self, target: &TargetArgs, snapshot_dir: &Path) -> Shared {
+        Shared {
+            target: target.clone(),
+            to: self.fleet.to.clone(),
+            snapshot_dir: snapshot_dir.to_owned(),
+            remote_kubeconfig: None,
+        }
     }
 
     fn real_clusters(
@@ -166,14 +173,8 @@ impl FleetRun {
             let message = format!("cannot use --snapshot-dir {}", snapshot_dir.display());
             Error::new(ExitCode::Usage, message).because(error)
         })?;
-        let shared = Shared {
-            target: target.clone(),
-            to: self.fleet.to.clone(),
-            snapshot_dir: snapshot_dir.to_owned(),
-            remote_kubeconfig: None,
-        };
         Ok(RealClusters {
-            shared,
+            shared: self.shared(target, snapshot_dir),
             screen: self.screen,
             tokens: RefCell::default(),
         })
@@ -196,24 +197,21 @@ impl FleetRun {
         before_any_change(stop, schedule.check_all(&self.file)).await?;
         let mut view = FleetView::new(self.screen);
         let mut report = self.report(schedule.reports.clone());
-        let pending = report.count(MemberState::Pending);
-        if extent != Extent::Plan && report.exit_code == ExitCode::Ok && pending > 0 {
-            self.confirm(&report, extent, stop).await?;
+        if extent != Extent::Plan && report.exit_code == ExitCode::Ok {
+            // Without a change, the gates still run: an earlier command may have failed one.
+            let changes = report.count(MemberState::Pending) > 0;
+            if changes {
+                self.confirm(&report, extent, stop).await?;
+            }
             begin()?;
             let (progress, output) = Progress::show(view)?;
-            schedule.run(&progress).await;
+            let ended = schedule.run(&progress).await;
             drop(progress);
             view = output
                 .join()
                 .map_err(|_| Error::new(ExitCode::Unexpected, "the output failed"))?;
-            report = self.report(schedule.reports);
-            report.started = true;
-            if let Some((why, _)) = stop
-                .requested()
-                .filter(|_| report.count(MemberState::Pending) > 0)
-            {
-                report.ended(most_serious([report.exit_code, why.exit_code()]));
-            }
+            report = self.result(schedule.reports, ended, stop);
+            report.started = changes || ended.is_break();
         }
         report.seconds =
             u64::try_from(clusters.now().duration_since(start_time).as_secs()).unwrap_or_default();
@@ -251,6 +249,21 @@ impl FleetRun {
     fn report(&self, clusters: Vec<MemberReport>) -> FleetReport {
         let mut report = FleetReport::new(most_serious(clusters.iter().map(|it| it.exit_code)));
         (report.to, report.clusters) = (Some(self.fleet.to.clone()), clusters);
+        report
+    }
+
+    /// The report of a schedule that has run. One that was cut short never reports success.
+    fn result(
+        &self,
+        clusters: Vec<MemberReport>,
+        ended: ControlFlow<()>,
+        stop: &Stop,
+    ) -> FleetReport {
+        let mut report = self.report(clusters);
+        report.started = true;
+        if let (ControlFlow::Break(()), Some((why, _))) = (ended, stop.requested()) {
+            report.ended(most_serious([report.exit_code, why.exit_code()]));
+        }
         report
     }
 

@@ -1,28 +1,33 @@
 //! The order of a fleet upgrade: preflight everywhere, then wave after wave.
 
-use std::{collections::BTreeMap, path::Path, pin::pin, time::Duration};
+use std::{
+    collections::BTreeMap,
+    ops::ControlFlow::{self, Break, Continue},
+    path::Path,
+    pin::pin,
+    time::Duration,
+};
 
 use futures::{
     StreamExt as _,
     future::{Either, select},
     stream::{self, FuturesUnordered},
 };
-use jiff::Timestamp;
 
 use super::{
-    clusters::{Checked, Clusters, failure, record_check, record_upgrade},
-    file::{Fleet, Wave},
+    clusters::{Checked, Clusters, Found, failure, record_check, record_upgrade},
+    file::Fleet,
     member::{Member, mistake},
     progress::Progress,
 };
 use crate::{
-    decide::fleet::Unhealthy,
+    decide::fleet::{Healthy, Soak, Unhealthy},
     engine::Stop,
     error::Error,
     event::fleet::FleetEventKind,
     model::{
         exit_code::ExitCode,
-        fleet::{FleetStrategy, MemberReport, MemberState},
+        fleet::{MemberReport, MemberState},
     },
 };
 
@@ -33,12 +38,14 @@ const READS: usize = 8;
 const LOOKS: u32 = 12;
 const BETWEEN_LOOKS: Duration = Duration::from_secs(10);
 
-/// A fleet upgrade in progress. `reports` has one item for each of `members`.
+/// A fleet upgrade in progress. `reports` and `found` have one item for each of `members`.
 pub(super) struct Schedule<'a, C> {
     pub(super) fleet: &'a Fleet,
     pub(super) clusters: &'a C,
     pub(super) members: &'a [Member],
     pub(super) reports: Vec<MemberReport>,
+    /// Each cluster as the user approved its upgrade, if it could be read.
+    pub(super) found: Vec<Option<Found>>,
     pub(super) stop: &'a Stop,
 }
 
@@ -67,6 +74,7 @@ impl<'a, C: Clusters> Schedule<'a, C> {
             clusters,
             members,
             reports,
+            found: vec![None; members.len()],
             stop,
         }
     }
@@ -77,11 +85,12 @@ impl<'a, C: Clusters> Schedule<'a, C> {
         let members = self.members.iter().zip(&mut self.reports);
         let checks = stream::iter(members).map(|(member, report)| async move {
             let checked = Box::pin(clusters.check(member)).await;
-            (member, record(report, checked))
+            record(report, checked)
         });
+        self.found = checks.buffered(READS).collect().await;
         let mut seen = BTreeMap::new();
-        for (member, uid) in checks.buffered(READS).collect::<Vec<_>>().await {
-            if let Some(first) = uid.and_then(|uid| seen.insert(uid, member)) {
+        for (member, found) in self.members.iter().zip(&self.found) {
+            if let Some(first) = found.as_ref().and_then(|it| seen.insert(&it.uid, member)) {
                 let why = format!(
                     "{} is the same cluster as {} on line {}",
                     member.id, first.id, first.line
@@ -92,26 +101,20 @@ impl<'a, C: Clusters> Schedule<'a, C> {
         Ok(())
     }
 
-    /// Upgrades the pending members, until one fails or the user asks to stop.
-    pub(super) async fn run(&mut self, progress: &Progress) {
-        // A wave with nothing to do is no reason to skip the soak of the waves before it.
-        let mut soaked = 0;
-        for (wave, item) in self.fleet.waves.iter().enumerate() {
-            let mut pending = self.of_wave(wave);
+    /// Upgrades the pending members. Breaks if one fails, a gate fails or the user asks to stop.
+    pub(super) async fn run(&mut self, progress: &Progress) -> ControlFlow<()> {
+        for wave in 0..self.fleet.waves.len() {
+            let members = self.of_wave(wave);
+            let mut pending = members.clone();
             pending.retain(|at| self.reports[*at].state == MemberState::Pending);
-            if pending.is_empty() {
-                continue;
-            }
-            while soaked < wave {
-                if !self.has_soaked(soaked, progress).await {
-                    return;
-                }
-                soaked += 1;
-            }
-            if !self.run_wave(&item.value, pending, progress).await {
-                return;
+            if (!pending.is_empty() && self.upgrade(wave, pending, progress).await.is_break())
+                || self.gate(wave, &members, progress).await.is_break()
+            {
+                self.report_unfinished();
+                return Break(());
             }
         }
+        Continue(())
     }
 
     pub(super) fn of_wave(&self, wave: usize) -> Vec<usize> {
@@ -119,37 +122,54 @@ impl<'a, C: Clusters> Schedule<'a, C> {
         all.filter(|at| self.members[*at].wave == wave).collect()
     }
 
-    /// Returns whether all of them were upgraded.
-    pub(super) async fn run_wave(
+    /// Tells how to finish each unfinished run that this schedule did not get to.
+    pub(super) fn report_unfinished(&mut self) {
+        for (report, found) in self.reports.iter_mut().zip(&self.found) {
+            if report.state == MemberState::Pending
+                && let Some(run) = found.as_ref().and_then(|it| it.unfinished.as_ref())
+            {
+                report.message = Some(format!(
+                    "the upgrade of {} to {} is unfinished, and was not continued",
+                    report.cluster, run.to
+                ));
+                report.next_steps = vec![run.resume.clone()];
+            }
+        }
+    }
+
+    /// Upgrades some members of a wave. Breaks unless all of them were upgraded.
+    pub(super) async fn upgrade(
         &mut self,
-        wave: &Wave,
+        wave: usize,
         pending: Vec<usize>,
         progress: &Progress,
-    ) -> bool {
+    ) -> ControlFlow<()> {
         let (clusters, members, stop) = (self.clusters, self.members, self.stop);
+        let wave = &self.fleet.waves[wave].value;
         let started = FleetEventKind::WaveStarted {
             wave: wave.name.to_string(),
             clusters: pending.len(),
         };
         progress.send(clusters.now(), started);
-        let mut pending = pending.into_iter();
+        let mut pending = pending.into_iter().peekable();
         let mut running = FuturesUnordered::new();
         let mut has_failed = false;
         loop {
             while running.len() < usize::from(wave.parallelism.get())
                 && !has_failed
                 && stop.requested().is_none()
-                && let Some(at) = pending.next()
+                && let Some(&at) = pending.peek()
+                && let Some(approved) = &self.found[at]
             {
-                let strategy = self.reports[at].strategy.unwrap_or(FleetStrategy::Rolling);
+                pending.next();
                 let cluster = members[at].id.clone();
                 progress.send(clusters.now(), FleetEventKind::ClusterStarted { cluster });
                 let events = progress.of_cluster(members[at].id.clone());
-                let upgrade = Box::pin(clusters.upgrade(&members[at], strategy, events, stop));
+                let upgrade = Box::pin(clusters.upgrade(&members[at], approved, events, stop));
                 running.push(async move { (at, upgrade.await) });
             }
             let Some((at, document)) = running.next().await else {
-                return !has_failed && stop.requested().is_none();
+                return break_if(has_failed || pending.peek().is_some());
             };
             record_upgrade(&mut self.reports[at], &document);
             has_failed |= document.exit_code() != ExitCode::Ok;
@@ -158,65 +178,90 @@ impl<'a, C: Clusters> Schedule<'a, C> {
         }
     }
 
-    /// Waits for the rest of a wave's soak. Returns whether the wave is healthy afterwards.
-    pub(super) async fn has_soaked(&mut self, wave: usize, progress: &Progress) -> bool {
-        let Some(since) = self.healthy_since(wave).await else {
-            return false;
-        };
-        let (now, settings) = (self.clusters.now(), &self.fleet.waves[wave].value);
-        let elapsed = Duration::try_from(now.duration_since(since)).unwrap_or_default();
-        let left = settings.soak().saturating_sub(elapsed);
-        if left.is_zero() {
-            return true;
-        }
-        let soaking = FleetEventKind::Soaking {
-            wave: settings.name.to_string(),
-            seconds: left.as_secs(),
-        };
-        progress.send(now, soaking);
-        let slept = unless_stopped(self.stop, self.clusters.sleep(left)).await;
-        slept.is_some() && self.healthy_since(wave).await.is_some()
-    }
-
-    /// Since when every member of a wave has been healthy. Marks those that are not.
-    async fn healthy_since(&mut self, wave: usize) -> Option<Timestamp> {
-        let look = async |at: usize| (at, patiently(self.clusters, &self.members[at]).await);
-        let looks = stream::iter(self.of_wave(wave))
-            .map(look)
-            .buffer_unordered(READS);
-        let looks: Vec<_> = unless_stopped(self.stop, looks.collect()).await?;
-        let mut since = Some(Timestamp::MIN);
-        for (at, look) in looks {
-            match look {
-                Ok(own) => since = since.map(|it| it.max(own)),
-                Err(Unhealthy { code, why }) => {
-                    let report = &mut self.reports[at];
-                    (report.state, report.exit_code) = (MemberState::Unhealthy, code);
-                    (report.message, since) = (Some(why), None);
+    /// Waits until these members of a wave have been healthy for its whole soak. Breaks if one
+    /// fails, or if the user asks to stop.
+    pub(super) async fn gate(
+        &mut self,
+        wave: usize,
+        members: &[usize],
+        progress: &Progress,
+    ) -> ControlFlow<()> {
+        let wave = &self.fleet.waves[wave].value;
+        let mut soaks = vec![Soak::new(wave.soak()); members.len()];
+        let mut is_announced = false;
+        loop {
+            let (mut left, mut has_failed) = (Duration::ZERO, false);
+            let observed = self.observe(members).await?;
+            for ((at, soak), health) in members.iter().zip(&mut soaks).zip(observed) {
+                let report = &mut self.reports[*at];
+                match health.and_then(|healthy| Ok((soak.observe(&healthy)?, healthy.event))) {
+                    Ok((own, cause)) => {
+                        left = left.max(own.left);
+                        if own.restarted {
+                            let cluster = report.cluster.clone();
+                            let restarted = FleetEventKind::SoakRestarted { cluster, cause };
+                            progress.send(self.clusters.now(), restarted);
+                            is_announced = false;
+                        }
+                    }
+                    Err(Unhealthy { code, why }) => {
+                        (report.state, report.exit_code) = (MemberState::Unhealthy, code);
+                        (report.message, report.next_steps) = (Some(why), Vec::new());
+                        has_failed = true;
+                    }
                 }
             }
+            if has_failed || left.is_zero() {
+                return break_if(has_failed);
+            }
+            // A server reports whole seconds, so a shorter wait may show no progress.
+            let left = left.max(Duration::from_secs(1));
+            if !is_announced {
+                let soaking = FleetEventKind::Soaking {
+                    wave: wave.name.to_string(),
+                    seconds: left.as_secs(),
+                };
+                progress.send(self.clusters.now(), soaking);
+                is_announced = true;
+            }
+            let slept = unless_stopped(self.stop, self.clusters.sleep(left)).await;
+            break_if(slept.is_none())?;
         }
-        since
+    }
+
+    /// The health of each of these members, in order. Breaks if the user asks to stop.
+    async fn observe(&self, members: &[usize]) -> ControlFlow<(), Vec<Result<Healthy, Unhealthy>>> {
+        let look = async |at: usize| (at, patiently(self.clusters, &self.members[at]).await);
+        let looks = stream::iter(members.iter().copied())
+            .map(look)
+            .buffer_unordered(READS);
+        match unless_stopped(self.stop, looks.collect::<BTreeMap<_, _>>()).await {
+            Some(mut looks) => Continue(members.iter().filter_map(|at| looks.remove(at)).collect()),
+            None => Break(()),
+        }
     }
 }
 
-async fn patiently(clusters: &impl Clusters, member: &Member) -> Result<Timestamp, Unhealthy> {
+const fn break_if(condition: bool) -> ControlFlow<()> {
+    if condition { Break(()) } else { Continue(()) }
+}
+
+async fn patiently(clusters: &impl Clusters, member: &Member) -> Result<Healthy, Unhealthy> {
     for _ in 1..LOOKS {
-        if let Ok(since) = Box::pin(clusters.healthy_since(member)).await {
-            return Ok(since);
+        if let Ok(healthy) = Box::pin(clusters.health(member)).await {
+            return Ok(healthy);
         }
         clusters.sleep(BETWEEN_LOOKS).await;
     }
-    Box::pin(clusters.healthy_since(member)).await
+    Box::pin(clusters.health(member)).await
 }
 
-/// Returns the cluster's UID, if it could be read.
-fn record(report: &mut MemberReport, checked: Result<Checked, Error>) -> Option<String> {
+fn record(report: &mut MemberReport, checked: Result<Checked, Error>) -> Option<Found> {
     match checked {
         Ok(checked) => {
             record_check(report, &checked.document);
-            (report.strategy, report.from) = (Some(checked.strategy), checked.from);
-            Some(checked.uid)
+            (report.strategy, report.from) = (Some(checked.found.strategy), checked.from);
+            Some(checked.found)
         }
         Err(error) => {
             record_check(report, &failure(&error));

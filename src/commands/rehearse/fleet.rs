@@ -1,17 +1,15 @@
 //! `baoctl rehearse fleet`: the fleet schedule on simulated clusters.
 //!
-//! Each running upgrade has its own simulation on its own thread. The thread hands over one event
-//! at a time, and the schedule lets its clock catch up before it takes the next.
+//! It runs the commands of `fleet upgrade` on a simulation of each cluster. A running upgrade has
+//! its own thread, which hands over one event at a time; the schedule lets its clock catch up
+//! before it takes the next.
 
 use std::{
     cell::RefCell,
     collections::BTreeMap,
-    env, io,
-    rc::Rc,
-    sync::{
-        Arc,
-        mpsc::{SyncSender, sync_channel},
-    },
+    env, fs,
+    path::PathBuf,
+    sync::{Arc, mpsc::sync_channel},
     thread,
     time::Duration,
 };
@@ -20,42 +18,26 @@ use jiff::Timestamp;
 
 use super::{
     calls,
-    command_line::{Purpose, command_line, with_faults},
-    event_tap::Told,
     fleet_clock::FleetClock,
-    play::{Performance, play},
-    process::invoke,
+    fleet_member::{Failure, Simulation},
     unusable,
 };
 use crate::{
-    cli::{fleet::RehearseFleetArgs, output::Format, rehearse::Speed, target::TargetArgs},
+    cli::{fleet::RehearseFleetArgs, rehearse::Speed, target::TargetArgs},
     commands::{
         fleet::{
             Extent, FleetRun,
-            clusters::{Checked, Clusters, EventSink, failure},
-            member::{Member, Scope, Selected, Selection},
+            clusters::{Checked, Clusters, EventSink, Found, failure},
+            member::{Member, Scope, Selected, Selection, Shared},
         },
         run_id::nonce,
-        screen::machine,
     },
-    decide::fleet::{self, Unhealthy},
+    decide::fleet::{Healthy, Unhealthy},
     engine::Stop,
     error::Error,
-    event::{Event, EventKind},
-    model::{
-        exit_code::ExitCode,
-        fleet::{ClusterId, FleetStrategy},
-        version::Version,
-    },
-    sim::{
-        executor::{Ended, Executor, Pace},
-        fault::Fault,
-        fixture,
-        scenario::{Planned, Scenario, Shape, When},
-        strategy::Strategy,
-        world::Shared,
-    },
-    ui::{Renderer, Screen, document::Document},
+    model::{exit_code::ExitCode, fleet::ClusterId, image::tag},
+    sim::{executor::Pace, scenario::Scenario, strategy::Strategy},
+    ui::{Screen, document::Document},
 };
 
 /// The speed on a terminal: a wave takes about five seconds.
@@ -65,14 +47,46 @@ const STACK: usize = 8 << 20;
 
 struct Simulated<'a> {
     arguments: &'a RehearseFleetArgs,
-    to: Version,
+    shared: Shared,
     /// Where a selector without a namespace finds its clusters.
     namespace: &'a str,
     clock: &'a FleetClock,
-    /// How each upgrade left its cluster. The simulation itself is dropped when the upgrade ends.
-    health: RefCell<BTreeMap<ClusterId, Result<Timestamp, Unhealthy>>>,
-    /// The values of `--fail` that no cluster has matched yet.
-    unmatched: RefCell<Vec<String>>,
+    upgraded: RefCell<BTreeMap<ClusterId, Upgraded>>,
+    /// The values of `--fail`, by NAMESPACE/NAME.
+    failures: BTreeMap<&'a str, Failure>,
+    /// The names in `--fail` that no cluster has matched yet.
+    unmatched: RefCell<Vec<&'a str>>,
+}
+
+/// A cluster after its upgrade, as the gate finds it.
+enum Upgraded {
+    /// A fault can still change it.
+    Running(Box<Simulation>),
+    /// Nothing changes it any more, so its health check has run and its simulation, which takes
+    /// megabytes, is dropped.
+    Settled(Result<Healthy, Unhealthy>),
+}
+
+/// The snapshots of simulated clusters are deleted, so that none is mistaken for a real one.
+struct SnapshotDir(PathBuf);
+
+impl SnapshotDir {
+    fn create() -> Result<Self, Error> {
+        let directory = env::temp_dir().join(format!("baoctl-rehearsal-{}", nonce()));
+        fs::create_dir(&directory).map_err(|error| {
+            let message = format!("cannot create the directory {}", directory.display());
+            Error::new(ExitCode::Unexpected, message).because(error)
+        })?;
+        Ok(Self(directory))
+    }
+}
+
+impl Drop for SnapshotDir {
+    fn drop(&mut self) {
+        if let Err(error) = fs::remove_dir_all(&self.0) {
+            tracing::debug!(%error, "cannot delete the snapshots of the rehearsal");
+        }
+    }
 }
 
 pub(in crate::commands) fn run(
@@ -81,7 +95,10 @@ pub(in crate::commands) fn run(
     arguments: &RehearseFleetArgs,
 ) -> Result<ExitCode, Error> {
     let run = FleetRun::read(&arguments.file, screen, arguments.reports.files())?;
-    // Where stderr is gone there is nobody to tell.
+    let failures = arguments.fail.iter().map(|it| Failure::parse(it));
+    let failures: BTreeMap<_, _> = failures.collect::<Result<_, _>>()?;
+    let snapshots = SnapshotDir::create()?;
+    // The rehearsal does not depend on anyone reading this.
     let _ = screen.announce(
         "rehearsal: this upgrade runs on simulated clusters in virtual time; no real cluster is changed",
     );
@@ -94,11 +111,12 @@ pub(in crate::commands) fn run(
     });
     let clusters = Simulated {
         arguments,
-        to: run.to().clone(),
+        shared: run.shared(target, &snapshots.0),
         namespace: target.namespace.as_deref().unwrap_or("simulated"),
         clock: &clock,
-        health: RefCell::default(),
-        unmatched: RefCell::new(arguments.fail.clone()),
+        upgraded: RefCell::default(),
+        unmatched: RefCell::new(failures.keys().copied().collect()),
+        failures,
     };
     let begin = || match clusters.unmatched.borrow().first() {
         Some(name) => Err(Error::new(
@@ -115,52 +133,50 @@ pub(in crate::commands) fn run(
 }
 
 impl Simulated<'_> {
-    fn scenario(&self, member: &Member) -> Result<Scenario, Error> {
-        let mut scenario = Scenario::undisturbed(self.to.clone());
+    /// A simulation of the member before its upgrade.
+    fn simulate(&self, member: &Member) -> Result<Simulation, Error> {
+        let mut scenario = Scenario::undisturbed(self.shared.to.clone());
         let (shape, reference) = (&mut scenario.cluster, &member.id.cluster);
         shape.namespace.clone_from(&reference.namespace);
         shape.name.clone_from(&reference.name);
-        shape.version = self.from();
+        if let Some(from) = &self.arguments.from {
+            shape.version = from.clone();
+        }
         if member.is_chart() {
             shape.strategy = Strategy::Chart;
             scenario.set_image = member.sets_image();
         }
+        scenario.image = member.image();
         scenario.waivers = Some(member.waivers().to_vec());
         scenario.exact_waivers = true;
-        let snapshot = || env::temp_dir().join(format!("baoctl-rehearsal-{}.snap", nonce()));
-        scenario.snapshot = member.takes_snapshot().then(snapshot);
+        scenario.check().map_err(|error| unusable(&error))?;
         let name = reference.to_string();
         self.unmatched.borrow_mut().retain(|it| *it != name);
-        if self.arguments.fail.contains(&name) {
-            scenario.faults.push(Planned {
-                when: When {
-                    after: Some(Duration::ZERO),
-                    ..When::default()
-                },
-                what: Fault::ImageMissing {},
-            });
-        }
-        scenario.check().map_err(|error| unusable(&error))?;
-        Ok(scenario)
-    }
-
-    fn from(&self) -> Version {
-        self.arguments
-            .from
-            .clone()
-            .unwrap_or_else(|| Shape::default().version)
+        let failure = self.failures.get(name.as_str()).copied();
+        Ok(Simulation::new(scenario, member, &self.shared, failure))
     }
 
     async fn follow(
         &self,
-        scenario: Scenario,
-        events: &dyn Fn(Timestamp, &EventKind),
+        member: &Member,
+        approved: &Found,
+        events: EventSink,
         stop: &Stop,
     ) -> Result<Document, Error> {
+        // A simulated server takes its version from the tag. If preflight has accepted another tag
+        // or a digest, assume that the image contains the target.
+        let simulation = match member.image() {
+            Some(image) if tag(&image) != Some(&self.shared.to.to_string()) => {
+                self.simulate(&member.without_image())?
+            }
+            _ => self.simulate(member)?,
+        };
         let (sender, receiver) = sync_channel(0);
-        let stop = stop.clone();
-        let thread = thread::Builder::new().stack_size(STACK);
-        let thread = thread.spawn(move || upgrade(&scenario, sender, &stop))?;
+        let (approved, stop) = (approved.clone(), stop.clone());
+        let thread = thread::Builder::new().stack_size(STACK).spawn(move || {
+            let document = simulation.upgrade(&approved, sender, &stop);
+            (simulation, document)
+        })?;
         let mut last = None;
         for event in receiver {
             let elapsed = event
@@ -171,8 +187,36 @@ impl Simulated<'_> {
                 .await;
             events(self.clock.now(), &event.event);
         }
-        let ended = thread.join();
-        ended.map_err(|_| Error::new(ExitCode::Unexpected, "the simulation failed"))?
+        let (mut simulation, document) = thread
+            .join()
+            .map_err(|_| Error::new(ExitCode::Unexpected, "the simulation failed"))?;
+        let mut document = document?;
+        simulation.finish(document.exit_code(), self.clock.now())?;
+        let upgraded = if simulation.has_fault() {
+            Upgraded::Running(Box::new(simulation))
+        } else {
+            Upgraded::Settled(simulation.health(self.clock.now())?)
+        };
+        self.upgraded
+            .borrow_mut()
+            .insert(member.id.clone(), upgraded);
+        if let Document::UpgradeResult(result) = &mut document {
+            // The file is deleted after the rehearsal.
+            result.snapshot = None;
+        }
+        Ok(document)
+    }
+
+    fn observe(&self, member: &Member) -> Result<Result<Healthy, Unhealthy>, Error> {
+        let now = self.clock.now();
+        match self.upgraded.borrow_mut().get_mut(&member.id) {
+            Some(Upgraded::Running(simulation)) => simulation.health(now),
+            Some(Upgraded::Settled(health)) => {
+                Ok(health.clone().map(|healthy| Healthy { at: now, ..healthy }))
+            }
+            // It was up to date.
+            None => self.simulate(member)?.health_since_start(now),
+        }
     }
 }
 
@@ -196,109 +240,33 @@ impl Clusters for Simulated<'_> {
         Ok((1..=self.arguments.matches).map(selected).collect())
     }
 
+    async fn read(&self, member: &Member) -> Result<Found, Error> {
+        self.simulate(member)?.read()
+    }
+
     async fn check(&self, member: &Member) -> Result<Checked, Error> {
-        let (document, elapsed) = dry_run(&self.scenario(member)?)?;
+        let (checked, elapsed) = self.simulate(member)?.check()?;
         self.clock.sleep(elapsed).await;
-        Ok(Checked {
-            uid: member.id.to_string(),
-            strategy: FleetStrategy::Rolling,
-            from: Some(self.from()),
-            document,
-        })
+        Ok(checked)
     }
 
     async fn upgrade(
         &self,
         member: &Member,
-        _: FleetStrategy,
+        approved: &Found,
         events: EventSink,
         stop: &Stop,
     ) -> Document {
-        let upgrade = async { self.follow(self.scenario(member)?, &*events, stop).await };
-        let document = upgrade.await.unwrap_or_else(|error| failure(&error));
-        if let Document::UpgradeResult(result) = &document
-            && let Some(health) = &result.health
-        {
-            let since = fleet::serving(health).map(|()| self.clock.now());
-            self.health.borrow_mut().insert(member.id.clone(), since);
-        }
-        document
+        let document = self.follow(member, approved, events, stop).await;
+        document.unwrap_or_else(|error| failure(&error))
     }
 
-    async fn healthy_since(&self, member: &Member) -> Result<Timestamp, Unhealthy> {
-        let health = self.health.borrow().get(&member.id).cloned();
-        health.unwrap_or_else(|| {
+    async fn health(&self, member: &Member) -> Result<Healthy, Unhealthy> {
+        self.observe(member).unwrap_or_else(|error| {
             Err(Unhealthy {
-                code: ExitCode::Unexpected,
-                why: "it was not simulated".to_owned(),
+                code: error.exit_code(),
+                why: error.body().message,
             })
         })
     }
-}
-
-/// The plan of one cluster, and how much virtual time it took.
-fn dry_run(scenario: &Scenario) -> Result<(Document, Duration), Error> {
-    let world = Shared::new(fixture::world(scenario, 1));
-    let executor = Executor::new(world.clone(), Pace::Max, Arc::default())?;
-    let mut words = command_line(scenario, Purpose::Upgrade);
-    words.push("--dry-run".to_owned());
-    let (told, (_stopper, stop)) = (Rc::default(), Stop::new());
-    let began = world.lock().now();
-    let process = invoke(
-        &world,
-        scenario,
-        1,
-        words,
-        machine(Format::Json),
-        &told,
-        &stop,
-    );
-    if let Ended::With(Err(error)) = executor.play(Box::pin(process)) {
-        return Err(error);
-    }
-    let elapsed = world.lock().now().since(began);
-    Ok((result_of(&told)?, elapsed))
-}
-
-/// Sends each event to the schedule, and waits until it is taken.
-struct HandOver(SyncSender<Event>);
-
-impl Renderer for HandOver {
-    fn event(&mut self, event: &Event) -> io::Result<()> {
-        self.0
-            .send(event.clone())
-            .map_err(|_| io::ErrorKind::BrokenPipe.into())
-    }
-
-    fn close(&mut self, _: &Document) -> io::Result<()> {
-        Ok(())
-    }
-}
-
-fn upgrade(scenario: &Scenario, events: SyncSender<Event>, stop: &Stop) -> Result<Document, Error> {
-    let told = Rc::new(RefCell::new(Told::on(Some(Box::new(HandOver(events))))));
-    let performance = Performance {
-        seed: 1,
-        repeat: with_faults(scenario),
-        pace: Pace::Max,
-        screen: machine(Format::Json),
-        stop,
-        called: Arc::default(),
-        patient: false,
-    };
-    let rehearsed = play(scenario, performance, &told)?;
-    if let Some(error) = rehearsed.error(scenario).or(rehearsed.failure) {
-        return Err(error);
-    }
-    let mut document = result_of(&told)?;
-    if let Document::UpgradeResult(result) = &mut document {
-        // The file is deleted with the simulation.
-        result.snapshot = None;
-    }
-    Ok(document)
-}
-
-fn result_of(told: &RefCell<Told>) -> Result<Document, Error> {
-    let result = told.take().result;
-    result.ok_or_else(|| Error::new(ExitCode::Unexpected, "the simulation gave no result"))
 }

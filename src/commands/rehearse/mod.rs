@@ -13,6 +13,7 @@ mod event_tap;
 mod file;
 pub(super) mod fleet;
 pub(super) mod fleet_clock;
+mod fleet_member;
 #[cfg(test)]
 mod leaderless;
 #[cfg(test)]

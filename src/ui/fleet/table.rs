@@ -129,17 +129,13 @@ fn of_member(member: &MemberReport, started: bool) -> Vec<(Tone, String, &[NextS
         found.push((tone, text, finding.next_steps.as_slice()));
     }
     let is_explained = found.iter().any(|(tone, ..)| *tone == Tone::Bad);
-    if let Some(message) = member
-        .message
-        .clone()
-        .filter(|_| member.exit_code != ExitCode::Ok && !is_explained)
-    {
-        let steps = if member.state == MemberState::Unhealthy {
-            &[]
-        } else {
-            member.next_steps.as_slice()
-        };
-        found.push((Tone::Bad, message, steps));
+    let tone = match member.state {
+        _ if member.exit_code != ExitCode::Ok => Some(Tone::Bad).filter(|_| !is_explained),
+        MemberState::Pending => Some(Tone::Notice),
+        _ => None,
+    };
+    if let Some((tone, message)) = tone.zip(member.message.clone()) {
+        found.push((tone, message, member.next_steps.as_slice()));
     }
     found.extend(
         member

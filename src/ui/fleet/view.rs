@@ -109,6 +109,17 @@ impl FleetView {
                 Tone::Normal,
                 format!("wave {wave}: soaking for {seconds} s more, then checking its health"),
             ),
+            FleetEventKind::SoakRestarted { cluster, cause } => (
+                Tone::Notice,
+                format!("{cluster}: the soak starts again, because {cause}"),
+            ),
+            FleetEventKind::ResumingWithoutGate { cluster } => (
+                Tone::Notice,
+                format!(
+                    "{cluster}: resuming the upgrade that an earlier pod of this Job started; \
+                     the previous wave is not checked again"
+                ),
+            ),
             FleetEventKind::ClusterStarted { cluster } => {
                 let activity = "running preflight".to_owned();
                 self.running.insert(

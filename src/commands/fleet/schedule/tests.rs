@@ -7,18 +7,28 @@ use std::{
 };
 
 use futures::future::join;
+use jiff::{SignedDuration, Timestamp};
 
 use super::*;
 use crate::{
     commands::{
         fleet::{
-            clusters::EventSink,
+            clusters::{EventSink, UnfinishedRun},
+            job::run_index,
             member::{self, Scope, Selected, Selection},
         },
         rehearse::fleet_clock::FleetClock,
     },
     engine::StopReason,
-    model::fleet::MemberState::{Failed, Pending, Stopped, Unhealthy as Sick, UpToDate, Upgraded},
+    k8s::{JobState, WaveJob},
+    model::{
+        fleet::{
+            FleetStrategy,
+            MemberState::{Failed, Pending, Stopped, Unhealthy as Sick, UpToDate, Upgraded},
+        },
+        next_step::NextStep,
+        pause::PauseRequest,
+    },
     sim::executor::Pace,
     ui::document::{Document, UpgradePlan, UpgradeResult},
 };
@@ -44,6 +54,12 @@ struct Fake {
     fails: &'static str,
     /// This cluster becomes unhealthy at this second.
     breaks: Option<(&'static str, i64)>,
+    /// This cluster restarts at these seconds, and is healthy again immediately.
+    restarts: (&'static str, Vec<i64>),
+    /// The run on cluster d: the second at which it started, and whether this user started it.
+    unfinished: Option<(i64, bool)>,
+    /// The second at which every cluster was paused.
+    paused: Option<i64>,
     selected: &'static str,
     /// More waves.
     more: &'static str,
@@ -59,6 +75,9 @@ impl Fake {
             clock,
             fails: "",
             breaks: None,
+            restarts: ("", Vec::new()),
+            unfinished: None,
+            paused: None,
             selected: "d",
             more: "",
             upgraded: RefCell::default(),
@@ -68,6 +87,40 @@ impl Fake {
 
     fn second(&self) -> i64 {
         self.now().duration_since(self.began).as_secs()
+    }
+
+    fn time(&self, second: i64) -> Timestamp {
+        self.began + SignedDuration::from_secs(second)
+    }
+
+    fn fleet(&self) -> Fleet {
+        Fleet::parse(&format!("{FLEET}{}", self.more)).expect("a fleet")
+    }
+
+    /// Runs the Job's pod for cluster d. Wave one was upgraded and both Jobs were created at
+    /// second 0.
+    fn run_job(&self, own_job: JobState) -> Result<Vec<MemberReport>, Error> {
+        let first_wave = ["a", "b", "c"].map(|name| (name.to_owned(), self.began));
+        self.upgraded.borrow_mut().extend(first_wave);
+        let read_job = async |name: &str| {
+            let is_own = name.ends_with("two");
+            Ok(Some(WaveJob {
+                created: self.began,
+                state: if is_own { own_job } else { JobState::Complete },
+            }))
+        };
+        let (fleet, (_stopper, stop)) = (self.fleet(), Stop::new());
+        self.clock.run(async {
+            let members = member::resolve(&fleet, Path::new(""), &Scope::default(), self).await?;
+            let mut schedule = Schedule::new(&fleet, self, &members, &stop);
+            let ended = run_index(&mut schedule, 3, &read_job, &Progress(channel().0)).await?;
+            let has_failed = schedule
+                .reports
+                .iter()
+                .any(|it| it.exit_code != ExitCode::Ok);
+            assert_eq!(ended.is_break(), has_failed);
+            Ok(schedule.reports)
+        })
     }
 
     fn starts(&self) -> String {
@@ -80,17 +133,19 @@ impl Fake {
 
     /// Runs the fleet, with Ctrl-C after some seconds.
     fn run(&self, interrupt: Option<u64>) -> Result<Vec<MemberState>, Error> {
-        let (fleet, file) = (
-            Fleet::parse(&format!("{FLEET}{}", self.more)).expect("a fleet"),
-            Path::new("fleet.yaml"),
-        );
+        let (fleet, file) = (self.fleet(), Path::new("fleet.yaml"));
         let (stopper, stop) = Stop::new();
         let progress = Progress(channel().0);
         let upgrade = async {
             let members = member::resolve(&fleet, file, &Scope::default(), self).await?;
             let mut schedule = Schedule::new(&fleet, self, &members, &stop);
             schedule.check_all(file).await?;
-            schedule.run(&progress).await;
+            let ended = schedule.run(&progress).await;
+            let has_failed = schedule
+                .reports
+                .iter()
+                .any(|it| it.exit_code != ExitCode::Ok);
+            assert_eq!(ended.is_break(), has_failed || stop.requested().is_some());
             Ok(schedule.reports.iter().map(|it| it.state).collect())
         };
         let user = async {
@@ -126,13 +181,34 @@ impl Clusters for Fake {
         Ok(names.into_iter().map(selected).collect())
     }
 
+    async fn read(&self, member: &Member) -> Result<Found, Error> {
+        let name = &member.id.cluster.name;
+        let run = |(second, is_own)| UnfinishedRun {
+            to: self.fleet().to,
+            started_at: self.time(second),
+            is_own,
+            resume: NextStep::note("resume"),
+        };
+        let pause = |second| PauseRequest {
+            by: "me".to_owned(),
+            at: self.time(second),
+            reason: None,
+            paused_before: None,
+        };
+        Ok(Found {
+            uid: name.trim_end_matches("-alias").to_owned(),
+            strategy: FleetStrategy::Rolling,
+            pause: self.paused.map(pause),
+            unfinished: self.unfinished.filter(|_| name == "d").map(run),
+        })
+    }
+
     async fn check(&self, member: &Member) -> Result<Checked, Error> {
         let name = &member.id.cluster.name;
         let plan =
             Document::UpgradePlan(Box::new(UpgradePlan::new(ExitCode::Ok, None, Vec::new())));
         Ok(Checked {
-            uid: name.trim_end_matches("-alias").to_owned(),
-            strategy: FleetStrategy::Rolling,
+            found: self.read(member).await?,
             from: None,
             document: if self.upgraded.borrow().contains_key(name) {
                 result(ExitCode::Ok)
@@ -145,11 +221,14 @@ impl Clusters for Fake {
     async fn upgrade(
         &self,
         member: &Member,
-        _: FleetStrategy,
+        approved: &Found,
         _: EventSink,
         stop: &Stop,
     ) -> Document {
         let name = member.id.cluster.name.clone();
+        if self.paused.is_some() && approved.pause.is_none() {
+            return result(ExitCode::Paused);
+        }
         self.starts.borrow_mut().push((name.clone(), self.second()));
         if name == self.fails {
             self.sleep(Duration::from_secs(10)).await;
@@ -165,7 +244,7 @@ impl Clusters for Fake {
         result(ExitCode::Ok)
     }
 
-    async fn healthy_since(&self, member: &Member) -> Result<Timestamp, Unhealthy> {
+    async fn health(&self, member: &Member) -> Result<Healthy, Unhealthy> {
         let name = &member.id.cluster.name;
         if self
             .breaks
@@ -176,7 +255,14 @@ impl Clusters for Fake {
                 why: "no leader".to_owned(),
             });
         }
-        Ok(self.upgraded.borrow()[name])
+        let (restarting, seconds) = &self.restarts;
+        let restarts = seconds.iter().map(|second| self.time(*second));
+        let restarts = restarts.filter(|at| restarting == name && *at <= self.now());
+        Ok(Healthy {
+            at: self.now(),
+            since: restarts.fold(self.upgraded.borrow()[name], Ord::max),
+            event: "a pod restarted".to_owned(),
+        })
     }
 }
 
@@ -281,4 +367,105 @@ fn a_wave_that_is_up_to_date_does_not_skip_the_soak_before_it() {
         .insert("d".to_owned(), fake.began);
     fake.run(None).expect("a run");
     assert_eq!(fake.starts(), "a@0 b@0 c@100 e@800");
+}
+
+#[test]
+fn a_restart_during_the_soak_starts_it_again() {
+    let fake = Fake {
+        restarts: ("b", vec![700]),
+        ..Fake::new()
+    };
+    assert_eq!(fake.run(None).expect("a run"), [Upgraded; 4]);
+    assert_eq!(fake.starts(), "a@0 b@0 c@100 d@1300");
+}
+
+#[test]
+fn a_cluster_that_restarts_throughout_the_soak_holds_the_next_wave() {
+    let fake = Fake {
+        restarts: ("b", (1..100).map(|it| it * 90).collect()),
+        ..Fake::new()
+    };
+    assert_eq!(
+        fake.run(None).expect("a run"),
+        [Upgraded, Sick, Upgraded, Pending]
+    );
+}
+
+#[test]
+fn the_last_wave_has_a_gate_that_a_repeated_command_does_not_skip() {
+    let fake = Fake {
+        breaks: Some(("d", 900)),
+        ..Fake::new()
+    };
+    assert_eq!(
+        fake.run(None).expect("a run"),
+        [Upgraded, Upgraded, Upgraded, Sick]
+    );
+    assert_eq!(
+        fake.run(None).expect("a run"),
+        [UpToDate, UpToDate, UpToDate, Sick]
+    );
+}
+
+fn states(reports: &[MemberReport]) -> Vec<MemberState> {
+    reports.iter().map(|it| it.state).collect()
+}
+
+#[test]
+fn a_job_does_not_finish_another_run_past_a_failed_gate() {
+    // Started by an earlier Job, and by a person.
+    for run in [(-60, true), (0, false)] {
+        let fake = Fake {
+            unfinished: Some(run),
+            breaks: Some(("a", 0)),
+            ..Fake::new()
+        };
+        let reports = fake.run_job(JobState::Unfinished).expect("a run");
+        assert_eq!(states(&reports), [Sick, Pending, Pending, Pending]);
+        assert_eq!(reports[3].next_steps, [NextStep::note("resume")]);
+        assert_eq!(fake.starts(), "");
+
+        let fake = Fake {
+            unfinished: Some(run),
+            ..Fake::new()
+        };
+        let error = fake.run_job(JobState::Failed).expect_err("a failed index");
+        assert_eq!(error.exit_code(), ExitCode::PreflightFailed);
+        fake.run_job(JobState::Unfinished).expect("a run");
+        assert_eq!(fake.starts(), "d@600");
+    }
+}
+
+#[test]
+fn a_replacement_pod_finishes_the_run_of_its_own_job() {
+    let fake = Fake {
+        unfinished: Some((0, true)),
+        breaks: Some(("a", 0)),
+        ..Fake::new()
+    };
+    let reports = fake.run_job(JobState::Failed).expect("a run");
+    assert_eq!(reports[3].state, Upgraded);
+    assert_eq!(fake.starts(), "d@0");
+}
+
+#[test]
+fn a_job_of_the_last_wave_checks_its_own_cluster() {
+    let fake = Fake {
+        breaks: Some(("d", 700)),
+        ..Fake::new()
+    };
+    let reports = fake.run_job(JobState::Unfinished).expect("a run");
+    assert_eq!(reports[3].state, Sick);
+}
+
+#[test]
+fn a_job_ends_only_a_pause_that_is_older_than_the_job() {
+    for (second, state) in [(-1, Upgraded), (0, Stopped)] {
+        let fake = Fake {
+            paused: Some(second),
+            ..Fake::new()
+        };
+        let reports = fake.run_job(JobState::Unfinished).expect("a run");
+        assert_eq!(reports[3].state, state);
+    }
 }

@@ -1,0 +1,290 @@
+//! The single-cluster commands of a fleet. Real and simulated clusters differ only in their
+//! [`Connector`].
+
+use std::{cell::RefCell, io, rc::Rc, sync::Arc};
+
+use tracing::Instrument as _;
+
+use super::{
+    clusters::{Checked, EventSink, Found, UnfinishedRun, failure},
+    member::{Member, Shared},
+};
+use crate::{
+    bao::{Transport, UnrevokedToken},
+    cli::{Cli, Command, target::TargetArgs, upgrade::UpgradeCommand},
+    commands::{
+        carried_flags::CarriedFlags,
+        reach::{Reach, Side},
+        recording::Recording,
+        request::{self, EndsPause, Request},
+        run::{Invocation, carry_out},
+        status,
+    },
+    decide::{
+        fleet::{self, Healthy, Unhealthy},
+        versions,
+    },
+    engine::Stop,
+    error::Error,
+    event::Event,
+    model::{
+        cluster::Cluster, exit_code::ExitCode, fact::Fact, fleet::FleetStrategy,
+        next_step::NextStep, observation::Observation,
+    },
+    ports::Clock,
+    ui::{Renderer, Screen, document::Document},
+};
+
+/// Opens the connections to a cluster.
+pub(in crate::commands) trait Connector {
+    type Transport: Transport;
+    type Clock: Clock + Clone + 'static;
+
+    fn clock(&self) -> Self::Clock;
+
+    /// Connects to Kubernetes only.
+    async fn open(&self, target: &TargetArgs, name: &str) -> Result<Side<Self::Clock>, Error>;
+
+    /// Connects to Kubernetes and the servers.
+    async fn connect(
+        &self,
+        request: &Request<'_>,
+    ) -> Result<Reach<Self::Transport, Self::Clock>, Error>;
+
+    /// Where the events of a run are kept for `baoctl replay`.
+    fn recording(&self) -> Option<Recording>;
+}
+
+/// The commands on one member.
+pub(in crate::commands) struct Operations<'a, C> {
+    pub(in crate::commands) connector: &'a C,
+    pub(in crate::commands) shared: &'a Shared,
+    pub(in crate::commands) member: &'a Member,
+    pub(in crate::commands) screen: Screen,
+}
+
+/// A token that a health check could not revoke, with the UID of the cluster that issued it.
+pub(in crate::commands) type KeptToken = Option<(String, UnrevokedToken)>;
+
+/// Forwards the events of one command and keeps its result.
+struct Capture {
+    events: EventSink,
+    recording: Option<Recording>,
+    result: Rc<RefCell<Option<Document>>>,
+}
+
+impl Renderer for Capture {
+    fn event(&mut self, event: &Event) -> io::Result<()> {
+        if let Some(recording) = &mut self.recording {
+            recording.event(event);
+        }
+        (self.events)(event.at, &event.event);
+        Ok(())
+    }
+
+    fn close(&mut self, result: &Document) -> io::Result<()> {
+        if let Some(recording) = &mut self.recording {
+            recording.close(result);
+        }
+        self.result.replace(Some(result.clone()));
+        Ok(())
+    }
+}
+
+pub(super) fn upgrade_of(cli: &Cli) -> Result<&UpgradeCommand, Error> {
+    match &cli.command {
+        Command::Upgrade(upgrade) => Ok(upgrade),
+        _ => Err(Error::new(ExitCode::Unexpected, "not an upgrade")),
+    }
+}
+
+/// The strategy of the unfinished run, or else of the spec.
+pub(super) fn strategy_of(cluster: &Cluster) -> FleetStrategy {
+    let run = cluster.run.known().and_then(Option::as_ref);
+    if run.map_or(cluster.spec.blue_green, |run| run.blue_green.is_some()) {
+        FleetStrategy::BlueGreen
+    } else {
+        FleetStrategy::Rolling
+    }
+}
+
+impl<C: Connector> Operations<'_, C> {
+    pub(in crate::commands) async fn read(&self) -> Result<Found, Error> {
+        let (side, cluster) = self.cluster().await?;
+        self.found(&side, &cluster).await
+    }
+
+    pub(in crate::commands) async fn check(&self) -> Result<Checked, Error> {
+        let (side, cluster) = self.cluster().await?;
+        let found = self.found(&side, &cluster).await?;
+        let cli = self.command(Some(&cluster), found.strategy, "--dry-run")?;
+        let request = self.request(&cli)?;
+        let (_stopper, never) = Stop::new();
+        let mut from = None;
+        let dry_run = async {
+            let reach = self.connector.connect(&request).await?;
+            // The dry run reuses the token of this observation, and revokes it.
+            let observed = Box::pin(status::observed(&reach)).await;
+            from = fleet::from_version(&observed).cloned();
+            self.run(request, &reach, Box::new(|_, _| ()), &never).await
+        };
+        let document = self.document(&cli, Box::pin(dry_run)).await;
+        let planned = || match &document {
+            Document::UpgradePlan(plan) => Some(plan.plan.as_ref()?.from.clone()),
+            _ => None,
+        };
+        let declared = || cluster.status.current_version.as_ref()?.parse().ok();
+        Ok(Checked {
+            from: from.or_else(planned).or_else(declared),
+            found,
+            document,
+        })
+    }
+
+    pub(in crate::commands) async fn upgrade(
+        &self,
+        approved: &Found,
+        events: EventSink,
+        stop: &Stop,
+    ) -> Document {
+        // The upgrade itself retries a failed read, and reports it.
+        let cluster = self.cluster().await.ok().map(|(_, cluster)| cluster);
+        let cli = match self.command(cluster.as_ref(), approved.strategy, "--yes") {
+            Ok(cli) => cli,
+            Err(error) => return failure(&error),
+        };
+        let upgrade = async {
+            let request = Request {
+                ends_pause: EndsPause::Approved(approved.pause.as_ref()),
+                ..self.request(&cli)?
+            };
+            let reach = self.connector.connect(&request).await?;
+            self.run(request, &reach, events, stop).await
+        };
+        self.document(&cli, Box::pin(upgrade)).await
+    }
+
+    /// Observes the cluster for the gate. `token` replaces the login, and receives the token to
+    /// use next time.
+    pub(in crate::commands) async fn health(
+        &self,
+        token: &mut KeptToken,
+    ) -> Result<Healthy, Unhealthy> {
+        let observed = self.observe(token).await.map_err(|error| Unhealthy {
+            code: error.exit_code(),
+            why: error.body().message,
+        })?;
+        fleet::health(&observed, &self.shared.to)
+    }
+
+    async fn observe(&self, kept: &mut KeptToken) -> Result<Observation, Error> {
+        let now = self.connector.clock().wall();
+        let member = self.member.observer();
+        let cli = self
+            .shared
+            .command(&member, FleetStrategy::Rolling, now, "--dry-run")?;
+        let reach = self.connector.connect(&self.request(&cli)?).await?;
+        let uid = &reach.cluster.uid;
+        let token = kept.take().filter(|(issuer, _)| issuer == uid);
+        let mut token = token.map(|(_, token)| token);
+        let look = Box::pin(status::observed(&reach));
+        let observed = reach.reusing_token(&mut token, look).await;
+        *kept = token.map(|token| (uid.clone(), token));
+        Ok(observed)
+    }
+
+    async fn cluster(&self) -> Result<(Side<C::Clock>, Cluster), Error> {
+        let target = self.shared.target_of(&self.member.entry);
+        let name = &self.member.id.cluster.name;
+        let side = Box::pin(self.connector.open(&target, name)).await?;
+        let cluster = side.cluster().await?;
+        Ok((side, cluster))
+    }
+
+    async fn found(&self, side: &Side<C::Clock>, cluster: &Cluster) -> Result<Found, Error> {
+        let strategy = strategy_of(cluster);
+        let mut unfinished = None;
+        if let Fact::Known(Some(run)) = &cluster.run {
+            let flags = CarriedFlags::typed(&self.command(None, strategy, "--dry-run")?);
+            let resume = run.resume_command(&cluster.reference);
+            unfinished = Some(UnfinishedRun {
+                to: run.target.version.clone(),
+                started_at: run.started_at,
+                is_own: run.user == side.user().await?,
+                resume: NextStep::run(
+                    "To finish it regardless of the other clusters",
+                    flags.on(cluster.platform()).command(resume),
+                ),
+            });
+        }
+        Ok(Found {
+            uid: cluster.uid.clone(),
+            strategy,
+            pause: cluster.pause_requested.clone(),
+            unfinished,
+        })
+    }
+
+    /// The member's command with one more flag. `--image` always starts a run, so it is left out
+    /// once the cluster has that image.
+    fn command(
+        &self,
+        cluster: Option<&Cluster>,
+        strategy: FleetStrategy,
+        flag: &str,
+    ) -> Result<Cli, Error> {
+        let mut member = self.member.clone();
+        if let Some(cluster) = cluster
+            && cluster.run == Fact::Known(None)
+            && let Some(current) = &cluster.status.current_version
+            && versions::is(current, &self.shared.to)
+        {
+            let image = &mut member.entry.image;
+            image.take_if(|it| Some(it.to_string()) == cluster.spec.image);
+        }
+        let now = self.connector.clock().wall();
+        self.shared.command(&member, strategy, now, flag)
+    }
+
+    fn request<'a>(&self, cli: &'a Cli) -> Result<Request<'a>, Error> {
+        let upgrade = upgrade_of(cli)?;
+        Ok(request::of_upgrade(
+            &cli.target,
+            self.screen.quiet(),
+            upgrade,
+        ))
+    }
+
+    async fn run(
+        &self,
+        request: Request<'_>,
+        reach: &Reach<C::Transport, C::Clock>,
+        events: EventSink,
+        stop: &Stop,
+    ) -> Result<Document, Error> {
+        let result = Rc::default();
+        let capture = Box::new(Capture {
+            events,
+            recording: self.connector.recording(),
+            result: Rc::clone(&result),
+        });
+        let invocation = Invocation::new(&request, reach, capture, stop.clone(), Arc::default());
+        Box::pin(carry_out(request, reach, invocation)).await?;
+        let missing = || Error::new(ExitCode::Unexpected, "the command gave no result");
+        result.take().ok_or_else(missing)
+    }
+
+    /// The result of a command, or its error with the member's flags in each suggested command.
+    async fn document(
+        &self,
+        cli: &Cli,
+        command: impl Future<Output = Result<Document, Error>>,
+    ) -> Document {
+        let span = tracing::warn_span!("fleet", cluster = %self.member.id);
+        command.instrument(span).await.unwrap_or_else(|error| {
+            let mut body = error.body();
+            CarriedFlags::typed(cli).error(Some(&mut body));
+            failure(&error).with_error(body)
+        })
+    }
+}
