@@ -2,6 +2,8 @@
 
 use std::io::{self, Write};
 
+use serde::Serialize;
+
 use crate::model::{
     ci_commands::{escape_json, escape_text},
     json_template::JsonTemplate,
@@ -14,6 +16,10 @@ use super::Document;
 /// # Errors
 /// When the output cannot be written to.
 pub fn json(out: &mut dyn Write, document: &Document) -> io::Result<()> {
+    json_of(out, document)
+}
+
+pub(crate) fn json_of(out: &mut dyn Write, document: &impl Serialize) -> io::Result<()> {
     let mut text = serde_json::to_string_pretty(document)?;
     text.push('\n');
     out.write_all(escape_json(&text).as_bytes())
@@ -24,6 +30,10 @@ pub fn json(out: &mut dyn Write, document: &Document) -> io::Result<()> {
 /// # Errors
 /// When the output cannot be written to.
 pub fn yaml(out: &mut dyn Write, document: &Document) -> io::Result<()> {
+    yaml_of(out, document)
+}
+
+pub(crate) fn yaml_of(out: &mut dyn Write, document: &impl Serialize) -> io::Result<()> {
     let text = serde_yaml::to_string(document).map_err(io::Error::other)?;
     out.write_all(escape_text(text.trim_end()).as_bytes())?;
     out.write_all(b"\n")
@@ -34,6 +44,14 @@ pub fn yaml(out: &mut dyn Write, document: &Document) -> io::Result<()> {
 /// # Errors
 /// When the output cannot be written to.
 pub fn filled(out: &mut dyn Write, template: &JsonTemplate, document: &Document) -> io::Result<()> {
+    filled_from(out, template, document)
+}
+
+pub(crate) fn filled_from(
+    out: &mut dyn Write,
+    template: &JsonTemplate,
+    document: &impl Serialize,
+) -> io::Result<()> {
     let text = template.fill(&serde_json::to_value(document)?);
     out.write_all(escape_text(&text).as_bytes())?;
     if text.is_empty() || text.ends_with('\n') {
