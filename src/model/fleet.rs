@@ -127,6 +127,49 @@ impl MemberReport {
     }
 }
 
+/// A credential that a fleet file gives to the servers of a cluster.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(tag = "type", rename_all = "camelCase")]
+pub(crate) enum Credential {
+    /// The OpenBao token in a file.
+    TokenFile { file: String },
+    /// The JWT in a file.
+    JwtFile { file: String },
+    /// A token of a ServiceAccount in the cluster's namespace.
+    ServiceAccount {
+        name: String,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        audience: Option<String>,
+    },
+    /// The Kubernetes token of the pod that baoctl runs in.
+    PodToken,
+}
+
+impl fmt::Display for Credential {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::TokenFile { file } => write!(f, "the OpenBao token in {file}"),
+            Self::JwtFile { file } => write!(f, "the JWT in {file}"),
+            Self::ServiceAccount { name, audience } => {
+                write!(f, "a token of ServiceAccount {name}")?;
+                let mut audience = audience.iter();
+                audience.try_for_each(|audience| write!(f, " with the audience {audience}"))
+            }
+            Self::PodToken => f.write_str("its pod's Kubernetes token"),
+        }
+    }
+}
+
+/// A credential, and every cluster whose servers receive it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct CredentialUse {
+    #[serde(flatten)]
+    pub(crate) credential: Credential,
+    pub(crate) clusters: Vec<ClusterId>,
+}
+
 /// The most serious of several outcomes. A cluster that needs a person comes before one that was
 /// not changed, and both come before a stop that the user asked for.
 pub(crate) fn most_serious(codes: impl IntoIterator<Item = ExitCode>) -> ExitCode {

@@ -35,7 +35,7 @@ pub fn success(out: &mut dyn Write, look: Look, result: &Document) -> io::Result
         Document::RehearsalReport(report) => rehearsal_table::write(out, look, report),
         Document::CheckList(list) => check_list::write(out, look, list),
         Document::ClusterList(list) => cluster_table::write(out, look, list),
-        Document::FleetReport(report) => super::fleet::table(out, look, report),
+        Document::FleetReport(report) => super::fleet::table(out, look, report, &[]),
         Document::TargetList(list) => target_list::write(out, look, list),
         Document::SupportBundle(bundle) => bundle_summary::write(out, look, bundle),
         Document::VersionInfo(info) => version_list::write(out, look, info),

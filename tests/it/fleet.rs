@@ -2,7 +2,7 @@
 
 use std::{fs, process::Command};
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::{
     bao_world::Scratch,
@@ -324,4 +324,96 @@ fn a_cluster_outside_the_given_namespace_is_refused() {
     let output = server.run(&format!("fleet plan {fleet} -n vault -o json"));
     let report: Value = serde_json::from_slice(&output.stdout).expect("JSON");
     assert_eq!(report["clusters"][0]["cluster"]["name"], "prod");
+}
+
+#[test]
+fn the_plan_names_every_cluster_that_a_token_goes_to() {
+    let scratch = Scratch::new("fleet-destinations");
+    let server = Server::start("fleet-destinations", "name: x\nto: 2.6.3\n");
+    let waves =
+        "- { name: one, access: { tokenFile: /missing }, clusters: [{ selector: '!absent' }] }\n";
+    let fleet = file(&scratch, waves);
+    let output = server.run(&format!("fleet plan {fleet}"));
+    let text = String::from_utf8_lossy(&output.stdout);
+    let destination = "the OpenBao token in /missing to:\n  c:vault/prod\n";
+    assert!(text.contains(destination), "{output:?}");
+    let expected = json!([{ "type": "tokenFile", "file": "/missing",
+        "clusters": [{ "context": "c", "namespace": "vault", "name": "prod" }] }]);
+    for (format, pointer) in [("json", ""), ("yaml", ""), ("ndjson", "/result")] {
+        let output = server.run(&format!("fleet plan {fleet} -o {format}"));
+        let text = String::from_utf8_lossy(&output.stdout);
+        let last = text.lines().last().filter(|_| format == "ndjson");
+        let value: Value = serde_yaml::from_str(last.unwrap_or(&text)).expect(&text);
+        let report = value.pointer(pointer).expect("a report");
+        fits(&schema("document.json"), report, format);
+        assert_eq!(report["credentials"], expected, "{format}");
+    }
+    // Problems name only five clusters, but a token's destinations are never shortened.
+    let line = format!("rehearse fleet {fleet} --matches 6 --from 2.7.2");
+    let text = String::from_utf8(baoctl(&line).stdout).expect("UTF-8");
+    assert!(text.contains("\n  simulated/line6-match6\n"), "{text}");
+}
+
+#[test]
+fn jobs_log_in_with_a_token_that_the_kubernetes_api_does_not_accept() {
+    let scratch = Scratch::new("fleet-audience");
+    let scenario = "name: x\nto: 2.6.3\ncluster: { strategy: chart }\n";
+    let server = Server::start("fleet-audience", scenario);
+    let manifests = |access: &str| {
+        let waves = format!(
+            "- {{ name: one, clusters: [{{ namespace: vault, name: prod, access: {{ {access} }} }}] }}\n\
+             - {{ name: two, clusters: [{{ context: far, namespace: a, name: b }}] }}\n"
+        );
+        let flags = "-n vault --image baoctl:1 --snapshot-claim s --secret s";
+        let output = server.run(&format!(
+            "fleet manifests {} {flags}",
+            file(&scratch, &waves)
+        ));
+        assert_eq!(output.status.code(), Some(0), "{output:?}");
+        let text = String::from_utf8_lossy(&output.stdout);
+        let objects: Vec<Value> = serde_yaml::from_multiple(&text).expect("YAML");
+        let resolved = objects[0]["data"]["fleet.yaml"].as_str().expect("a file");
+        let resolved: Value = serde_yaml::from_str(resolved).expect("YAML");
+        let access = resolved["waves"][0]["clusters"][0]["access"].clone();
+        (objects, access)
+    };
+    for (access, audience) in [
+        ("authRole: upgrade", "baoctl:vault/prod"),
+        ("authRole: upgrade, jwtAudience: bao", "bao"),
+    ] {
+        let (objects, access) = manifests(access);
+        assert_eq!(access["jwtFile"], "/var/run/secrets/baoctl/vault_prod");
+        // The second wave logs in for its gate.
+        let jobs = objects.iter().filter(|it| it["kind"] == "Job");
+        let tokens = jobs.map(|job| &job["spec"]["template"]["spec"]["volumes"][2]["projected"]);
+        let token = json!({ "sources": [{
+            "serviceAccountToken": { "path": "vault_prod", "audience": audience } }] });
+        assert_eq!(tokens.collect::<Vec<_>>(), [&token, &token]);
+    }
+    let (_, access) = manifests("authRole: upgrade, serviceAccount: baoctl-all-one");
+    assert_eq!(access["jwtAudience"], "baoctl:vault/prod");
+}
+
+#[test]
+fn the_manifests_name_the_context_of_an_entry_that_has_none() {
+    let scratch = Scratch::new("fleet-jobs-context");
+    let server = Server::start("fleet-jobs-context", "name: x\nto: 2.6.3\n");
+    let fleet = file(
+        &scratch,
+        "- { name: one, clusters: [{ selector: '!absent' }] }\n",
+    );
+    let output = server.run(&format!(
+        "fleet manifests {fleet} --image baoctl:1 --snapshot-claim s"
+    ));
+    let [text, notices] = [&output.stdout, &output.stderr].map(|it| String::from_utf8_lossy(it));
+    assert!(notices.contains("in context c,"), "{output:?}");
+    assert!(
+        text.contains("# wave one upgrades:\n#   c:vault/prod\n"),
+        "{text}"
+    );
+    // The Jobs use their own ServiceAccount, and need no kubeconfig.
+    assert!(
+        !text.contains("context:") && !text.contains("kubeconfig"),
+        "{text}"
+    );
 }

@@ -57,6 +57,7 @@ pub(in crate::commands) trait Clusters {
 pub(in crate::commands) struct Found {
     /// The UID of the cluster's object, which shows if two contexts lead to it.
     pub(in crate::commands) uid: String,
+    pub(super) is_chart: bool,
     pub(super) strategy: FleetStrategy,
     /// The only pause that its upgrade may end.
     pub(super) pause: Option<PauseRequest>,

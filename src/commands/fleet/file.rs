@@ -187,6 +187,8 @@ access! {
     auth_role: String,
     /// Like --service-account.
     service_account: Name,
+    /// A file with a JWT to log in with, relative to the fleet file.
+    jwt_file: PathBuf,
     /// Like --jwt-audience.
     jwt_audience: String,
     /// A file with CA certificates, relative to the fleet file.
@@ -207,6 +209,7 @@ impl Access {
     pub(super) fn files_mut(&mut self) -> impl Iterator<Item = &mut PathBuf> {
         let files = [
             &mut self.token_file,
+            &mut self.jwt_file,
             &mut self.ca_cert,
             &mut self.client_cert,
             &mut self.client_key,
@@ -263,6 +266,9 @@ impl Entry {
             }
             _ if impersonates && access.maintenance_override == Some(true) => {
                 "specify either asOperator or maintenanceOverride, not both"
+            }
+            _ if access.jwt_file.is_some() && access.service_account.is_some() => {
+                "specify either jwtFile or serviceAccount, not both"
             }
             _ if access.client_cert.is_some() != access.client_key.is_some() => {
                 "clientCert and clientKey require each other"

@@ -71,7 +71,7 @@ pub(super) async fn run(
     let reports = schedule.reports.into_iter().enumerate();
     let reports = reports.filter(|(other, it)| *other == at || it.state == MemberState::Unhealthy);
     let report = run.result(reports.map(|(_, it)| it).collect(), ended, &stop);
-    run.close(view, report)
+    run.close(view, report, &[])
 }
 
 /// Reads a Job in the namespace of this pod.

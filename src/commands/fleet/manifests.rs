@@ -13,11 +13,13 @@ use serde_yaml::Spanned;
 use super::{
     FleetRun,
     clusters::Clusters as _,
+    credentials,
     file::{Access, Fleet, Wave},
     member::{self, Member, Scope},
     operations::{strategy_of, upgrade_of},
     real::RealClusters,
     values::{AsOperator, Connect},
+    with_current_context,
 };
 use crate::{
     cli::{fleet::FleetManifestsArgs, reports::ReportArgs, target::TargetArgs},
@@ -32,7 +34,7 @@ use crate::{
     model::{
         cluster::Cluster,
         exit_code::ExitCode,
-        fleet::FleetStrategy,
+        fleet::{Credential, FleetStrategy},
         names::is_name,
         rights::{Grants, Purpose, Role, Rule, Subject},
     },
@@ -42,6 +44,8 @@ use crate::{
 /// The fleet file and the keys of `--secret` share this directory, so relative paths work.
 const CONFIG_DIR: &str = "/etc/baoctl";
 const SNAPSHOT_DIR: &str = "/snapshots";
+/// Holds a projected token for each cluster that logs in as the wave's ServiceAccount.
+const TOKEN_DIR: &str = "/var/run/secrets/baoctl";
 const FLEET_KEY: &str = "fleet.yaml";
 const KUBECONFIG_KEY: &str = "kubeconfig";
 /// The user of the baoctl image.
@@ -62,11 +66,56 @@ const FINAL: [ExitCode; 7] = [
 struct Located {
     member: Member,
     local: Option<(Cluster, Account)>,
+    token: Option<ProjectedToken>,
+}
+
+/// A token of the wave's ServiceAccount that the Kubernetes API does not accept.
+struct ProjectedToken {
+    file_name: String,
+    audience: String,
+}
+
+impl Located {
+    fn is_chart(&self) -> bool {
+        let local = self.local.as_ref();
+        local.is_some_and(|(cluster, _)| cluster.chart.is_some())
+    }
+
+    /// Gives a login as a wave's ServiceAccount an audience of its own. The OpenBao role still sees
+    /// the same account, but the servers cannot use the token's rights on the other clusters.
+    fn restrict_login(&mut self, fleet: &Fleet, namespace: &str) {
+        if self.member.is_alone || !self.is_chart() {
+            return;
+        }
+        let credential = credentials::of(&self.member, true);
+        let (cluster, access) = (&self.member.id.cluster, &mut self.member.entry.access);
+        let own_audience = || format!("baoctl:{cluster}");
+        let mut accounts = fleet.waves.iter().map(|it| fleet.job_name(&it.value));
+        match credential {
+            Some(Credential::PodToken) => {
+                let file_name = format!("{}_{}", cluster.namespace, cluster.name);
+                access.jwt_file = Some(format!("{TOKEN_DIR}/{file_name}").into());
+                let audience = access.jwt_audience.take().unwrap_or_else(own_audience);
+                self.token = Some(ProjectedToken {
+                    file_name,
+                    audience,
+                });
+            }
+            Some(Credential::ServiceAccount { name, .. })
+                if cluster.namespace == namespace && accounts.any(|it| it == name) =>
+            {
+                access.jwt_audience.get_or_insert_with(own_audience);
+            }
+            _ => {}
+        }
+    }
 }
 
 struct Manifests<'a> {
     fleet: &'a Fleet,
     members: Vec<Located>,
+    /// The context in which the entries without one were read.
+    context: Option<String>,
     namespace: String,
     arguments: &'a FleetManifestsArgs,
 }
@@ -90,8 +139,13 @@ pub(super) async fn run(
     if let Some(wrong) = names.find(|name| !is_name(name)) {
         return Err(usage(format!("{wrong:?} is not a valid name")));
     }
+    let target = &with_current_context(target).await;
+    let scope = Scope {
+        context: target.context.clone(),
+        namespace: None,
+    };
     let clusters = run.real_clusters(target, Path::new("."))?;
-    let mut members = member::resolve(&run.fleet, &run.file, &Scope::default(), &clusters).await?;
+    let mut members = member::resolve(&run.fleet, &run.file, &scope, &clusters).await?;
     if arguments.snapshot_claim.is_none()
         && let Some(member) = members.iter().find(|it| it.takes_snapshot())
     {
@@ -110,16 +164,24 @@ pub(super) async fn run(
         .hint("Create it in the namespace of the Jobs, and pass --secret NAME"));
     }
     let located = stream::iter(members).map(|member| locate(&clusters, member));
-    let manifests = Manifests {
+    let mut manifests = Manifests {
         fleet: &run.fleet,
         members: Box::pin(located.buffered(8).try_collect()).await?,
+        context: scope.context,
         namespace: match &target.namespace {
             Some(namespace) => namespace.clone(),
             None => connection(target).await?.default_namespace().to_owned(),
         },
         arguments,
     };
-    for Located { member, local } in &manifests.members {
+    for located in &mut manifests.members {
+        located.restrict_login(&run.fleet, &manifests.namespace);
+    }
+    if let Some(notice) = manifests.where_to_apply() {
+        // The manifests repeat it.
+        let _ = screen.announce(&notice);
+    }
+    for Located { member, local, .. } in &manifests.members {
         match local {
             Some((cluster, _)) => rbac::announce_secrets(screen, cluster),
             // Where stderr is gone there is nobody to tell.
@@ -173,7 +235,7 @@ fn secret_keys(members: &mut [Member]) -> Result<BTreeMap<String, PathBuf>, Erro
         *file = key.into();
     }
     keys.remove(FLEET_KEY);
-    if members.iter().all(|it| it.id.context.is_none()) {
+    if members.iter().all(|it| it.entry.context.is_none()) {
         keys.remove(KUBECONFIG_KEY);
     }
     Ok(keys)
@@ -186,10 +248,11 @@ async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, 
         .access
         .connect
         .get_or_insert(Connect::PortForward);
-    if member.id.context.is_some() {
+    if member.entry.context.is_some() {
         return Ok(Located {
             member,
             local: None,
+            token: None,
         });
     }
     let cli =
@@ -220,13 +283,20 @@ async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, 
     Ok(Located {
         member,
         local: Some((cluster, account)),
+        token: None,
     })
 }
 
 impl Manifests<'_> {
     fn text(&self) -> Result<Vec<u8>, Error> {
         let mut text = Vec::new();
-        document(&mut text, &self.config_map()?)?;
+        writeln!(text, "---")?;
+        for line in self.overview() {
+            // A line break would end the comment.
+            let line = line.replace(|c: char| c.is_control() || c.is_whitespace(), " ");
+            writeln!(text, "# {line}")?;
+        }
+        write!(text, "{}", yaml(&self.config_map()?)?)?;
         for (at, wave) in self.fleet.waves.iter().enumerate() {
             let name = self.fleet.job_name(&wave.value);
             let account = json!({
@@ -242,6 +312,30 @@ impl Manifests<'_> {
             document(&mut text, &self.job(at, &wave.value))?;
         }
         Ok(text)
+    }
+
+    /// Entries without a context mean the Kubernetes cluster that runs the Jobs, so the manifests
+    /// would upgrade other clusters if they were applied elsewhere.
+    fn where_to_apply(&self) -> Option<String> {
+        let has_local = self.members.iter().any(|it| it.local.is_some());
+        let context = self.context.as_ref().filter(|_| has_local)?;
+        Some(format!(
+            "apply these manifests in context {context}, where the entries without a context were resolved"
+        ))
+    }
+
+    /// The cluster of each index, and the destinations of each credential.
+    fn overview(&self) -> Vec<String> {
+        let mut lines = Vec::from_iter(self.where_to_apply());
+        for (at, wave) in self.fleet.waves.iter().enumerate() {
+            lines.push(format!("wave {} upgrades:", wave.value.name));
+            lines.extend(self.of_wave(at).map(|it| format!("  {}", it.member.id)));
+        }
+        for used in credentials::uses(self.members.iter().map(|it| (&it.member, it.is_chart()))) {
+            lines.push(format!("baoctl sends {} to:", used.credential));
+            lines.extend(used.clusters.iter().map(|cluster| format!("  {cluster}")));
+        }
+        lines
     }
 
     fn metadata(&self, name: &str) -> Value {
@@ -301,7 +395,7 @@ impl Manifests<'_> {
                 why: vec!["to wait for the previous wave, and to start nothing after a failure"],
             }],
         }];
-        for Located { member, local } in &self.members {
+        for Located { member, local, .. } in &self.members {
             let Some((cluster, account)) = local else {
                 continue;
             };
@@ -353,13 +447,13 @@ impl Manifests<'_> {
                         "labels": self.labels(),
                         "annotations": { "cluster-autoscaler.kubernetes.io/safe-to-evict": "false" },
                     },
-                    "spec": self.pod(wave, &name),
+                    "spec": self.pod(at, wave, &name),
                 },
             },
         })
     }
 
-    fn pod(&self, wave: &Wave, account: &str) -> Value {
+    fn pod(&self, at: usize, wave: &Wave, account: &str) -> Value {
         let mut args = vec![
             "fleet".to_owned(),
             "job".to_owned(),
@@ -385,6 +479,19 @@ impl Manifests<'_> {
                 json!({ "name": "snapshots", "persistentVolumeClaim": { "claimName": claim } }),
             );
             mounts.push(json!({ "name": "snapshots", "mountPath": SNAPSHOT_DIR }));
+        }
+        // The pod also logs in to the clusters of the previous wave.
+        let waves = at.checked_sub(1).into_iter().chain([at]);
+        let tokens: Vec<Value> = waves
+            .flat_map(|wave| self.of_wave(wave))
+            .filter_map(|it| it.token.as_ref())
+            .map(|token| {
+                json!({ "serviceAccountToken": { "path": token.file_name, "audience": token.audience } })
+            })
+            .collect();
+        if !tokens.is_empty() {
+            volumes.push(json!({ "name": "tokens", "projected": { "sources": tokens } }));
+            mounts.push(json!({ "name": "tokens", "mountPath": TOKEN_DIR, "readOnly": true }));
         }
         json!({
             "restartPolicy": "Never",

@@ -39,6 +39,8 @@ pub(in crate::commands) struct Member {
     pub(super) entry: Entry,
     /// The line of its entry in the file.
     pub(super) line: usize,
+    /// The fleet has no other cluster.
+    pub(super) is_alone: bool,
 }
 
 /// What the command's own flags and kubeconfig add to a fleet file.
@@ -112,9 +114,13 @@ pub(super) async fn resolve(
                     wave: at,
                     entry,
                     line,
+                    is_alone: false,
                 });
             }
         }
+    }
+    if let [only] = members.as_mut_slice() {
+        only.is_alone = true;
     }
     Ok(members)
 }
@@ -310,6 +316,7 @@ impl Member {
         ];
         let files = [
             ("--token-file", &access.token_file),
+            ("--jwt-file", &access.jwt_file),
             ("--ca-cert", &access.ca_cert),
             ("--client-cert", &access.client_cert),
             ("--client-key", &access.client_key),

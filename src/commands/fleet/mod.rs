@@ -2,6 +2,7 @@
 //! progress is read from the clusters.
 
 pub(super) mod clusters;
+mod credentials;
 mod file;
 mod job;
 mod manifests;
@@ -42,12 +43,12 @@ use crate::{
     error::Error,
     model::{
         exit_code::ExitCode,
-        fleet::{MemberReport, MemberState, most_serious},
+        fleet::{CredentialUse, MemberReport, MemberState, most_serious},
         version::Version,
     },
     ui::{
         Screen,
-        document::{Document, FleetReport},
+        document::{Document, FleetReport, FleetResult},
         fleet::{self as view, FleetView},
         prompt::{self, Consent},
         report::Report,
@@ -195,13 +196,14 @@ impl FleetRun {
         let members = before_any_change(stop, resolve).await?;
         let mut schedule = Schedule::new(&self.fleet, clusters, &members, stop);
         before_any_change(stop, schedule.check_all(&self.file)).await?;
+        let credentials = schedule.credentials();
         let mut view = FleetView::new(self.screen);
         let mut report = self.report(schedule.reports.clone());
         if extent != Extent::Plan && report.exit_code == ExitCode::Ok {
             // Without a change, the gates still run: an earlier command may have failed one.
             let changes = report.count(MemberState::Pending) > 0;
             if changes {
-                self.confirm(&report, extent, stop).await?;
+                self.confirm(&report, &credentials, extent, stop).await?;
             }
             begin()?;
             let (progress, output) = Progress::show(view)?;
@@ -215,15 +217,21 @@ impl FleetRun {
         }
         report.seconds =
             u64::try_from(clusters.now().duration_since(start_time).as_secs()).unwrap_or_default();
-        self.close(view, report)
+        self.close(view, report, &credentials)
     }
 
-    async fn confirm(&self, plan: &FleetReport, extent: Extent, stop: &Stop) -> Result<(), Error> {
+    async fn confirm(
+        &self,
+        plan: &FleetReport,
+        credentials: &[CredentialUse],
+        extent: Extent,
+        stop: &Stop,
+    ) -> Result<(), Error> {
         let look = self.screen.err;
         let asks = extent == Extent::UpgradeIfConfirmed;
         if asks || self.screen.shows_progress() {
             // The upgrade does not depend on anyone reading the plan.
-            let _ = view::table(&mut io::stderr().lock(), look, plan);
+            let _ = view::table(&mut io::stderr().lock(), look, plan, credentials);
         }
         if !asks {
             return Ok(());
@@ -267,7 +275,12 @@ impl FleetRun {
         report
     }
 
-    fn close(&self, mut view: FleetView, mut report: FleetReport) -> Result<ExitCode, Error> {
+    fn close(
+        &self,
+        mut view: FleetView,
+        mut report: FleetReport,
+        credentials: &[CredentialUse],
+    ) -> Result<ExitCode, Error> {
         let code = report.exit_code;
         report.peak_rss_kib = peak_rss_kib();
         if code != ExitCode::Ok {
@@ -280,7 +293,11 @@ impl FleetRun {
             &document,
             self.screen.err,
         );
-        shown(view.close(&document), code)
+        let result = FleetResult {
+            document: &document,
+            credentials,
+        };
+        shown(view.close(&result), code)
     }
 }
 

@@ -7,6 +7,7 @@ use tracing::Instrument as _;
 
 use super::{
     clusters::{Checked, EventSink, Found, UnfinishedRun, failure},
+    credentials,
     member::{Member, Shared},
 };
 use crate::{
@@ -122,7 +123,7 @@ impl<C: Connector> Operations<'_, C> {
         let (_stopper, never) = Stop::new();
         let mut from = None;
         let dry_run = async {
-            let reach = self.connector.connect(&request).await?;
+            let reach = self.connect(&request).await?;
             // The dry run reuses the token of this observation, and revokes it.
             let observed = Box::pin(status::observed(&reach)).await;
             from = fleet::from_version(&observed).cloned();
@@ -158,7 +159,7 @@ impl<C: Connector> Operations<'_, C> {
                 ends_pause: EndsPause::Approved(approved.pause.as_ref()),
                 ..self.request(&cli)?
             };
-            let reach = self.connector.connect(&request).await?;
+            let reach = self.connect(&request).await?;
             self.run(request, &reach, events, stop).await
         };
         self.document(&cli, Box::pin(upgrade)).await
@@ -183,7 +184,7 @@ impl<C: Connector> Operations<'_, C> {
         let cli = self
             .shared
             .command(&member, FleetStrategy::Rolling, now, "--dry-run")?;
-        let reach = self.connector.connect(&self.request(&cli)?).await?;
+        let reach = self.connect(&self.request(&cli)?).await?;
         let uid = &reach.cluster.uid;
         let token = kept.take().filter(|(issuer, _)| issuer == uid);
         let mut token = token.map(|(_, token)| token);
@@ -191,6 +192,12 @@ impl<C: Connector> Operations<'_, C> {
         let observed = reach.reusing_token(&mut token, look).await;
         *kept = token.map(|token| (uid.clone(), token));
         Ok(observed)
+    }
+
+    async fn connect(&self, request: &Request<'_>) -> Result<Reach<C::Transport, C::Clock>, Error> {
+        let reach = self.connector.connect(request).await?;
+        credentials::check(self.member, &reach).await?;
+        Ok(reach)
     }
 
     async fn cluster(&self) -> Result<(Side<C::Clock>, Cluster), Error> {
@@ -219,6 +226,7 @@ impl<C: Connector> Operations<'_, C> {
         }
         Ok(Found {
             uid: cluster.uid.clone(),
+            is_chart: cluster.chart.is_some(),
             strategy,
             pause: cluster.pause_requested.clone(),
             unfinished,

@@ -16,6 +16,7 @@ use futures::{
 
 use super::{
     clusters::{Checked, Clusters, Found, failure, record_check, record_upgrade},
+    credentials,
     file::Fleet,
     member::{Member, mistake},
     progress::Progress,
@@ -27,7 +28,7 @@ use crate::{
     event::fleet::FleetEventKind,
     model::{
         exit_code::ExitCode,
-        fleet::{MemberReport, MemberState},
+        fleet::{CredentialUse, MemberReport, MemberState},
     },
 };
 
@@ -115,6 +116,12 @@ impl<'a, C: Clusters> Schedule<'a, C> {
             }
         }
         Continue(())
+    }
+
+    /// The credentials that the members receive, once they were read.
+    pub(super) fn credentials(&self) -> Vec<CredentialUse> {
+        let is_chart = |found: &Option<Found>| found.as_ref().is_some_and(|it| it.is_chart);
+        credentials::uses(self.members.iter().zip(self.found.iter().map(is_chart)))
     }
 
     pub(super) fn of_wave(&self, wave: usize) -> Vec<usize> {

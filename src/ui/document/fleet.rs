@@ -2,16 +2,16 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{API_VERSION, ErrorBody};
+use super::{API_VERSION, Document, ErrorBody};
 use crate::model::{
     exit_code::ExitCode,
-    fleet::{MemberReport, MemberState},
+    fleet::{CredentialUse, MemberReport, MemberState},
     version::Version,
 };
 
 /// The result of `fleet plan`, `fleet upgrade` or `rehearse fleet`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(transform = with_credentials))]
 #[serde(rename_all = "camelCase")]
 pub struct FleetReport {
     /// Version of the schema.
@@ -34,6 +34,28 @@ pub struct FleetReport {
     /// The peak memory use of the process.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub peak_rss_kib: Option<u64>,
+}
+
+/// A [`FleetReport`] as it is written. That type is public, so it cannot gain fields.
+#[derive(Serialize)]
+pub(crate) struct FleetResult<'a> {
+    #[serde(flatten)]
+    pub(crate) document: &'a Document,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    pub(crate) credentials: &'a [CredentialUse],
+}
+
+/// Adds the fields of [`FleetResult`] to the schema of the report.
+#[cfg(test)]
+fn with_credentials(schema: &mut schemars::Schema) {
+    let settings = schemars::generate::SchemaSettings::draft2020_12().for_serialize();
+    let settings = settings.with(|it| it.inline_subschemas = true);
+    let mut credentials = settings
+        .into_generator()
+        .subschema_for::<Vec<CredentialUse>>();
+    let description = "The credentials that the file names, with the clusters that receive each.";
+    credentials.insert("description".to_owned(), description.into());
+    schema.get_mut("properties").expect("fields")["credentials"] = credentials.into();
 }
 
 impl FleetReport {

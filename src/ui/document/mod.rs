@@ -29,6 +29,7 @@ use crate::model::{
 pub use checks::{Check, CheckList};
 pub use clusters::{ClusterList, ClusterSummary, ContextError, Unfinished};
 pub use fleet::FleetReport;
+pub(crate) use fleet::FleetResult;
 pub use invariant::{Invariant, Judgement};
 pub use pod_status::{PodRole, PodStatus};
 pub use rehearsal::{

@@ -6,7 +6,7 @@ use crate::{
     model::{
         exit_code::ExitCode,
         finding::{Verdict, reported},
-        fleet::{MemberReport, MemberState},
+        fleet::{CredentialUse, MemberReport, MemberState},
         next_step::NextStep,
     },
     ui::{
@@ -29,7 +29,12 @@ struct Problem<'a> {
     clusters: Vec<&'a MemberReport>,
 }
 
-pub(crate) fn table(out: &mut dyn Write, look: Look, report: &FleetReport) -> io::Result<()> {
+pub(crate) fn table(
+    out: &mut dyn Write,
+    look: Look,
+    report: &FleetReport,
+    credentials: &[CredentialUse],
+) -> io::Result<()> {
     let head = [
         "WAVE",
         "CONTEXT",
@@ -59,6 +64,9 @@ pub(crate) fn table(out: &mut dyn Write, look: Look, report: &FleetReport) -> io
         ]
     }));
     table::write(out, look, &rows, &[8, 4, 7])?;
+    for used in credentials.iter().filter(|_| !report.started) {
+        write_credential(out, look, used)?;
+    }
     for problem in problems(report) {
         write_problem(out, look, &problem)?;
     }
@@ -85,6 +93,19 @@ pub(crate) fn table(out: &mut dyn Write, look: Look, report: &FleetReport) -> io
         _ => "To continue, fix any problem above and run the same command again",
     };
     writeln!(out, "{}", look.line("", Tone::Normal, advice))
+}
+
+/// Names every destination, however many a selector has matched.
+fn write_credential(out: &mut dyn Write, look: Look, used: &CredentialUse) -> io::Result<()> {
+    let heading = format!("baoctl sends {} to:", used.credential);
+    writeln!(out, "\n{}", look.line("", Tone::Normal, &heading))?;
+    used.clusters.iter().try_for_each(|cluster| {
+        writeln!(
+            out,
+            "{}",
+            look.line("  ", Tone::Normal, &cluster.to_string())
+        )
+    })
 }
 
 /// Identical problems become one. Failures come before warnings.
@@ -204,7 +225,7 @@ mod tests {
         let mut report = FleetReport::new(ExitCode::PreflightFailed);
         report.clusters = (0..8).map(member).collect();
         let mut out = Vec::new();
-        table(&mut out, Look::default(), &report).expect("written");
+        table(&mut out, Look::default(), &report, &[]).expect("written");
         let text = String::from_utf8(out).expect("UTF-8");
         assert_eq!(text.matches("the same cause").count(), 1, "{text}");
         assert!(text.contains("team-4/bao, and 2 more"), "{text}");

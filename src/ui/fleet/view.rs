@@ -5,6 +5,9 @@ use std::{
     io::{self, Write as _},
 };
 
+use serde::Serialize;
+
+use super::table;
 use crate::{
     event::{
         EventKind,
@@ -12,8 +15,8 @@ use crate::{
     },
     model::fleet::{ClusterId, MemberReport, MemberState},
     ui::{
-        Format, Renderer as _, Screen,
-        document::Document,
+        Format, Screen,
+        document::{Document, FleetResult, write},
         ndjson::Ndjson,
         status_line::StatusLine,
         style::Tone,
@@ -28,6 +31,12 @@ pub(crate) struct FleetView {
     stream: Option<Ndjson<io::Stdout>>,
     status: Option<StatusLine>,
     running: BTreeMap<ClusterId, Row>,
+}
+
+/// The last line of the event stream.
+#[derive(Serialize)]
+struct Closing<'a> {
+    result: &'a FleetResult<'a>,
 }
 
 /// A cluster whose upgrade is running.
@@ -84,12 +93,22 @@ impl FleetView {
         }
     }
 
-    pub(crate) fn close(&mut self, result: &Document) -> io::Result<()> {
+    pub(crate) fn close(&mut self, result: &FleetResult<'_>) -> io::Result<()> {
         self.status = None;
-        match &mut self.stream {
-            Some(stream) => stream.close(result),
-            None => self.screen.present(result),
+        if let Some(stream) = &mut self.stream {
+            return stream.write(&Closing { result });
         }
+        let mut out = io::stdout().lock();
+        match (self.screen.format, result.document) {
+            (Format::Json, _) => write::json_of(&mut out, result)?,
+            (Format::Yaml, _) => write::yaml_of(&mut out, result)?,
+            (Format::JsonPath(template), _) => write::filled_from(&mut out, template, result)?,
+            (Format::Human, Document::FleetReport(report)) => {
+                table(&mut out, self.screen.out, report, result.credentials)?;
+            }
+            (_, document) => self.screen.present(document)?,
+        }
+        out.flush()
     }
 
     /// Updates the rows, and returns the line that stays in the scrollback.

@@ -197,6 +197,7 @@ impl Clusters for Fake {
         };
         Ok(Found {
             uid: name.trim_end_matches("-alias").to_owned(),
+            is_chart: false,
             strategy: FleetStrategy::Rolling,
             pause: self.paused.map(pause),
             unfinished: self.unfinished.filter(|_| name == "d").map(run),
