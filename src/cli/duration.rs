@@ -13,12 +13,14 @@ const LONGEST: Duration = Duration::from_secs(366 * 24 * 3600);
 /// # Errors
 /// Says what is wrong with the text, and what would be right.
 pub fn parse(text: &str) -> Result<Duration, String> {
-    if text.trim().parse::<f64>().is_ok() {
-        return Err(format!("a unit is required, such as {text}s or {text}m"));
-    }
-    let duration: SignedDuration = text
-        .parse()
-        .map_err(|_| "expected a duration such as 90s, 30m or 1h30m".to_owned())?;
+    let duration = match text.trim().parse::<f64>() {
+        // A unit would not make it valid.
+        Ok(number) if number <= 0.0 => SignedDuration::ZERO,
+        Ok(_) => return Err(format!("a unit is required, such as {text}s or {text}m")),
+        Err(_) => text
+            .parse()
+            .map_err(|_| "expected a duration such as 90s, 30m or 1h30m".to_owned())?,
+    };
     match Duration::try_from(duration) {
         Ok(duration) if duration > LONGEST => Err("must be no longer than a year".to_owned()),
         Ok(duration) if !duration.is_zero() => Ok(duration),

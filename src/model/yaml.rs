@@ -27,6 +27,7 @@ pub(crate) fn place(line: usize) -> String {
 
 /// Reads one document.
 pub(crate) fn read<T: DeserializeOwned>(text: &str) -> Result<T, YamlError> {
+    let text = without_empty_documents_at_end(text);
     if text.trim().is_empty() {
         return Err(YamlError {
             line: 0,
@@ -38,6 +39,10 @@ pub(crate) fn read<T: DeserializeOwned>(text: &str) -> Result<T, YamlError> {
     let mut options = Options::default();
     // It would draw the place below the text.
     options.with_snippet = false;
+    // Many entries can share one anchor. The limits on aliases and nodes still bound the expansion.
+    if let Some(budget) = &mut options.budget {
+        budget.enforce_alias_anchor_ratio = false;
+    }
     let read = serde_yaml::with_deserializer_from_str_with_options(text, options, |yaml| {
         serde_path_to_error::deserialize(yaml).map_err(|error| {
             field = error.path().to_string();
@@ -48,12 +53,32 @@ pub(crate) fn read<T: DeserializeOwned>(text: &str) -> Result<T, YamlError> {
         let at = error.location();
         let line = at.map_or(0, |at| usize::try_from(at.line()).unwrap_or(0));
         let column = at.map_or(0, |at| usize::try_from(at.column()).unwrap_or(0));
-        let why = why(&error, value(text, line, column));
+        let mut why = why(&error, value(text, line, column));
+        let mut lines = text.lines().skip(line.saturating_sub(1));
+        if lines.next().is_some_and(|line| line.contains('\u{a0}')) {
+            why.push_str(
+                "; the line contains a no-break space (U+00A0), which is not a space in YAML",
+            );
+        }
         // A dot stands for the file itself.
         let field = field.trim_start_matches('.');
         let field = if field == "?" { "" } else { field }.to_owned();
         YamlError { line, field, why }
     })
+}
+
+/// Template tools often end a file with a document separator.
+fn without_empty_documents_at_end(text: &str) -> &str {
+    let (mut end, mut offset) = (text.len(), text.len());
+    for line in text.split_inclusive('\n').rev() {
+        offset -= line.len();
+        match line.split('#').next().unwrap_or_default().trim_end() {
+            "---" => end = offset,
+            "" => {}
+            _ => break,
+        }
+    }
+    &text[..end]
 }
 
 /// What stands there, up to the end of its line or of what encloses it.
@@ -86,8 +111,11 @@ fn why(error: &Yaml, value: &str) -> String {
         Yaml::SerdeInvalidValue { expected, .. } | Yaml::SerdeInvalidType { expected, .. } => {
             format!("{value:?} is not {expected}")
         }
-        Yaml::ExternallyTaggedEnumExpectedScalarOrMapping { .. }
-        | Yaml::UnexpectedValueForUnitEnumVariant { .. } => {
+        Yaml::NullIntoString { .. } => "the value is blank; specify one".to_owned(),
+        Yaml::UnexpectedValueForUnitEnumVariant { .. } => {
+            "this name takes no value; write only the name".to_owned()
+        }
+        Yaml::ExternallyTaggedEnumExpectedScalarOrMapping { .. } => {
             "expected a name and its fields, such as { apiDown: { for: 10s } }".to_owned()
         }
         Yaml::Unexpected { expected, .. } if expected.contains("mapping") => {
