@@ -4,6 +4,7 @@
 
 use std::{
     collections::BTreeMap,
+    env,
     num::NonZeroU16,
     path::{Path, PathBuf},
     time::Duration,
@@ -298,7 +299,7 @@ impl Fleet {
             } = &mut wave.value;
             let entries = clusters.iter_mut().map(|it| &mut it.value.access);
             for path in entries.chain([access]).flat_map(Access::files_mut) {
-                *path = directory.join(&*path);
+                *path = locate(path, directory, env::home_dir());
             }
         }
         Ok(fleet)
@@ -353,6 +354,14 @@ impl Fleet {
     }
 }
 
+/// Resolves a path of the file. No shell expands its `~`.
+fn locate(path: &Path, directory: &Path, home: Option<PathBuf>) -> PathBuf {
+    match (path.strip_prefix("~"), home) {
+        (Ok(rest), Some(home)) => home.join(rest),
+        _ => directory.join(path),
+    }
+}
+
 pub(super) fn invalid(file: &Path, error: YamlError) -> Error {
     let message = format!("{} is not a valid fleet file", file.display());
     Error::new(ExitCode::Usage, message).because(error)
@@ -380,6 +389,20 @@ mod tests {
             ),
             (wave("  parallelism: 0\n"), "line 7", "parallelism"),
             (wave("  soak: 30\n"), "line 7", "a unit is required"),
+            (wave("  soak: 0\n"), "line 7", "omit the field"),
+            (HEAD.replace(" 2.7.2", ""), "line 4", "the value is blank"),
+            (HEAD.replacen(' ', "\u{a0}", 1), "line 1", "no-break space"),
+            (
+                wave("  waivers: [{ acceptOneWay: true }]\n"),
+                "line 7",
+                "write only the name",
+            ),
+            (
+                named("access: { jwtFile: a, serviceAccount: b }"),
+                "line 8",
+                "either jwtFile or serviceAccount",
+            ),
+            (named("") + "---\nname: b\n", "line 10", "more than one"),
             (wave("  clusters: []\n"), "line 6", "at least one cluster"),
             (entry("name: b"), "line 8", "requires a namespace"),
             (entry("namespace: a"), "line 8", "a name or a selector"),
@@ -422,6 +445,32 @@ mod tests {
                 error.starts_with(line) && error.contains(cause),
                 "{error}\n{text}"
             );
+        }
+    }
+
+    #[test]
+    fn common_forms_of_hand_written_and_generated_files_are_read() {
+        let first = "  - { namespace: a, name: b, kind: StatefulSet, access: &a { caCert: ca } }\n";
+        let others =
+            (0..150).map(|at| format!("  - {{ namespace: a, name: n{at}, access: *a }}\n"));
+        let others = others.collect::<Vec<_>>().concat();
+        let text = format!("---\n{HEAD}- name: one\n  clusters:\n{first}{others}---\n# end\n\n");
+        let fleet = Fleet::parse(&text).expect("a fleet");
+        let clusters = &fleet.waves[0].value.clusters;
+        assert_eq!(clusters[0].value.kind, Some(Kind::StatefulSet));
+        assert_eq!(clusters[150].value.access.ca_cert, Some("ca".into()));
+    }
+
+    #[test]
+    fn a_path_is_relative_to_the_file_or_the_home_directory() {
+        for (path, located) in [
+            ("a", "dir/a"),
+            ("~/a", "/home/a"),
+            ("~a", "dir/~a"),
+            ("/a", "/a"),
+        ] {
+            let found = locate(Path::new(path), Path::new("dir"), Some("/home".into()));
+            assert_eq!(found, Path::new(located));
         }
     }
 

@@ -177,9 +177,12 @@ impl From<Span> for Duration {
 /// The kind of object that represents a cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(extend("enum" = ["openbaocluster", "statefulset", "OpenBaoCluster", "StatefulSet"])))]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Kind {
+    #[serde(alias = "OpenBaoCluster")]
     OpenBaoCluster,
+    #[serde(alias = "StatefulSet")]
     StatefulSet,
 }
 
