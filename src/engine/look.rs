@@ -18,7 +18,6 @@ use super::{
     observe::{Known, observe_but},
     reconcile::Engine,
     run_state::RunState,
-    stop::unless,
 };
 
 /// How old what belongs to the colours may be in a look: no watch tells of it,
@@ -60,13 +59,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 .map(|step_down| &step_down.node.name),
             waits_for_connections: false,
         };
-        let observe = |known| Box::pin(observe_but(self.ports, freshness, known));
-        let unpaused = Box::pin(self.unpaused_while_observing(run_state.is_exposed));
-        let mut observed = match unless(observe(known), unpaused).await {
-            Some(observed) => observed,
-            None => observe(Known::default()).await,
-        };
-        run_state.is_exposed = self.is_exposed(&observed);
+        let mut observed = Box::pin(observe_but(self.ports, freshness, known)).await;
         let now = clock.monotonic();
         run_state
             .late

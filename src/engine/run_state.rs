@@ -47,8 +47,6 @@ pub(super) struct RunState {
     pub(super) skips_hung_leader: bool,
     /// The revision that was told to have made pods old again.
     pub(super) old_again: Option<String>,
-    /// In the last observation, only the operator's pause kept the old pods in place.
-    pub(super) is_exposed: bool,
     pub(super) stopping_told: bool,
     pub(super) changed: bool,
     /// Something was written in this process, or may have been.

@@ -14,15 +14,22 @@ use crate::{
 
 use super::{Kube, reconcile::Engine};
 
-/// How often a slow observation checks the watch for an unpause.
-const POLL: Duration = Duration::from_millis(500);
+/// How long to wait for the response to a hold that races with an unpaused operator. The write is
+/// conditional, so it can be sent again. Kubernetes replaces the next pod within about six seconds.
+const URGENT: Duration = Duration::from_secs(2);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Resolves once somebody un-pauses the operator while `OnDelete` is the hold:
     /// within 2 s it lets the StatefulSet controller replace every pod that is old
     /// (`docs/facts/operator.md` P20), and a write whose answer is lost would keep
-    /// the run from seeing it for as long as that write may take.
+    /// the run from seeing it for as long as that write may take. If the unpause was already
+    /// seen, resolves once the hold that counters it should be sent again.
     pub(super) async fn unpaused(&self, action: &Action, observed: &Observation) {
+        let is_unpaused = observed.cluster.known().is_some_and(|it| !is_paused(it));
+        if is_unpaused && matches!(action, Action::Hold { .. }) {
+            return self.ports.clock.sleep(URGENT).await;
+        }
+        let voters = observed.voters.known();
         // It may be this very write that makes it so, and has long been done.
         let becomes = matches!(
             action,
@@ -31,9 +38,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 ..
             }
         );
-        let holds = is_on_delete(observed);
+        let holds = voters.is_some_and(|voters| voters.strategy == UpdateStrategy::OnDelete);
         let endangered = (holds || becomes)
-            && self.relies_on_pause(observed)
+            && observed.cluster.known().is_some_and(is_paused)
+            // The operator itself gives its colours this strategy.
+            && self.run.blue_green.is_none()
             // Giving the resource back un-pauses it.
             && !matches!(action, Action::Relinquish | Action::Unpause);
         if !endangered {
@@ -41,45 +50,12 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
         loop {
             self.ports.kube.changed().await;
-            if self.is_unpaused().await {
+            let seen = Box::pin(self.ports.kube.cluster(Freshness::Watched)).await;
+            if seen.is_ok_and(|cluster| !is_paused(&cluster)) {
                 return;
             }
         }
     }
-
-    /// The same during an observation, which a lost read can delay for seconds.
-    pub(super) async fn unpaused_while_observing(&self, is_exposed: bool) {
-        if !is_exposed {
-            return std::future::pending().await;
-        }
-        // Waiting for a change would consume the notification that the next wait needs.
-        loop {
-            self.ports.clock.sleep(POLL).await;
-            if self.is_unpaused().await {
-                return;
-            }
-        }
-    }
-
-    /// Whether an unpause would let Kubernetes replace the old pods.
-    pub(super) fn is_exposed(&self, observed: &Observation) -> bool {
-        is_on_delete(observed) && self.relies_on_pause(observed)
-    }
-
-    /// Blue/green StatefulSets keep `OnDelete` under the operator as well.
-    fn relies_on_pause(&self, observed: &Observation) -> bool {
-        observed.cluster.known().is_some_and(is_paused) && self.run.blue_green.is_none()
-    }
-
-    async fn is_unpaused(&self) -> bool {
-        let seen = Box::pin(self.ports.kube.cluster(Freshness::Watched)).await;
-        seen.is_ok_and(|cluster| !is_paused(&cluster))
-    }
-}
-
-fn is_on_delete(observed: &Observation) -> bool {
-    let voters = observed.voters.known();
-    voters.is_some_and(|voters| voters.strategy == UpdateStrategy::OnDelete)
 }
 
 fn is_paused(cluster: &Cluster) -> bool {

@@ -74,11 +74,11 @@ fn seeds_that_failed_once_stay_sound() {
     // A pod that was drained while a silent node was waited for (103366). The leader
     // was killed while success was written (505012). A new leader past the one-way door was
     // asked to step down, for leadership to be at ordinal 0, which is old (1002287).
-    // A rollback while a server of the abandoned version could not lead (8100169). An unpause
-    // during an observation that a lost read delayed (8100432).
+    // A rollback while a server of the abandoned version could not lead (8100169). The hold
+    // after an unpause was lost (8100432). A step-down preceded the snapshot (165).
     for seed in [
         2446, 3144, 5861, 5561, 9019, 7053, 3713, 4243, 443, 6745, 2779, 103_366, 505_012,
-        1_002_287, 8_100_169, 8_100_432,
+        1_002_287, 8_100_169, 8_100_432, 165,
     ] {
         let seeds = format!("{seed}..{}", seed + 1);
         let line = format!("--to 2.7.2 --faults all --any-cluster --seeds {seeds}");
