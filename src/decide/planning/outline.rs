@@ -201,13 +201,13 @@ impl Draft<'_> {
                 ),
             );
         }
+        if !run.cr_only {
+            self.snapshot();
+        }
         if self.leads_first() {
             self.say(
                 "move leadership to ordinal 0, using up to 4 step-downs 12 s apart".to_owned(),
             );
-        }
-        if !run.cr_only {
-            self.snapshot();
         }
         for (kind, name) in held {
             let text = format!(

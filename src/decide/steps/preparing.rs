@@ -1,5 +1,4 @@
-//! What comes before the pods: leadership at ordinal 0 where the
-//! order needs it, the raft snapshot, the declaration.
+//! The steps before the first pod is replaced.
 
 use crate::model::{
     action::Action,
@@ -24,8 +23,8 @@ use crate::decide::{
     world::World,
 };
 
-/// What comes before the first change to a pod: leadership at ordinal 0 where
-/// the order needs it, the snapshot, the declaration.
+/// Takes the snapshot, moves leadership to ordinal 0 if the order needs that, and declares the
+/// target.
 pub(crate) fn prepare(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let run = world.run;
     if run.is_restart() {
@@ -38,15 +37,15 @@ pub(crate) fn prepare(world: &World<'_>, cluster: &Cluster) -> Option<Decision> 
     if is_completed(run, cluster) && !is_pending {
         return snapshot(world).filter(|_| run.took_over);
     }
+    if let Some(decision) = snapshot(world) {
+        return Some(decision);
+    }
     let declared = asks_for_target(run, cluster);
     if (!declared || is_pending && world.history.published.is_none())
         && run.order == Order::ReverseOrdinal
         && !one_way_door::needs_new_leader(run, world.observed)
         && let Some(decision) = lead_first(world)
     {
-        return Some(decision);
-    }
-    if let Some(decision) = snapshot(world) {
         return Some(decision);
     }
     if !declared {
