@@ -35,7 +35,7 @@ use crate::{
 use super::{
     calls,
     event_tap::Told,
-    play::{Performance, Rehearsed, play_with},
+    play::{Performance, Rehearsed, play},
     variation::Variation,
 };
 
@@ -94,7 +94,7 @@ pub(super) fn perform(billing: Billing, screen: Screen) -> Result<Played, Error>
         called: Arc::new(AtomicBool::new(false)),
         patient: billing.patient,
     };
-    let rehearsed = play_with(&billing.scenario, billing.variation, performance, &told)?;
+    let rehearsed = play(&billing.scenario, billing.variation, performance, &told)?;
     let result = told.take().result;
     Ok(Played {
         billing,

@@ -182,15 +182,6 @@ pub(super) struct Performance<'a> {
 /// Plays it.
 pub(super) fn play(
     scenario: &Scenario,
-    performance: Performance<'_>,
-    told: &Rc<RefCell<Told>>,
-) -> Result<Rehearsed, Error> {
-    play_with(scenario, Variation::default(), performance, told)
-}
-
-/// The same with a variation.
-pub(super) fn play_with(
-    scenario: &Scenario,
     variation: Variation,
     performance: Performance<'_>,
     told: &Rc<RefCell<Told>>,
@@ -323,6 +314,7 @@ fn play_processes(
         Some(_) => Ending::Clean,
     };
     world.lock().ended(ending, killed > 0);
+    variation.finish(&mut world.lock());
     let verdict = settle(&world, scenario, code == Some(ExitCode::Ok));
     let (writes, end_state) = {
         let world = world.lock();

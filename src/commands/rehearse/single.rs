@@ -23,7 +23,7 @@ use super::{
     calls,
     command_line::{in_life, with_faults},
     event_tap::Told,
-    play::{Performance, Rehearsed, play_with},
+    play::{Performance, Rehearsed, play},
     repeat::repeat,
     seeds::{amount, clusters, with_chance},
 };
@@ -56,7 +56,7 @@ pub(super) fn run(
         called,
         patient: false,
     };
-    let rehearsed = play_with(&drawn, variation, performance, &told)?;
+    let rehearsed = play(&drawn, variation, performance, &told)?;
     let code = rehearsed.exit_code();
     let mut told = told.take();
     let mut document = match told.result.take() {
@@ -127,7 +127,13 @@ mod tests {
             called: Arc::new(AtomicBool::new(false)),
             patient: false,
         };
-        let rehearsed = super::super::play::play(&scenario, performance, &told).expect("played");
+        let rehearsed = play(
+            &scenario,
+            super::super::variation::Variation::default(),
+            performance,
+            &told,
+        )
+        .expect("played");
         assert_eq!(rehearsed.code, Some(ExitCode::Interrupted));
         let Some(Document::UpgradeResult(result)) = told.take().result else {
             panic!("a result")

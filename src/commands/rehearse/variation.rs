@@ -95,6 +95,13 @@ impl Variation {
         }
     }
 
+    /// If the operator finished before baoctl wrote anything, the result is the operator's.
+    pub(super) fn finish(self, world: &mut World) {
+        if matches!(self.start, Start::Operator { .. }) && world.crash().writes() == 0 {
+            world.oracle.hand_over();
+        }
+    }
+
     /// Whether the first command is already a rollback.
     pub(super) fn starts_with_rollback(self, scenario: &Scenario) -> bool {
         scenario.back && self.rollback_command && matches!(self.start, Start::Operator { .. })
