@@ -160,6 +160,8 @@ pub(super) struct Tokens<J, C> {
     /// Replaces `first` if that is refused before it has ever worked.
     pub(super) spare: Option<TokenSource<J>>,
     choice: Cell<Choice>,
+    /// The user was told that the spare token is being tried.
+    is_spare_reported: Cell<bool>,
     /// The last token that was tried is a root token.
     pub(super) is_root: Cell<bool>,
     /// Why the last attempt gave no token, or why the spare token is in use.
@@ -186,6 +188,7 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
             first: source,
             spare: None,
             choice: Cell::new(Choice::Open),
+            is_spare_reported: Cell::new(false),
             is_root: Cell::new(false),
             failure: RefCell::default(),
             clock,
@@ -361,14 +364,21 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         }
         self.choice.set(Choice::Spare);
         let source = self.source().unwrap_or_default();
+        if !self.is_spare_reported.replace(true) {
+            if let TokenSource::Withheld(why) = self.chosen() {
+                tracing::warn!("the login failed, and {why}");
+            } else {
+                tracing::warn!("the login failed ({error}); trying the token from {source}");
+            }
+        }
         match self.obtain(caller, pod).await {
             Ok(session) => {
-                tracing::warn!("the login failed ({error}); using the token from {source}");
+                tracing::warn!("using the token from {source} instead of the login");
                 Ok(session)
             }
             // The login may work on the next attempt, and its error is the one to fix.
             Err(NoToken { error: spare, .. }) => {
-                tracing::info!("the token from {source} does not work either: {spare}");
+                tracing::info!("the spare token does not work either: {spare}");
                 self.choice.set(Choice::Open);
                 self.is_root.set(false);
                 Err(error)

@@ -18,7 +18,7 @@ use crate::{
 
 const REQUEST: HeaderName = HeaderName::from_static("x-vault-request");
 const NO_FORWARDING: HeaderName = HeaderName::from_static("x-vault-no-request-forwarding");
-const TOKEN: HeaderName = HeaderName::from_static("x-vault-token");
+pub(super) const TOKEN: HeaderName = HeaderName::from_static("x-vault-token");
 const WRAP_TTL: HeaderName = HeaderName::from_static("x-vault-wrap-ttl");
 
 /// Needs no token, but refuses an invalid one. A standby that could not lead forwards even this

@@ -30,8 +30,8 @@ const DIAL_PAUSE: Duration = Duration::from_secs(1);
 pub(super) struct Connection {
     /// The end requests go into.
     pub(super) sender: SendRequest<Full<Bytes>>,
-    /// The certificate it was opened with.
-    pub(super) certificate: Option<CertificateDer<'static>>,
+    /// The server's certificate and its intermediates; empty without TLS.
+    pub(super) certificates: Vec<CertificateDer<'static>>,
     driver: Driver,
 }
 
@@ -39,12 +39,12 @@ impl Connection {
     /// A connection whose protocol is run by `driver`.
     pub(super) fn new(
         sender: SendRequest<Full<Bytes>>,
-        certificate: Option<CertificateDer<'static>>,
+        certificates: Vec<CertificateDer<'static>>,
         driver: JoinHandle<()>,
     ) -> Self {
         Self {
             sender,
-            certificate,
+            certificates,
             driver: Driver(driver),
         }
     }

@@ -21,6 +21,7 @@ mod rights;
 mod security;
 mod snapshot;
 mod tls;
+pub(crate) mod token_scope;
 mod transport;
 mod trust;
 mod wire;

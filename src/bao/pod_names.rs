@@ -4,14 +4,14 @@ use rustls::{
     CertificateError, DigitallySignedStruct, Error, SignatureScheme,
     client::{
         danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
-        verify_server_cert_signed_by_trust_anchor, verify_server_name,
+        verify_server_name,
     },
     crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature},
     server::ParsedCertificate,
 };
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 
-use super::{certificate::not_after, trust::Trust};
+use super::trust::Trust;
 
 /// Verifies the chain as usual. For `POD.SERVICE.NAMESPACE.svc`, it also accepts the other
 /// names that cluster DNS resolves to the same pod.
@@ -32,24 +32,9 @@ impl ServerCertVerifier for PodNameVerifier {
         _ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let certificate = ParsedCertificate::try_from(end_entity)?;
-        // Like Go, trust a certificate that is itself in the bundle. `openssl req -x509` marks a
-        // self-signed certificate as a CA, which chain verification rejects for a server.
-        if self.trust.certificates.contains(end_entity) {
-            let seconds = not_after(end_entity).and_then(|it| u64::try_from(it.as_second()).ok());
-            if seconds.is_none_or(|end| end < now.as_secs()) {
-                return Err(CertificateError::Expired.into());
-            }
-        } else {
-            let (roots, all) = (&self.trust.roots, self.algorithms.all);
-            verify_server_cert_signed_by_trust_anchor(
-                &certificate,
-                roots,
-                intermediates,
-                now,
-                all,
-            )?;
-        }
+        let certificate =
+            self.trust
+                .verify_chain(end_entity, intermediates, now, self.algorithms)?;
         let is_accepted = |mismatch: &Error| {
             let mut other = self.trust.other_name.iter();
             has_other_name(&certificate, &name.to_str(), mismatch)

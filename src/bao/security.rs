@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use rustls::{ClientConfig, crypto::ring, version};
+use rustls::{ClientConfig, crypto::ring, sign::CertifiedKey, version};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject};
 use tokio_rustls::TlsConnector;
 
@@ -76,6 +76,12 @@ impl Identity {
         let key = PrivateKeyDer::from_pem_slice(key).map_err(|_| NoIdentity::Key)?;
         ring::sign::any_supported_type(&key).map_err(|_| NoIdentity::Algorithm)?;
         Ok(Self { chain, key })
+    }
+
+    /// `None` if the key does not match the certificate.
+    pub(crate) fn into_certified_key(self) -> Option<Arc<CertifiedKey>> {
+        let key = CertifiedKey::from_der(self.chain, self.key, &ring::default_provider());
+        key.ok().map(Arc::new)
     }
 }
 

@@ -8,7 +8,7 @@ use futures::{
     future::{Either, select},
     stream,
 };
-use http::{HeaderValue, Method, Request, Response, header::HOST};
+use http::{HeaderValue, Method, Request, Response, Uri, header::HOST};
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
 use hyper::{
     body::{Body, Bytes, Incoming},
@@ -24,6 +24,7 @@ use crate::{
         certificate,
         connections::{self, Connection, Connections, Dialling},
         security::{Connector, Security},
+        token_scope::{HEALTH_PATH, TokenScope},
         transport::{Chunks, Transport},
         wire::clean,
     },
@@ -66,6 +67,7 @@ pub struct TlsTransport<D, C> {
     connector: Option<Connector>,
     /// Pods whose spec disables TLS are reached without it.
     allows_plain_pods: bool,
+    token_scope: Option<Box<TokenScope>>,
     connections: Connections,
 }
 
@@ -88,6 +90,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
             names,
             connector,
             allows_plain_pods: false,
+            token_scope: None,
             connections: Connections::default(),
         })
     }
@@ -96,6 +99,12 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
     #[must_use]
     pub fn with_plain_pods(mut self, allowed: bool) -> Self {
         self.allows_plain_pods = allowed;
+        self
+    }
+
+    /// Refuses to send the scope's token to a server outside the scope.
+    pub(crate) fn with_token_scope(mut self, scope: Option<Box<TokenScope>>) -> Self {
+        self.token_scope = scope;
         self
     }
 
@@ -178,6 +187,26 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         connected
     }
 
+    /// Sends a request, unless it has a token that this server may not receive.
+    async fn exchange_in_scope(
+        &self,
+        pod: &Pod,
+        request: Request<Bytes>,
+    ) -> Result<(Response<Incoming>, Connection), PortError> {
+        let scope = self.token_scope.as_deref();
+        let scope = scope.filter(|scope| scope.applies_to(&request));
+        if let Some(scope) = scope {
+            let health = async {
+                let mut request = Request::new(Bytes::new());
+                *request.uri_mut() = Uri::from_static(HEALTH_PATH);
+                let (response, connection) = self.exchange(pod, request, None).await?;
+                Ok(self.read(pod, response, connection).await?.into_body())
+            };
+            Box::pin(scope.check_cluster_id(health)).await?;
+        }
+        self.exchange(pod, request, scope).await
+    }
+
     /// Sends a request and returns the head of the answer. A kept connection
     /// may have died unnoticed, so a GET on one gets a second try on a fresh
     /// one. Anything else does not: it may have been acted on.
@@ -185,12 +214,17 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         &self,
         pod: &Pod,
         mut request: Request<Bytes>,
+        scope: Option<&TokenScope>,
     ) -> Result<(Response<Incoming>, Connection), PortError> {
         let host = HeaderValue::try_from(format!("{}:8200", self.names.of(&pod.pod.name)))
             .map_err(|error| PortError::Invalid(error.to_string()))?;
         request.headers_mut().insert(HOST, host);
         let request = request.map(Full::new);
+        let check = |connection: &Connection| {
+            scope.map_or(Ok(()), |it| it.check_connection(&connection.certificates))
+        };
         if let Some(mut connection) = self.kept(&pod.pod).await {
+            check(&connection)?;
             match connection.sender.send_request(request.clone()).await {
                 Ok(response) => return Ok((response, connection)),
                 Err(error) if request.method() == Method::GET && !error.is_parse() => {
@@ -200,8 +234,40 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
             }
         }
         let mut connection = self.connect(pod).await?;
+        check(&connection)?;
         let response = connection.sender.send_request(request).await;
         Ok((response.map_err(|error| lost(&error))?, connection))
+    }
+
+    /// Reads the whole response, and keeps the connection for the next request.
+    async fn read(
+        &self,
+        pod: &Pod,
+        response: Response<Incoming>,
+        connection: Connection,
+    ) -> Result<Response<Bytes>, PortError> {
+        let (head, body) = response.into_parts();
+        let too_long = || {
+            PortError::Other(format!(
+                "the response is larger than {LARGEST_ANSWER} bytes"
+            ))
+        };
+        if body.size_hint().lower() > LARGEST_ANSWER as u64 {
+            return Err(too_long());
+        }
+        let body = Limited::new(body, LARGEST_ANSWER)
+            .collect()
+            .await
+            .map_err(|error| {
+                if error.is::<LengthLimitError>() {
+                    too_long()
+                } else {
+                    PortError::NoAnswer(clean(&chain(&*error)))
+                }
+            })?
+            .to_bytes();
+        self.connections.put(&pod.pod, connection);
+        Ok(Response::from_parts(head, body))
     }
 }
 
@@ -231,29 +297,8 @@ impl<D: Dial + 'static, C: Clock> Transport for TlsTransport<D, C> {
     async fn send(&self, pod: &Pod, request: Request<Bytes>) -> Result<Response<Bytes>, PortError> {
         let turn = self.connections.turn(&pod.pod);
         let _asking = turn.lock().await;
-        let (response, connection) = self.exchange(pod, request).await?;
-        let (head, body) = response.into_parts();
-        let too_long = || {
-            PortError::Other(format!(
-                "the response is larger than {LARGEST_ANSWER} bytes"
-            ))
-        };
-        if body.size_hint().lower() > LARGEST_ANSWER as u64 {
-            return Err(too_long());
-        }
-        let body = Limited::new(body, LARGEST_ANSWER)
-            .collect()
-            .await
-            .map_err(|error| {
-                if error.is::<LengthLimitError>() {
-                    too_long()
-                } else {
-                    PortError::NoAnswer(clean(&chain(&*error)))
-                }
-            })?
-            .to_bytes();
-        self.connections.put(&pod.pod, connection);
-        Ok(Response::from_parts(head, body))
+        let (response, connection) = self.exchange_in_scope(pod, request).await?;
+        self.read(pod, response, connection).await
     }
 
     async fn open(
@@ -261,7 +306,7 @@ impl<D: Dial + 'static, C: Clock> Transport for TlsTransport<D, C> {
         pod: &Pod,
         request: Request<Bytes>,
     ) -> Result<Response<Chunks>, PortError> {
-        let (response, connection) = self.exchange(pod, request).await?;
+        let (response, connection) = self.exchange_in_scope(pod, request).await?;
         // The connection lives exactly as long as the stream and is not kept:
         // a download that is over must not hold anything open.
         Ok(response.map(|body| stream::unfold(Some((body, connection)), next_chunk).boxed_local()))
@@ -289,7 +334,7 @@ impl<D: Dial + 'static, C: Clock> Transport for TlsTransport<D, C> {
             Some(connection) => connection,
             None => self.connect(pod).await?,
         };
-        let presented = connection.certificate.clone();
+        let presented = connection.certificates.first().cloned();
         self.connections.put(&pod.pod, connection);
         presented
             .and_then(|certificate| certificate::read(&certificate, pods, &self.names))
@@ -356,21 +401,21 @@ async fn handshake<D: Dial>(
 ) -> Result<Connection, PortError> {
     let stream = dial.dial(&pod).await?;
     let Some((connector, name)) = tls else {
-        return over(stream, None).await;
+        return over(stream, Vec::new()).await;
     };
     let stream = connector
         .connect(name, stream)
         .await
         .map_err(|error| no_tls(&error))?;
     let presented = stream.get_ref().1.peer_certificates();
-    let certificate = presented.and_then(<[_]>::first).cloned();
-    over(stream, certificate).await
+    let certificates = presented.unwrap_or_default().to_vec();
+    over(stream, certificates).await
 }
 
 /// HTTP/1.1 over what is there.
 async fn over<S: Stream + 'static>(
     stream: S,
-    certificate: Option<CertificateDer<'static>>,
+    certificates: Vec<CertificateDer<'static>>,
 ) -> Result<Connection, PortError> {
     let (sender, connection) = http1::handshake(TokioIo::new(stream))
         .await
@@ -380,7 +425,7 @@ async fn over<S: Stream + 'static>(
             tracing::debug!("the connection closed: {}", chain(&error));
         }
     });
-    Ok(Connection::new(sender, certificate, driver))
+    Ok(Connection::new(sender, certificates, driver))
 }
 
 const ALGORITHMS: &str = "baoctl supports P-256, P-384, Ed25519 and RSA keys, but not P-521";

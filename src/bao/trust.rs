@@ -1,8 +1,12 @@
 //! Whom a cluster's servers are verified against.
 
-use rustls::RootCertStore;
-use rustls_pki_types::{CertificateDer, ServerName, pem::PemObject};
+use rustls::{
+    CertificateError, Error, RootCertStore, client::verify_server_cert_signed_by_trust_anchor,
+    crypto::WebPkiSupportedAlgorithms, server::ParsedCertificate,
+};
+use rustls_pki_types::{CertificateDer, ServerName, UnixTime, pem::PemObject};
 
+use super::certificate::not_after;
 use crate::input::normalize_pem;
 
 /// The certificates a cluster's servers are verified against: these and no
@@ -58,6 +62,42 @@ impl Trust {
             certificates: Vec::new(),
             other_name: None,
         }
+    }
+
+    /// The CAs of the operating system, which `bao` trusts by default.
+    pub(crate) fn of_system() -> Self {
+        let mut trust = Self::nobody();
+        let certificates = rustls_native_certs::load_native_certs().certs;
+        trust.roots.add_parsable_certificates(certificates);
+        trust
+    }
+
+    /// Verifies everything about a server's certificate except its names.
+    pub(super) fn verify_chain<'a>(
+        &self,
+        end_entity: &'a CertificateDer<'a>,
+        intermediates: &[CertificateDer<'_>],
+        now: UnixTime,
+        algorithms: WebPkiSupportedAlgorithms,
+    ) -> Result<ParsedCertificate<'a>, Error> {
+        let certificate = ParsedCertificate::try_from(end_entity)?;
+        // Like Go, trust a certificate that is itself in the bundle. `openssl req -x509` marks a
+        // self-signed certificate as a CA, which chain verification rejects for a server.
+        if self.certificates.contains(end_entity) {
+            let seconds = not_after(end_entity).and_then(|it| u64::try_from(it.as_second()).ok());
+            if seconds.is_none_or(|end| end < now.as_secs()) {
+                return Err(CertificateError::Expired.into());
+            }
+        } else {
+            verify_server_cert_signed_by_trust_anchor(
+                &certificate,
+                &self.roots,
+                intermediates,
+                now,
+                algorithms.all,
+            )?;
+        }
+        Ok(certificate)
     }
 
     /// Also accepts a certificate for this name, if it is a valid one.

@@ -15,7 +15,8 @@ pub struct AccessArgs {
     /// File that contains an OpenBao token
     ///
     /// Defaults to $BAO_TOKEN, then to the operator's ServiceAccount login, then to $VAULT_TOKEN
-    /// or the token of `bao login`. A root token is refused.
+    /// or the token of `bao login`. The last two are not sent if $BAO_ADDR or $BAO_CACERT identifies
+    /// another cluster. A root token is refused.
     #[arg(
         long,
         value_name = "FILE",

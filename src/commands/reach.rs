@@ -98,6 +98,8 @@ pub(super) struct Reach<T, C> {
     pub(super) cluster: Cluster,
     /// Where the CA certificates came from.
     pub(super) ca_source: Option<String>,
+    /// Which servers receive a token that the user did not give for this command.
+    pub(super) token_conditions: Option<String>,
     /// Why the nodes cannot be verified.
     pub(super) no_trust: Option<Error>,
     /// The flags that are needed to reach the nodes, or to send them a token.
@@ -263,6 +265,7 @@ impl<C: Clock + Clone + 'static> Side<C> {
             cluster,
             side: self,
             ca_source: None,
+            token_conditions: None,
             no_trust: None,
             missing_flags: Vec::new(),
         }
@@ -302,6 +305,9 @@ impl<T: Transport, C: Clock + 'static> Reach<T, C> {
         if !parts.is_empty() && self.no_trust.is_none() {
             // Where stderr is gone there is nobody to tell.
             let _ = screen.note(&parts.join("; "));
+            if let Some(conditions) = &self.token_conditions {
+                let _ = screen.note(conditions);
+            }
         }
     }
 

@@ -27,6 +27,7 @@ pub use client::direct::Direct;
 pub use client::forward::PortForward;
 pub(crate) use client::login::LoginError;
 pub use client::request_deadline::RequestDeadline;
+pub(crate) use client::unverified::get_unverified;
 pub use clusters::{all_clusters, chart_clusters, clusters};
 pub(crate) use clusters::{by_statefulset, clusters_in};
 pub(crate) use job_state::{JobState, WaveJob, wave_job};

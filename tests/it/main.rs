@@ -35,6 +35,7 @@ mod golden; // texts that are kept as they were read
 mod green; // the recorded green from the recorded blue
 mod halts; // all that a person reads when a run halts
 mod hangup; // a closed terminal, and one that a run is to outlive
+mod implicit_token;
 mod input_files; // encodings and size limits of the files that users provide
 mod kube_login; // credentials for the API server are renewed
 mod kube_responses; // Retry-After and endless responses
@@ -45,6 +46,7 @@ mod live; // the view of a run on a terminal
 mod mock_api; // a scripted API server with TLS
 mod packaging; // what packagers start from
 mod pipelines; // the examples fit the rules of Argo CD, GitLab and Pod Security
+mod port_forward;
 mod program; // the program as a test runs it
 mod proxies; // what stands between this machine and the API server
 mod rbac; // the least Role is enough, and is taken

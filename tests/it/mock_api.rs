@@ -23,6 +23,7 @@ pub(crate) struct Request {
     /// Such as `GET /version`.
     pub(crate) line: String,
     pub(crate) authorization: String,
+    pub(crate) bao_token: String,
     pub(crate) certificate: Option<Vec<u8>>,
     pub(crate) body: String,
 }
@@ -140,6 +141,7 @@ pub(crate) fn serve(
                 None if line.is_empty() => break,
                 None => request.line = line.replace(" HTTP/1.1", ""),
                 Some(("authorization", value)) => value.clone_into(&mut request.authorization),
+                Some(("x-vault-token", value)) => value.clone_into(&mut request.bao_token),
                 Some(("content-length", value)) => length = value.parse().expect("a length"),
                 Some(_) => {}
             }

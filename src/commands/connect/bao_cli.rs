@@ -13,6 +13,7 @@ use http::Uri;
 use secrecy::{ExposeSecret as _, SecretString};
 
 use crate::{
+    bao::token_scope::TokenOrigin,
     cli::access::AccessArgs,
     input::{self, Limit},
     k8s,
@@ -85,28 +86,17 @@ impl BaoCli {
             })
     }
 
-    /// The token that `bao login` stored, and where. A store that cannot be read is reported and
-    /// skipped, because the user did not ask for it.
-    pub(super) async fn stored_token(self) -> Option<(SecretString, String)> {
-        let (token, source) = if let Some(helper) = self.token_helper() {
-            let helper = self.runs_helper.then_some(helper)?;
-            (
-                ask(helper.clone()).await,
-                format!("the token helper {helper}"),
-            )
-        } else {
-            let file = self.file("TOKEN_PATH", ".vault-token")?;
-            (
-                input::read_token(&file),
-                format!("`bao login`, in {}", file.display()),
-            )
-        };
-        let token = token
-            .inspect_err(|error| tracing::warn!("cannot read the token from {source}: {error}"));
-        Some((
-            token.ok().filter(|it| !it.expose_secret().is_empty())?,
-            source,
-        ))
+    /// Where `bao` would find its token, apart from `BAO_TOKEN`.
+    pub(super) fn token_store(self) -> Option<TokenStore> {
+        if let Some(variable) = self.exactly("VAULT_TOKEN") {
+            return Some(TokenStore::Variable(variable));
+        }
+        match self.token_helper() {
+            Some(helper) => self.runs_helper.then_some(TokenStore::Helper(helper)),
+            None => self
+                .file("TOKEN_PATH", ".vault-token")
+                .map(TokenStore::File),
+        }
     }
 
     fn token_helper(self) -> Option<String> {
@@ -125,6 +115,50 @@ impl BaoCli {
         let named = self.variable(suffix).map(|it| it.path().to_owned());
         let file = named.or_else(|| Some(self.exactly("HOME")?.path().join(in_home)))?;
         file.is_file().then_some(file)
+    }
+}
+
+/// Where a token is kept that the user did not give for this command.
+pub(super) enum TokenStore {
+    Variable(Variable),
+    Helper(String),
+    File(PathBuf),
+}
+
+impl TokenStore {
+    pub(super) fn origin(&self) -> TokenOrigin {
+        let quoted = |text: &str| shlex::try_quote(text).unwrap_or_default().into_owned();
+        let (source, explicit_form) = match self {
+            Self::Variable(Variable { name, .. }) => {
+                (name.clone(), format!("set BAO_TOKEN=\"${name}\""))
+            }
+            Self::Helper(helper) => (
+                format!("the token helper {helper}"),
+                format!("set BAO_TOKEN=\"$({} get)\"", quoted(helper)),
+            ),
+            Self::File(file) => (
+                format!("`bao login`, in {}", file.display()),
+                format!("pass --token-file {}", quoted(&file.to_string_lossy())),
+            ),
+        };
+        TokenOrigin {
+            source,
+            explicit_form,
+        }
+    }
+
+    /// A store that cannot be read is reported and skipped, because the user did not ask for it.
+    pub(super) async fn read(&self) -> Option<SecretString> {
+        let token = match self {
+            Self::Variable(variable) => Ok(input::trim_token(&variable.text()).into()),
+            Self::Helper(helper) => ask(helper.clone()).await,
+            Self::File(file) => input::read_token(file),
+        };
+        let token = token.inspect_err(|error| {
+            let source = self.origin().source;
+            tracing::warn!("cannot read the token from {source}: {error}");
+        });
+        token.ok().filter(|it| !it.expose_secret().is_empty())
     }
 }
 

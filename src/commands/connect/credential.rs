@@ -4,9 +4,15 @@ use std::{path::PathBuf, rc::Rc};
 
 use secrecy::{ExposeSecret as _, SecretString};
 
-use super::bao_cli::BaoCli;
+use super::{
+    bao_cli::BaoCli,
+    implicit_token::{self, ImplicitToken},
+};
 use crate::{
-    bao::TokenSource,
+    bao::{
+        TokenSource,
+        token_scope::{Purpose, TokenScope},
+    },
     cli::{access::AccessArgs, change::WaiverArgs},
     commands::{
         clock::SystemClock,
@@ -23,6 +29,7 @@ use crate::{
 const CHART_MOUNT: &str = "kubernetes";
 /// Where Kubernetes mounts the token of a pod's ServiceAccount.
 const POD_TOKEN: &str = "/var/run/secrets/kubernetes.io/serviceaccount/token";
+const TOKEN_FLAG: &str = "--token-file FILE";
 
 type Source = TokenSource<AccountJwt<SystemClock>>;
 
@@ -30,6 +37,8 @@ pub(super) struct Credential {
     pub(super) source: Source,
     /// What to use if OpenBao or Kubernetes refuses the login.
     pub(super) spare: Option<Source>,
+    /// Limits where `spare`, or else `source`, is sent, if the user did not give that token.
+    pub(super) scope: Option<Box<TokenScope>>,
     /// The flags without which no token is sent.
     pub(super) missing_flags: Vec<&'static str>,
 }
@@ -39,7 +48,27 @@ impl From<Source> for Credential {
         Self {
             source,
             spare: None,
+            scope: None,
             missing_flags: Vec::new(),
+        }
+    }
+}
+
+impl From<ImplicitToken> for Credential {
+    fn from(token: ImplicitToken) -> Self {
+        match token {
+            ImplicitToken::Scoped {
+                token,
+                source,
+                scope,
+            } => Self {
+                scope: Some(scope),
+                ..TokenSource::Given { token, source }.into()
+            },
+            ImplicitToken::Withheld(why) => Self {
+                missing_flags: vec![TOKEN_FLAG],
+                ..TokenSource::Withheld(why).into()
+            },
         }
     }
 }
@@ -66,17 +95,34 @@ pub(super) async fn choose(
     let stored = cluster.run.known().and_then(Option::as_ref);
     let is_waived =
         waivers.is_some() && stored.is_some_and(|run| run.waivers.contains(&Waiver::NoToken));
+    let purpose = waivers.map_or(Purpose::Display, |_| Purpose::Change);
+    let implicit = async |cli| {
+        implicit_token::find(cli, purpose)
+            .await
+            .map(Credential::from)
+    };
     let mut credential = match explicit(access, side, cluster)? {
         Some(source) => Some(source.into()),
         None if is_waived => None,
-        None if is_chart => of_user(BaoCli::of(access)).await.map(Credential::from),
-        None => Some(Credential {
+        None if is_chart => implicit(BaoCli::of(access)).await,
+        None => {
             // A helper may prompt, and the login usually works.
-            spare: of_user(BaoCli::of(access).without_helper()).await,
-            ..login(access, side, cluster)?.into()
-        }),
+            let spare = implicit(BaoCli::of(access).without_helper()).await;
+            let (spare, scope) = spare.map(|it| (it.source, it.scope)).unzip();
+            Some(Credential {
+                spare,
+                scope: scope.flatten(),
+                ..login(access, side, cluster)?.into()
+            })
+        }
     };
-    let mut missing_flags = Vec::from_iter(credential.is_none().then_some("--token-file FILE"));
+    if let Some(TokenSource::Withheld(why)) = credential.as_ref().map(|it| &it.source) {
+        tracing::warn!("{why}");
+    }
+    let mut missing_flags = match &credential {
+        Some(credential) => credential.missing_flags.clone(),
+        None => vec![TOKEN_FLAG],
+    };
     let mut why =
         "no token was found; run `bao login`, set BAO_TOKEN, or pass --token-file or --auth-role";
     if cluster.spec.plain_http && !access.allow_plain_http {
@@ -126,7 +172,9 @@ fn explicit(
         .filter(|_| !names_login)
     {
         super::report_unused(access.login_flags(), "the token comes from BAO_TOKEN");
-        return Ok(Some(given(&variable.text(), variable.name)));
+        let token = SecretString::from(input::trim_token(&variable.text()));
+        let source = variable.name;
+        return Ok(Some(TokenSource::Given { token, source }));
     }
     let is_asked_for = access.login_flags().next().is_some();
     // A pipeline may export the mount for its operator clusters, and run this on a chart too.
@@ -140,20 +188,6 @@ fn explicit(
     is_asked_for
         .then(|| login(access, side, cluster))
         .transpose()
-}
-
-/// The token that `bao` would use, apart from `BAO_TOKEN`.
-async fn of_user(cli: BaoCli) -> Option<Source> {
-    if let Some(variable) = cli.exactly("VAULT_TOKEN") {
-        return Some(given(&variable.text(), variable.name));
-    }
-    let (token, source) = cli.stored_token().await?;
-    Some(TokenSource::Given { token, source })
-}
-
-fn given(text: &str, source: String) -> Source {
-    let token = SecretString::from(input::trim_token(text));
-    TokenSource::Given { token, source }
 }
 
 fn login(

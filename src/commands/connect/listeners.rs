@@ -71,8 +71,8 @@ async fn bundle(
     }
     let cli = BaoCli::of(access);
     let message = if cluster.platform() == Platform::Chart {
-        if let Some(found) = of_environment(cli) {
-            return found;
+        if let Some(found) = ca_of_environment(cli) {
+            return found.map(|(bundle, variable)| (bundle, CaSource::Other(variable)));
         }
         match side
             .first_reads
@@ -91,8 +91,8 @@ async fn bundle(
             .await
         {
             Ok(bundle) => return Ok((bundle, CaSource::OperatorSecret)),
-            Err(error) => match of_environment(cli) {
-                Some(Ok(found)) => return Ok(found),
+            Err(error) => match ca_of_environment(cli) {
+                Some(Ok((bundle, variable))) => return Ok((bundle, CaSource::Other(variable))),
                 _ => format!("cannot read the servers' CA certificate: {error}"),
             },
         }
@@ -101,8 +101,8 @@ async fn bundle(
     Err(Error::new(ExitCode::Unreachable, message).hint("Pass --ca-cert FILE or set BAO_CACERT"))
 }
 
-/// The CA certificates that `bao` would use.
-fn of_environment(cli: BaoCli) -> Option<Result<(Vec<u8>, CaSource), Error>> {
+/// The CA certificates that `bao` would use, and the name of their variable.
+pub(super) fn ca_of_environment(cli: BaoCli) -> Option<Result<(Vec<u8>, String), Error>> {
     let (bundle, variable) = if let Some(file) = cli.variable("CACERT") {
         (read(&file.name, file.path()), file)
     } else if let Some(bytes) = cli.variable("CACERT_BYTES") {
@@ -111,7 +111,7 @@ fn of_environment(cli: BaoCli) -> Option<Result<(Vec<u8>, CaSource), Error>> {
         let directory = cli.variable("CAPATH")?;
         (read_all(&directory.name, directory.path()), directory)
     };
-    Some(bundle.map(|bundle| (bundle, CaSource::Other(variable.name))))
+    Some(bundle.map(|bundle| (bundle, variable.name)))
 }
 
 fn unreadable(name: &str, path: &Path) -> Error {
@@ -148,20 +148,23 @@ fn identity(access: &AccessArgs) -> Result<Option<Identity>, Error> {
     if let (Some(certificate), Some(key)) = (&access.client_cert, &access.client_key) {
         return read_identity(("--client-cert", certificate), ("--client-key", key)).map(Some);
     }
-    let cli = BaoCli::of(access);
-    let Some((certificate, key)) = cli.variable("CLIENT_CERT").zip(cli.variable("CLIENT_KEY"))
-    else {
-        return Ok(None);
-    };
     // These servers may not need it.
+    let identity = identity_of_environment(BaoCli::of(access));
+    Ok(identity.and_then(|it| it.inspect_err(|why| tracing::warn!("{why}")).ok()))
+}
+
+/// The client certificate that `bao` would present.
+pub(super) fn identity_of_environment(cli: BaoCli) -> Option<Result<Identity, String>> {
+    let (certificate, key) = cli
+        .variable("CLIENT_CERT")
+        .zip(cli.variable("CLIENT_KEY"))?;
     let identity = read_identity(
         (&certificate.name, certificate.path()),
         (&key.name, key.path()),
     );
-    let report = |error: &Error| {
-        tracing::warn!("{} is not used: {}", certificate.name, error.body().message);
-    };
-    Ok(identity.inspect_err(report).ok())
+    let unused =
+        |error: Error| format!("{} is not used: {}", certificate.name, error.body().message);
+    Some(identity.map_err(unused))
 }
 
 fn read_identity(certificate: (&str, &Path), key: (&str, &Path)) -> Result<Identity, Error> {

@@ -2,6 +2,7 @@
 
 mod bao_cli;
 mod credential;
+mod implicit_token;
 mod listeners;
 
 use std::rc::Rc;
@@ -15,7 +16,7 @@ use super::{
     reach::{Reach, Side, Way},
 };
 use crate::{
-    bao::{Security, ServerNames, TlsTransport, Trust},
+    bao::{Security, ServerNames, TlsTransport, TokenSource, Trust},
     cli::{
         access::{AccessArgs, ConnectChoice},
         change::{LockArgs, OperatorAccount as Account, WaiverArgs},
@@ -160,6 +161,12 @@ impl Side<SystemClock> {
             TlsTransport::new(streams, self.clock, self.server_names(&cluster), security)?
                 .with_plain_pods(has_mixed_tls(&cluster));
         let credential = Box::pin(credential::choose((access, waivers), &self, &cluster)).await?;
+        let scope = credential.scope.as_ref();
+        // A spare token is reported when it is needed.
+        let token_conditions = scope
+            .filter(|_| credential.spare.is_none())
+            .and_then(|scope| scope.conditions());
+        let transport = transport.with_token_scope(credential.scope);
         let way = Way {
             forward: forwards(access, self.in_cluster),
             ca_from_secret: ca == Some(CaSource::OperatorSecret)
@@ -168,7 +175,8 @@ impl Side<SystemClock> {
             step_down,
         };
         let mut reach = self.with_nodes(cluster, transport, credential.source, way);
-        reach.access.has_spare_token = credential.spare.is_some();
+        reach.access.has_spare_token = matches!(credential.spare, Some(TokenSource::Given { .. }));
+        reach.token_conditions = token_conditions;
         reach.nodes.keep_spare(credential.spare);
         reach.missing_flags = Vec::from_iter(no_trust.as_ref().map(|_| "--ca-cert FILE"));
         reach.missing_flags.extend(credential.missing_flags);

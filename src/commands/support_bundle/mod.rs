@@ -59,6 +59,7 @@ pub(super) async fn run(
     };
     let access = (&arguments.access, None);
     let reach = side.reach(cluster, access, StepDownVia::Direct).await?;
+    reach.announce_credentials(screen);
     let work = Box::pin(async {
         let archive = Archive::create(&path).map_err(|error| {
             Error::new(ExitCode::Usage, format!("cannot create {}", path.display()))

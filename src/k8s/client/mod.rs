@@ -17,6 +17,7 @@ pub(super) mod quantity;
 pub(super) mod request_deadline;
 mod response_limit;
 mod retry_after;
+pub(super) mod unverified;
 pub(super) mod watch;
 pub(super) mod watch_cache;
 pub(super) mod wire;

@@ -1,0 +1,255 @@
+//! Decides which servers may receive a token that the user did not give for this command.
+//!
+//! Such a token belongs to the cluster that the `bao` CLI is set up for. The cluster that baoctl
+//! connects to controls its own CA Secret, certificates, Kubernetes objects and responses, so none
+//! of these shows that the token is its own. Two things come from the user instead:
+//!
+//! - The CA and the server name that `bao` trusts. A server cannot forge a certificate for them.
+//! - The cluster ID at `BAO_ADDR`. A different ID proves that the cluster is another one. The same
+//!   ID rules out a mistake, but is no proof, because the ID is public and a server can copy it.
+
+use std::cell::{Cell, OnceCell};
+
+use futures::future::{LocalBoxFuture, Shared};
+use http::Request;
+use rustls::{client::verify_server_name, crypto::ring};
+use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
+use secrecy::{ExposeSecret as _, SecretString};
+
+use super::{
+    call::TOKEN,
+    trust::Trust,
+    wire::{HealthBody, clean, parse},
+};
+use crate::{model::node::Health, ports::PortError};
+
+/// The path whose response contains the cluster ID. It requires no token.
+pub(crate) const HEALTH_PATH: &str = "/v1/sys/health";
+
+/// What a command does with the cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// It only displays the cluster. A server must prove that the token is its own.
+    Display,
+    /// It changes the cluster, or checks a change. The token is sent unless the evidence is
+    /// against it, because the servers behind an ingress have no way to prove their identity.
+    Change,
+}
+
+/// What a server's certificate must satisfy.
+pub(crate) struct RequiredCertificate {
+    pub(crate) trust: Trust,
+    /// Where `trust` comes from, such as `BAO_CACERT`.
+    pub(crate) source: String,
+    pub(crate) name: Option<String>,
+}
+
+/// The server that `bao` connects to.
+pub(crate) struct HomeAddress {
+    /// `BAO_ADDR` or `VAULT_ADDR`.
+    pub(crate) variable: String,
+    /// Its cluster ID, or why that is unknown. It is requested when the token is first needed.
+    pub(crate) cluster_id: Shared<LocalBoxFuture<'static, Result<String, String>>>,
+}
+
+/// What the user's settings say about the cluster that the token belongs to.
+pub(crate) struct Home {
+    pub(crate) certificate: Option<RequiredCertificate>,
+    pub(crate) address: Option<HomeAddress>,
+}
+
+/// How the messages refer to a token.
+pub(crate) struct TokenOrigin {
+    /// Such as `VAULT_TOKEN`.
+    pub(crate) source: String,
+    /// How to give the same token explicitly, such as `set BAO_TOKEN`.
+    pub(crate) explicit_form: String,
+}
+
+impl TokenOrigin {
+    pub(crate) fn withheld(&self, why: &str) -> String {
+        format!(
+            "the token from {} is not sent to this cluster, because {why}; if it belongs to this \
+             cluster, {}",
+            self.source, self.explicit_form
+        )
+    }
+}
+
+/// The result of comparing the cluster's ID with the one at `BAO_ADDR`, unless they differ.
+enum IdMatch {
+    Same,
+    NoAddress,
+    /// Why the ID at `BAO_ADDR` is unknown.
+    Unknown(String),
+}
+
+/// A token, and the conditions for sending it.
+pub(crate) struct TokenScope {
+    token: SecretString,
+    origin: TokenOrigin,
+    purpose: Purpose,
+    home: Home,
+    id_match: OnceCell<IdMatch>,
+    /// Whether the token was sent, as last reported to the user.
+    reported: Cell<Option<bool>>,
+}
+
+impl TokenScope {
+    pub(crate) fn new(
+        token: SecretString,
+        origin: TokenOrigin,
+        purpose: Purpose,
+        home: Home,
+    ) -> Self {
+        Self {
+            token,
+            origin,
+            purpose,
+            home,
+            id_match: OnceCell::new(),
+            reported: Cell::new(None),
+        }
+    }
+
+    /// The conditions in words, if there are any.
+    pub(crate) fn conditions(&self) -> Option<String> {
+        let Home {
+            certificate,
+            address,
+        } = &self.home;
+        let certificate = certificate.iter().map(|it| format!("has {it}"));
+        let address = address
+            .iter()
+            .map(|it| format!("reports the same cluster ID as {}", it.variable));
+        let conditions = certificate.chain(address).collect::<Vec<_>>().join(" and ");
+        (!conditions.is_empty())
+            .then(|| format!("this token is sent only to a server that {conditions}"))
+    }
+
+    pub(super) fn applies_to<B>(&self, request: &Request<B>) -> bool {
+        let token = request.headers().get(TOKEN);
+        token.is_some_and(|it| it.as_bytes() == self.token.expose_secret().as_bytes())
+    }
+
+    /// Compares the cluster IDs until that succeeds once. `health` reads the server's health.
+    pub(super) async fn check_cluster_id<B: AsRef<[u8]>>(
+        &self,
+        health: impl Future<Output = Result<B, PortError>>,
+    ) -> Result<(), PortError> {
+        if self.id_match.get().is_some() {
+            return Ok(());
+        }
+        let Some(HomeAddress {
+            variable,
+            cluster_id: home_id,
+        }) = &self.home.address
+        else {
+            self.id_match.get_or_init(|| IdMatch::NoAddress);
+            return Ok(());
+        };
+        let id_match = match home_id.clone().await {
+            Err(why) => IdMatch::Unknown(format!(
+                "the cluster ID at {variable} could not be read ({why})"
+            )),
+            Ok(home_id) => match cluster_id(health.await?.as_ref()) {
+                Ok(id) if id == home_id => IdMatch::Same,
+                id => {
+                    let id = id.unwrap_or_else(|_| "none".to_owned());
+                    return Err(self.withhold(&format!(
+                        "{variable} names another cluster (its ID is {home_id}, and this server \
+                         reports {id})"
+                    )));
+                }
+            },
+        };
+        self.id_match.get_or_init(|| id_match);
+        Ok(())
+    }
+
+    /// Checks the connection that is about to carry the token. `chain` is empty without TLS.
+    ///
+    /// Every connection is checked, because a cluster could relay one to the token's real servers
+    /// and accept the next itself.
+    pub(super) fn check_connection(&self, chain: &[CertificateDer<'_>]) -> Result<(), PortError> {
+        let doubt = self.evaluate(chain).map_err(|why| self.withhold(&why))?;
+        if self.reported.replace(Some(true)) != Some(true)
+            && let Some(doubt) = doubt
+        {
+            let source = &self.origin.source;
+            tracing::warn!("sending the token from {source} to this cluster, although {doubt}");
+        }
+        Ok(())
+    }
+
+    /// Returns why the token is withheld, or else what remains uncertain.
+    fn evaluate(&self, chain: &[CertificateDer<'_>]) -> Result<Option<String>, String> {
+        let id_match = self.id_match.get().ok_or("the cluster ID is unchecked")?;
+        let is_verified = match (&self.home.certificate, id_match) {
+            (None, _) => false,
+            // The CA is that of an ingress. The user has passed --allow-plain-http.
+            (Some(_), IdMatch::Same) if chain.is_empty() => false,
+            (Some(required), _) => required.verify(chain).map(|()| true)?,
+        };
+        let doubt = match id_match {
+            IdMatch::Unknown(why) => why,
+            _ if is_verified => return Ok(None),
+            IdMatch::Same => {
+                "only its cluster ID, which a server can copy, shows that the token belongs to it"
+            }
+            IdMatch::NoAddress => NO_EVIDENCE,
+        };
+        match self.purpose {
+            Purpose::Change => Ok(Some(doubt.to_owned())),
+            Purpose::Display => Err(doubt.to_owned()),
+        }
+    }
+
+    fn withhold(&self, why: &str) -> PortError {
+        let message = self.origin.withheld(why);
+        if self.reported.replace(Some(false)) != Some(false) {
+            tracing::warn!("{message}");
+        }
+        PortError::Forbidden(message)
+    }
+}
+
+pub(crate) const NO_EVIDENCE: &str =
+    "neither BAO_CACERT nor BAO_ADDR is set to show which cluster the token belongs to";
+
+impl RequiredCertificate {
+    fn verify(&self, chain: &[CertificateDer<'_>]) -> Result<(), String> {
+        let (own, intermediates) = chain
+            .split_first()
+            .ok_or_else(|| format!("the server does not use TLS, so it does not have {self}"))?;
+        let algorithms = ring::default_provider().signature_verification_algorithms;
+        let verified = self
+            .trust
+            .verify_chain(own, intermediates, UnixTime::now(), algorithms);
+        let is_valid = verified.is_ok_and(|certificate| {
+            self.name.as_deref().is_none_or(|name| {
+                ServerName::try_from(name)
+                    .is_ok_and(|name| verify_server_name(&certificate, &name).is_ok())
+            })
+        });
+        is_valid
+            .then_some(())
+            .ok_or_else(|| format!("the server does not have {self}"))
+    }
+}
+
+impl std::fmt::Display for RequiredCertificate {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let name = self.name.as_ref().map(|name| format!(" for {name}"));
+        let (name, source) = (name.unwrap_or_default(), &self.source);
+        write!(f, "a certificate{name} from {source}")
+    }
+}
+
+/// The cluster ID in a response from [`HEALTH_PATH`].
+pub(crate) fn cluster_id(body: &[u8]) -> Result<String, String> {
+    let health = parse::<HealthBody>(body);
+    let health = Health::from(health.map_err(|_| "the response is not from OpenBao")?);
+    let id = health.cluster_id.ok_or("the server reports none")?;
+    Ok(clean(&id))
+}
