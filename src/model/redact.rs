@@ -9,12 +9,29 @@ use regex::Regex;
 
 pub(crate) const REDACTED: &str = "REDACTED";
 
-/// How the name of a credential that a person chooses ends. Its value can be any word.
-const PASSWORD_NAMES: [&str; 6] = ["password", "passwd", "passphrase", "pwd", "_pass", "pin"];
-const SECRET_NAMES: [&str; 3] = ["secret", "secret_id", "secretid"];
+/// How the name of a credential that a person chooses ends. Its value can be several words.
+const PASSWORD_NAMES: [&str; 5] = ["password", "passwd", "passphrase", "pwd", "_pass"];
+/// How the name of a credential ends whose value can be any one word.
+const SECRET_NAMES: [&str; 4] = ["secret", "secret_id", "secretid", "pin"];
 /// How the name of a generated credential ends. Its value is never a short, plain word.
 const TOKEN_NAMES: [&str; 5] = ["token", "credential", "credentials", "signature", "sig"];
 const LONGEST_PLAIN_WORD: usize = 10;
+/// What can follow the name of a credential to describe its form, as in `unseal_key_b64`.
+const FORM_SUFFIXES: [&str; 9] = [
+    "b64", "base64", "hex", "pem", "encoded", "raw", "data", "value", "share",
+];
+
+/// After a flag, these words continue a sentence about the flag.
+const LINKING_WORDS: &str = "and are can flag for has if in instead is must needs option or \
+    requires to was when with";
+/// These end a password that has no quotes.
+const REJECTIONS: [&str; 5] = [
+    "was rejected",
+    "was refused",
+    "is invalid",
+    "is incorrect",
+    "has expired",
+];
 
 /// Go joins errors with colons, as in `cannot read password: permission denied`. These words start
 /// such a cause, or a field of a log line.
@@ -103,6 +120,7 @@ pub(crate) fn redacted(text: &str) -> Cow<'_, str> {
 /// Replaces each credential with `mark`.
 pub(crate) fn redacted_as<'t>(text: &'t str, mark: &str) -> Cow<'t, str> {
     let mut found = named_values(text);
+    found.extend(flag_values(text));
     found.extend(known_forms(text));
     if found.is_empty() {
         return Cow::Borrowed(text);
@@ -176,21 +194,70 @@ enum NameKind {
 
 impl NameKind {
     fn at_end_of(text: &str) -> Option<Self> {
+        Self::without_suffix(text).or_else(|| {
+            let unnumbered = text
+                .trim_end_matches(|c: char| c.is_ascii_digit())
+                .trim_end_matches('_');
+            let name = strip_form_suffixes(text).or_else(|| strip_form_suffixes(unnumbered))?;
+            Self::without_suffix(name).or(ends_with_any(name, &["keys"]).then_some(Self::Key))
+        })
+    }
+
+    fn without_suffix(text: &str) -> Option<Self> {
         // Unseal keys are numbered.
         let unnumbered = text.trim_end_matches(|c: char| c.is_ascii_digit());
         let is_numbered = unnumbered.len() < text.len();
-        if ends_with_any(text, &PASSWORD_NAMES) || last_word(text).eq_ignore_ascii_case("pass") {
+        if ends_with_any(text, &PASSWORD_NAMES) {
             Some(Self::Password)
-        } else if ends_with_any(text, &SECRET_NAMES) {
+        } else if ends_with_any(text, &SECRET_NAMES) || last_word(text).eq_ignore_ascii_case("pass")
+        {
             Some(Self::Secret)
         } else if ends_with_any(text, &TOKEN_NAMES) {
             Some(Self::Token)
         } else {
-            let is_key = ends_with_any(unnumbered, &["key"])
+            let is_key = ends_with_any(unnumbered, &["key", "unseal_keys", "recovery_keys"])
                 || (is_numbered && ends_with_any(unnumbered, &["key ", "key_"]));
             is_key.then_some(Self::Key)
         }
     }
+}
+
+/// Removes every suffix that describes the form. `None` if the name has none.
+fn strip_form_suffixes(name: &str) -> Option<&str> {
+    let stems = std::iter::successors(Some(name), |name| {
+        let suffix = FORM_SUFFIXES.iter().find(|it| ends_with_any(name, &[it]))?;
+        Some(name[..name.len() - suffix.len()].trim_end_matches(['_', '-']))
+    });
+    stems.skip(1).last()
+}
+
+/// The values in `--name value` and `"--name", "value"`, if the name is that of a credential.
+fn flag_values(text: &str) -> Vec<Range<usize>> {
+    let mut found: Vec<Range<usize>> = Vec::new();
+    for (at, _) in text.match_indices('-') {
+        if found.last().is_none_or(|last| last.end <= at) && !text[..at].ends_with(is_name_char) {
+            found.extend(flag_value(text, at));
+        }
+    }
+    found
+}
+
+fn flag_value(text: &str, flag_start: usize) -> Option<Range<usize>> {
+    let after = text[flag_start..].trim_start_matches(is_name_char);
+    let flag = &text[flag_start..text.len() - after.len()];
+    let name = flag.trim_start_matches('-');
+    let kind = NameKind::at_end_of(name).filter(|_| !name.starts_with("no-"))?;
+    let in_list = after.trim_start_matches('\\').strip_prefix("\",");
+    let value = in_list
+        .or_else(|| after.strip_prefix(BLANKS))?
+        .trim_start_matches(BLANKS);
+    let start = text.len() - value.len();
+    let length = quoted_length(value).unwrap_or_else(|| word_length(value, false));
+    let word = value[..length].trim_matches(['"', '\'', '\\']);
+    let is_file = kind == NameKind::Key && ends_with_any(word, &[".key", ".pem", "file"]);
+    let is_sentence = starts_a_cause(value) || LINKING_WORDS.split(' ').any(|it| it == word);
+    let is_value = !(word.is_empty() || word.starts_with('-') || is_file || is_sentence);
+    is_value.then_some(start..start + length)
 }
 
 /// The values in `name=value` and `name: value`, if the name is that of a credential.
@@ -208,7 +275,9 @@ fn named_value(text: &str, separator: usize) -> Option<Range<usize>> {
     let (before, after) = (&text[..separator], &text[separator + 1..]);
     let label = before.trim_end_matches(BLANKS);
     let name = label.trim_end_matches(['"', '\'', '\\']);
-    let kind = NameKind::at_end_of(name)?;
+    // The response of `sys/init` lists the unseal keys under this name.
+    let is_key_list = last_word(name) == "keys" && after.trim_start().starts_with('[');
+    let kind = NameKind::at_end_of(name).or(is_key_list.then_some(NameKind::Key))?;
     let is_colon = text[separator..].starts_with(':');
     // In `password= user=a`, the password is empty.
     let value = if is_colon || label.len() < before.len() {
@@ -220,12 +289,16 @@ fn named_value(text: &str, separator: usize) -> Option<Range<usize>> {
     if kind == NameKind::Key && STORAGE_PATHS.iter().any(|it| content.starts_with(it)) {
         return None;
     }
-    let length = match quoted_length(value) {
+    let length = match quoted_length(value).or_else(|| list_length(value)) {
         Some(length) => length,
         None if is_colon && !is_value_after_colon(kind, label, after) => return None,
         None => {
             let is_query = name.trim_end_matches(is_name_char).ends_with(['?', '&']);
-            unquoted_length(value, is_query)
+            if kind == NameKind::Password && !is_query {
+                password_length(value)
+            } else {
+                word_length(value, is_query)
+            }
         }
     };
     let start = text.len() - value.len();
@@ -241,15 +314,17 @@ fn is_value_after_colon(kind: NameKind, label: &str, after: &str) -> bool {
         return value.starts_with(|c: char| c.is_ascii_digit());
     }
     let word = last_word(label);
-    if value.len() == after.len() {
-        // Go prints a struct as `{Password:value}`, but `bao-0.bao-token:8201` is an address.
-        let names = ["password", "x-vault-token", "unseal key", "recovery key"];
-        return ends_with_any(label, &names) && !word.contains('.');
+    let is_joined = value.len() == after.len();
+    if is_joined && is_part_of_address(kind, label, value) {
+        return false;
+    }
+    if is_joined && kind == NameKind::Password {
+        return true;
     }
     // The kubelet names the entry that a Secret or ConfigMap lacks.
     let names_an_entry = ["non-existent secret key", "non-existent config key"];
     let rest = value.trim_start_matches(|c: char| c.is_ascii_lowercase());
-    let is_sentence = matches!(kind, NameKind::Token | NameKind::Key)
+    let is_sentence = (kind == NameKind::Key || (kind == NameKind::Token && !is_joined))
         && word.chars().all(char::is_alphabetic)
         && rest.starts_with(' ')
         && value.len() - rest.len() <= LONGEST_PLAIN_WORD;
@@ -257,6 +332,24 @@ fn is_value_after_colon(kind: NameKind, label: &str, after: &str) -> bool {
     let (field, rest) = value.split_at(value.len() - value.trim_start_matches(is_name_char).len());
     let is_field = rest.starts_with('=') && is_sensitive(field);
     !(is_sentence || is_field || starts_a_cause(value) || ends_with_any(label, &names_an_entry))
+}
+
+/// Whether `label:value` is a host and port, an image and tag, or part of a user name or an ARN.
+fn is_part_of_address(kind: NameKind, label: &str, value: &str) -> bool {
+    let word = last_word(label);
+    let first = value.split(|c: char| !c.is_ascii_alphanumeric()).next();
+    let is_port = first.is_some_and(|it| it.parse::<u16>().is_ok());
+    if kind == NameKind::Password {
+        return is_port && word.contains('.');
+    }
+    let before = &label[..label.len() - word.len()];
+    let mut parts = before.rsplit(':').skip(1).take(5);
+    let is_in_identifier =
+        before.ends_with(':') && parts.any(|it| ["system", "arn"].contains(&last_word(it)));
+    (is_port && word.contains(['.', '-']))
+        || is_in_identifier
+        || before.ends_with('/')
+        || value.starts_with("//")
 }
 
 fn starts_a_cause(text: &str) -> bool {
@@ -288,7 +381,48 @@ fn quoted_length(text: &str) -> Option<usize> {
     Some(text.len())
 }
 
-fn unquoted_length(text: &str, is_query: bool) -> usize {
+/// The length of the list that starts `text`, which can have a line for each item.
+fn list_length(text: &str) -> Option<usize> {
+    let items = text.strip_prefix('[')?;
+    match items.find(['[', ']']) {
+        Some(0) if items.starts_with(']') => Some(0),
+        Some(at) if items[at..].starts_with(']') => Some(at + 2),
+        // A truncated list.
+        None if items.trim_start().starts_with(['"', '\\']) => Some(text.len()),
+        _ => None,
+    }
+}
+
+/// A password can contain spaces. It ends with its line, or before another field or a cause.
+fn password_length(text: &str) -> usize {
+    let mut length = word_length(text, false);
+    if length == 0 || text[..length].contains(REDACTED) {
+        return length;
+    }
+    loop {
+        let rest = &text[length..];
+        let spaced = rest.trim_start_matches([',', ';']);
+        let next = spaced.trim_start_matches(BLANKS);
+        let after_name = next.trim_start_matches(is_name_char);
+        let is_field = after_name.len() < next.len()
+            && (after_name.starts_with('=')
+                || after_name
+                    .strip_prefix(':')
+                    .is_some_and(|it| !it.starts_with(BLANKS))
+                || (after_name.starts_with(':')
+                    && is_sensitive(&next[..next.len() - after_name.len()])));
+        let is_cause = (spaced.len() < rest.len() && starts_a_cause(next))
+            || REJECTIONS.iter().any(|it| next.starts_with(it));
+        let word = word_length(next, false);
+        if next.len() == spaced.len() || word == 0 || is_field || is_cause || next.starts_with("--")
+        {
+            return length;
+        }
+        length = text.len() - next.len() + word;
+    }
+}
+
+fn word_length(text: &str, is_query: bool) -> usize {
     let is_end = |&(at, c): &(usize, char)| match c {
         '"' => true,
         '&' => is_query,
@@ -358,6 +492,22 @@ mod tests {
             "me:§PLANTED§@tcp(db:3306)/bao",
             "me:§PLANTED§@db:5432/bao",
             "Server=db;Uid=me;Pwd=§{PLAN TED}§;",
+            "psql --password §PLANTED§ --user bao -token §planted§ a",
+            "login --client-secret §'PLAN TED'§ --unseal-key §PLAN/TED=§",
+            r#"["--password", §"PLAN TED"§, "--user", "bao"]"#,
+            "token:§planted§ was rejected",
+            "{SecretID:§PLANTED§ auth.token:§PLANTED§ pin:§1234§ api_key:§PLANTED§ Port:1}",
+            "unseal_key_b64=§PLANTED=§ rootTokenHex: §PLANTED§ unseal_key_b64_2=§PLANTED§",
+            "client-key-data: §PLANTED§",
+            "{\"unseal_keys_b64\": §[\n \"PLANTED\",\n \"PLANTED\"\n]§, \"unseal_shares\": 5}",
+            r#"{"keys":§["PLANTED"]§,"keys_base64":§["PLANTED", "PLAN§"#,
+            "password: §planted, and not a word§\nnext line",
+            "host=db password=§plan ted§ sslmode=disable",
+            "passphrase: §plan ted§: connection refused",
+            "DB_PASS=§plan ted§, permission denied",
+            "password: §plan ted§ token: §PLANTED§",
+            r#"error="password=§plan ted§" a"#,
+            "PASS: §login§ works",
             "a\n§-----BEGIN EC PRIVATE KEY-----\nPLANTED§",
             "§-----BEGIN PRIVATE KEY-----\nPLANTED\n-----END PRIVATE KEY-----§\nb",
             "§PLANTED\nPLANTED=\n-----END PRIVATE KEY-----§\nb",
@@ -379,6 +529,13 @@ mod tests {
             "error verifying token signature: fetching keys oidc: get keys failed",
             "failed to persist token: leadership lost while committing log",
             "invalid bearer token, try again",
+            "token: permission denied",
+            "token:permission denied",
+            "cannot read password: permission denied",
+            "--token is required; pass --token-file FILE or --no-token instead",
+            "--password --user bao --client-key /tls/tls.key",
+            "failed to decode keys: illegal base64 data: secret_shares=5 key_id=1 keys=[]",
+            "bao-token:8201 registry/secret:1.2 arn:aws:secretsmanager:eu-west-1:1:secret:bao",
             "MountVolume.SetUp failed for volume \"unseal-key\" : secret \"a\" not found",
             "references non-existent secret key: tls.crt",
             "User \"oidc:me@example.com\" or \"system:serviceaccount:bao-secret:default\"",

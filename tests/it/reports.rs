@@ -96,6 +96,28 @@ fn a_halt_is_the_failure_of_its_pod_and_the_rest_was_not_reached() {
 }
 
 #[test]
+fn a_token_in_a_servers_log_reaches_no_report() {
+    const TOKEN: &str = "s.Ab3dEf6hIj9lMn2pQr5tUv8x";
+    let scenario = format!(
+        r#"
+name: the last log line of the new server contains a token
+to: 2.7.2
+faults:
+  - when: {{ after: 0s }}
+    what: {{ crashLoop: {{ log: 'Error configuring seal "transit": token={TOKEN} was rejected' }} }}
+expect: {{ exit: 5 }}
+"#
+    );
+    let file = crate::input_files::file("token-in-log.yaml", scenario);
+    let (cases, document) = rehearsed(&format!("--scenario {file}"));
+    let xml = junit::text(&cases).expect("XML");
+    assert!(xml.contains("token=REDACTED was rejected"), "{xml}");
+    for report in [xml, summary::text(&cases, &document)] {
+        assert!(!report.contains(TOKEN), "{report}");
+    }
+}
+
+#[test]
 fn an_error_is_written_too_and_the_summary_is_added_to_what_is_there() {
     let folder = folder("reports");
     fs::write(folder.join("summary.md"), "# Before\n").expect("written");
