@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::model::observation::Observation;
+use crate::model::{node::NodeView, observation::Observation};
 
 use crate::decide::{leadership, server_log};
 
@@ -11,6 +11,8 @@ use crate::decide::{leadership, server_log};
 pub struct OutageWatch {
     /// Since when no server has claimed to be active.
     pub(crate) leaderless_since: Option<Duration>,
+    /// Since when every voter has been unsealed during this outage.
+    pub(crate) unsealed_since: Option<Duration>,
     /// When the logs were last searched during this outage.
     pub(crate) logs_read_at: Option<Duration>,
     /// A server logged that a newer version has led.
@@ -23,6 +25,8 @@ impl OutageWatch {
             *self = Self::default();
         } else {
             self.leaderless_since.get_or_insert(now);
+            let since = self.unsealed_since.unwrap_or(now);
+            self.unsealed_since = are_all_unsealed(observed).then_some(since);
         }
     }
 
@@ -33,4 +37,12 @@ impl OutageWatch {
             .iter()
             .any(|line| server_log::shows_newer_leader(line));
     }
+}
+
+fn are_all_unsealed(observed: &Observation) -> bool {
+    observed.voters.known().is_some_and(|voters| {
+        let mut nodes = voters.pods.iter().map(|pod| observed.node(&pod.pod.name));
+        voters.pods.len() == voters.replicas as usize
+            && nodes.all(|node| node.is_some_and(NodeView::is_unsealed))
+    })
 }

@@ -2,7 +2,8 @@
 //!
 //! A server of the new version became leader, and its pod was then recreated on the old version
 //! because it is below the partition. The old servers win elections but fail to become active
-//! (`docs/facts/openbao.md` O1). One server of the new version restores service.
+//! (`docs/facts/openbao.md` O1). Service returns when a server of the new version is elected. Two
+//! old servers can pass leadership between them indefinitely (O7), so that can take several pods.
 
 use std::time::Duration;
 
@@ -17,7 +18,9 @@ use crate::model::{
 };
 
 use super::next_pod;
-use crate::decide::{Decision, leadership, one_way_door, pod_failure, world::World};
+use crate::decide::{
+    Decision, leadership, one_way_door, pod_failure, versions::is_one_way, world::World,
+};
 
 /// How long the cluster must have had no leader. The slowest measured election took 18.9 s (O30).
 const LEADERLESS_FOR: Duration = Duration::from_secs(20);
@@ -86,6 +89,12 @@ pub(crate) fn warning(world: &World<'_>, decision: &Decision) -> Option<String> 
     };
     let (from, to) = (&world.run.from, &world.run.target.version);
     (next(world).as_ref() == Some(decision)).then(|| {
+        if one_way_door::stranded(world.run, world.observed).is_none() {
+            return format!(
+                "the cluster still has no leader: the {from} voters, which can no longer lead, \
+                 keep electing each other; upgrading {pod} to restore service"
+            );
+        }
         format!(
             "the cluster has no leader: the server logs show that {to} has led, and all voters \
              run {from}, which can no longer lead; upgrading {pod} to restore service"
@@ -107,7 +116,7 @@ fn candidate<'w>(world: &World<'w>) -> Option<(&'w Pod, &'w Workload)> {
     if !is_allowed || world.now.saturating_sub(since) < LEADERLESS_FOR {
         return None;
     }
-    let pod = one_way_door::stranded(run, world.observed)?;
+    let pod = one_way_door::stranded(run, world.observed).or_else(|| electing_each_other(world))?;
     let set = world.observed.voters.known()?;
     // A server that does not respond may be the leader, and a released pod is about to stop.
     let is_idle = |pod: &Pod| {
@@ -118,4 +127,22 @@ fn candidate<'w>(world: &World<'w>) -> Option<(&'w Pod, &'w Workload)> {
     };
     let is_due = set.is_observed() && pod.revision != set.update_revision;
     (is_due && !next_pod::is_past(set, pod) && set.pods.iter().all(is_idle)).then_some((pod, set))
+}
+
+/// The highest old voter, if a new server has had time to be elected and at least two old ones remain.
+fn electing_each_other<'w>(world: &World<'w>) -> Option<&'w Pod> {
+    let (run, observed) = (world.run, world.observed);
+    let voters = observed.voters.known()?;
+    let since = world.history.stranded.unsealed_since?;
+    let is_old = |pod: &&Pod| {
+        let version = observed.node(&pod.pod.name).and_then(|node| node.version());
+        version.is_some_and(|it| is_one_way(it, &run.target.version))
+    };
+    let old = voters.pods.iter().filter(is_old);
+    let is_stuck = run.blue_green.is_none()
+        && run.target.is_image(voters.image.as_deref())
+        && one_way_door::needs_new_leader(run, observed)
+        && world.now.saturating_sub(since) >= LEADERLESS_FOR
+        && old.clone().count() >= 2;
+    old.max_by_key(|pod| pod.ordinal).filter(|_| is_stuck)
 }

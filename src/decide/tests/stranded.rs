@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::{
-    decide::stranded::needs_logs,
+    decide::stranded::{self, needs_logs},
     model::{halt::HaltReason, waiver::Waiver},
 };
 
@@ -43,6 +43,32 @@ fn the_highest_pod_is_released_after_the_point_of_no_return_is_recorded() {
         world.run.newest_active,
         Some(world.run.target.version.clone())
     );
+}
+
+#[test]
+fn pods_are_released_until_old_voters_cannot_elect_each_other() {
+    let mut world = leaderless(20, CAUSE);
+    world.behind_holds();
+    let replace = |world: &mut Example, ordinal| {
+        world.silent(ordinal);
+        world.pass(Duration::from_secs(5));
+        world.replace(ordinal);
+        world.voters_mut().strategy = UpdateStrategy::RollingUpdate {
+            partition: ordinal,
+            max_unavailable_above_one: false,
+        };
+        world.pass(Duration::ZERO);
+        world.pass(Duration::from_secs(19));
+        assert!(stranded::next(&world.world()).is_none());
+        world.pass(Duration::from_secs(1));
+    };
+    replace(&mut world, 2);
+    assert_eq!(
+        released(&world.behind_holds()),
+        ("prod-1", ReleaseBy::Partition(1))
+    );
+    replace(&mut world, 1);
+    assert!(stranded::next(&world.world()).is_none());
 }
 
 #[test]

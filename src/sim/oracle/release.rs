@@ -142,12 +142,14 @@ impl Oracle {
         asked && hangs && others().filter(is_up).count() > voters().count() / 2
     }
 
-    /// Whether all voters are up, but run a version that can no longer lead.
+    /// Whether all voters are up, but leadership can stay among those that can no longer lead.
     fn is_stranded(&self, before: &View) -> bool {
-        let mut voters = before.nodes.iter().filter(|node| node.voter);
+        let voters = || before.nodes.iter().filter(|node| node.voter);
+        let old = voters().filter(|node| node.version != self.tag).count();
         before.door_is_shut
             && !self.back
-            && voters.all(|node| node.serving && !node.active && node.version != self.tag)
+            && voters().all(|node| node.serving && !node.active)
+            && old >= voters().count().min(2)
     }
 
     pub(super) fn partition(&mut self, from: u32, to: u32, before: &View, now: SimTime) {
