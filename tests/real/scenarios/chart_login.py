@@ -26,7 +26,7 @@ def logged_in(ctx: Context) -> Entry:
     """With TLS and auto-unseal, baoctl finds the cluster, the target, the CA and the token without flags."""
     cluster = pending(ctx, tls=True)
     folder, environment = shell(ctx)
-    token = _log_in(ctx, cluster, environment["HOME"])
+    token = log_in(ctx, cluster, environment["HOME"])
     pods = pod_uids(cluster)
     with served(ctx, cluster, TO) as beside:
         terminal = Terminal(f"baoctl upgrade rolling -n {NAMESPACE}", folder, environment)
@@ -41,7 +41,7 @@ def logged_in(ctx: Context) -> Entry:
     return entry(FROM, TO, [], beside, exit_code=code)
 
 
-def _log_in(ctx: Context, cluster: ChartCluster, home: str) -> str:
+def log_in(ctx: Context, cluster: ChartCluster, home: str) -> str:
     """Run `bao login` with a token that has only baoctl's policy, and return that token.
 
     The BAO_* variables are set for this command only, so baoctl has to find the CA in the cluster.
