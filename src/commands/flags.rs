@@ -53,7 +53,7 @@ pub(super) fn with_flags(
         // Where a file lies on this machine is not for the resource to say:
         // without a word of whoever resumes there is none.
         None if starts_rollback || run.waivers.contains(&Waiver::AllowNoSnapshot) => {
-            run.snapshot_wanted = None
+            run.snapshot_wanted = None;
         }
         None => {}
     }

@@ -326,9 +326,9 @@
 
 - file: src/decide/steps/rolling.rs
   rule: |
-    timeouts::bounded(next(world), world)
+    timeouts::bounded(next(world, supplement), world)
   wrong: |
-    timeouts::bounded(super::wrong::mutate(next(world), world), world)
+    timeouts::bounded(super::wrong::mutate(next(world, supplement), world), world)
 
 - file: src/decide/steps/rolling.rs
   rule: |

@@ -332,7 +332,7 @@ impl Manifests<'_> {
             lines.extend(self.of_wave(at).map(|it| format!("  {}", it.member.id)));
         }
         for used in credentials::uses(self.members.iter().map(|it| (&it.member, it.is_chart()))) {
-            lines.push(format!("baoctl sends {} to:", used.credential));
+            lines.push(format!("These clusters receive {}:", used.credential));
             lines.extend(used.clusters.iter().map(|cluster| format!("  {cluster}")));
         }
         lines

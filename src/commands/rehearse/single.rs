@@ -107,7 +107,11 @@ fn present(result: &mut UpgradeResult, rehearsed: &Rehearsed, scenario: &Scenari
 
 #[cfg(test)]
 mod tests {
-    use crate::{cli::output::Format, commands::screen::machine, engine::StopReason};
+    use crate::{
+        cli::output::Format,
+        commands::{rehearse::variation::Variation, screen::machine},
+        engine::StopReason,
+    };
 
     use super::*;
 
@@ -127,13 +131,7 @@ mod tests {
             called: Arc::new(AtomicBool::new(false)),
             patient: false,
         };
-        let rehearsed = play(
-            &scenario,
-            super::super::variation::Variation::default(),
-            performance,
-            &told,
-        )
-        .expect("played");
+        let rehearsed = play(&scenario, Variation::default(), performance, &told).expect("played");
         assert_eq!(rehearsed.code, Some(ExitCode::Interrupted));
         let Some(Document::UpgradeResult(result)) = told.take().result else {
             panic!("a result")

@@ -439,7 +439,8 @@ impl Halted<'_> {
         let (from, to) = (&run.from, &run.target.version);
         let description = format!(
             "If the logs contain \"failed to load response wrapping policy\", a {to} server has led \
-             and no {from} server can lead again. Upgrade one pod"
+             and no {from} server can lead again. Upgrade one pod, and the next if \
+             no leader is elected within 20 seconds"
         );
         vec![NextStep::run(description, replace), self.to_resume(THEN)]
     }

@@ -112,7 +112,6 @@ impl<'a> Draft<'a> {
         let (run, colours) = (self.run, self.colours);
         let resource = format!("openbaocluster/{}", self.cluster);
         let green = colours.green.statefulset(self.cluster);
-        let blue = colours.blue.statefulset(self.cluster);
         if !seen(self.observed, |cluster| is_declared(run, cluster)) {
             self.write(
                 &format!(
@@ -177,6 +176,12 @@ impl<'a> Draft<'a> {
             );
             return;
         }
+        self.remove_blue();
+    }
+
+    fn remove_blue(&mut self) {
+        let colours = self.colours;
+        let blue = colours.blue.statefulset(self.cluster);
         let mut sets = self.observed.workloads();
         if sets.any(|set| set.name == blue && must_retain(colours, set)) {
             self.write(

@@ -97,7 +97,7 @@ pub(crate) fn table(
 
 /// Names every destination, however many a selector has matched.
 fn write_credential(out: &mut dyn Write, look: Look, used: &CredentialUse) -> io::Result<()> {
-    let heading = format!("baoctl sends {} to:", used.credential);
+    let heading = format!("These clusters receive {}:", used.credential);
     writeln!(out, "\n{}", look.line("", Tone::Normal, &heading))?;
     used.clusters.iter().try_for_each(|cluster| {
         writeln!(
