@@ -61,7 +61,7 @@ struct Form {
     confirm: fn(&str, &str, &str) -> bool,
 }
 
-const FORMS: [Form; 8] = [
+const FORMS: [Form; 11] = [
     Form {
         hints: &["PRIVATE KEY"],
         // A whole key, or the part that is left at the end or the start of a truncated text.
@@ -103,6 +103,23 @@ const FORMS: [Form; 8] = [
         hints: &["@"],
         pattern: r#"://([^/\s":@]*:[0-9]*[^/\s"0-9][^\s"@]*)@"#,
         confirm: |_, _, after| !after.starts_with("@sha256:"),
+    },
+    // The same with a space or a quote in the password.
+    Form {
+        hints: &["@"],
+        pattern: r#"://([^/\s":@]+:[0-9]*[^/\s"0-9][^/\n@]{0,64})@[A-Za-z0-9]"#,
+        confirm: |_, _, after| !after.starts_with("@sha256:"),
+    },
+    // The same in a percent-encoded URL.
+    Form {
+        hints: &["%40"],
+        pattern: r"(?i-u)%3A%2F%2F([\w.~-]*%3A[\w.~%-]+)%40",
+        confirm: |_, _, _| true,
+    },
+    Form {
+        hints: &["dsn", "DSN"],
+        pattern: r#"(?:dsn|DSN)[\\"=: ]+[A-Za-z0-9_.-]+:([^/\s"][^\s"]*)@"#,
+        confirm: |_, _, _| true,
     },
     // A connection string without a scheme, such as `user:password@tcp(host)/database`.
     Form {
@@ -172,16 +189,22 @@ fn known_forms(text: &str) -> Vec<Range<usize>> {
 
 /// Tells a token from the end of a longer host name or Go function name.
 fn is_openbao_token(before: &str, token: &str) -> bool {
-    let follows_color = before.strip_suffix('m').is_some_and(|code| {
-        let start = code.trim_end_matches(|c: char| c.is_ascii_digit() || c == ';');
-        start.ends_with('[')
-    });
+    let follows_color = without_color(before).len() < before.len();
     let follows_escape = ends_with_any(before, &["\\n", "\\t", "%3D", "%20"]);
     if !before.ends_with(is_name_char) || follows_color || follows_escape {
         return true;
     }
     token.contains(|c: char| c.is_ascii_uppercase())
         && (token.contains(|c: char| c.is_ascii_digit()) || !before.ends_with(char::is_alphabetic))
+}
+
+/// Removes a color code from the end of the text.
+fn without_color(text: &str) -> &str {
+    let start = text.strip_suffix('m').and_then(|code| {
+        let start = code.trim_end_matches(|c: char| c.is_ascii_digit() || c == ';');
+        start.strip_suffix('[')
+    });
+    start.map_or(text, |start| start.trim_end_matches('\u{1b}'))
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -273,14 +296,14 @@ fn named_values(text: &str) -> Vec<Range<usize>> {
 
 fn named_value(text: &str, separator: usize) -> Option<Range<usize>> {
     let (before, after) = (&text[..separator], &text[separator + 1..]);
-    let label = before.trim_end_matches(BLANKS);
+    let label = without_color(before).trim_end_matches(BLANKS);
     let name = label.trim_end_matches(['"', '\'', '\\']);
     // The response of `sys/init` lists the unseal keys under this name.
     let is_key_list = last_word(name) == "keys" && after.trim_start().starts_with('[');
     let kind = NameKind::at_end_of(name).or(is_key_list.then_some(NameKind::Key))?;
     let is_colon = text[separator..].starts_with(':');
     // In `password= user=a`, the password is empty.
-    let value = if is_colon || label.len() < before.len() {
+    let value = if is_colon || before.ends_with(BLANKS) {
         after.trim_start_matches(BLANKS)
     } else {
         after
@@ -301,9 +324,24 @@ fn named_value(text: &str, separator: usize) -> Option<Range<usize>> {
             }
         }
     };
+    let length = match kind {
+        NameKind::Password if length > 0 => length + continuation_length(&value[length..]),
+        _ => length,
+    };
     let start = text.len() - value.len();
     let is_empty = value[..length].chars().all(|c| "\"'\\".contains(c));
     (!is_empty).then_some(start..start + length)
+}
+
+/// The rest of a password that contains a quote or bracket, which only seemed to end it.
+fn continuation_length(rest: &str) -> usize {
+    let word = rest.trim_start_matches(['"', '\'']);
+    match word.starts_with(char::is_alphanumeric) {
+        // YAML escapes a single quote by doubling it.
+        true if rest.starts_with('\'') => quoted_length(rest).unwrap_or_default(),
+        true => rest.len() - word.len() + word_length(word, false),
+        false => 0,
+    }
 }
 
 /// Whether the unquoted text after a colon is a credential. Sentences and addresses have colons too.
@@ -311,7 +349,8 @@ fn is_value_after_colon(kind: NameKind, label: &str, after: &str) -> bool {
     let value = after.trim_start_matches(BLANKS);
     if label.ends_with(['"', '\'']) {
         // A number in JSON, unlike the message about an object in `secrets "bao-token": gone`.
-        return value.starts_with(|c: char| c.is_ascii_digit());
+        return value.starts_with(|c: char| c.is_ascii_digit())
+            || (kind == NameKind::Password && !starts_a_cause(value));
     }
     let word = last_word(label);
     let is_joined = value.len() == after.len();
@@ -508,6 +547,13 @@ mod tests {
             "password: §plan ted§ token: §PLANTED§",
             r#"error="password=§plan ted§" a"#,
             "PASS: §login§ works",
+            "dsn=bao:§PLANTED§@db.internal",
+            "'password': §PLANTED§",
+            "password=§PLAN\"TED§ a=1",
+            "password: §[x]PLANTED§\npwd: §{a}PLANTED§\npasswd: §'it''s PLANTED'§",
+            "parse \"postgres://§bao:PLAN TED§@db/bao\": invalid userinfo",
+            "\u{1b}[36mpassword\u{1b}[0m=§PLANTED§",
+            "?next=https%3A%2F%2F§bao%3APLANTED§%40db",
             "a\n§-----BEGIN EC PRIVATE KEY-----\nPLANTED§",
             "§-----BEGIN PRIVATE KEY-----\nPLANTED\n-----END PRIVATE KEY-----§\nb",
             "§PLANTED\nPLANTED=\n-----END PRIVATE KEY-----§\nb",
