@@ -48,8 +48,9 @@ pub(crate) struct RequiredCertificate {
 pub(crate) struct HomeAddress {
     /// `BAO_ADDR` or `VAULT_ADDR`.
     pub(crate) variable: String,
-    /// Its cluster ID, or why that is unknown. It is requested when the token is first needed.
-    pub(crate) cluster_id: Shared<LocalBoxFuture<'static, Result<String, String>>>,
+    /// Its cluster ID, `None` if it is sealed, or why that is unknown. It is requested when the
+    /// token is first needed.
+    pub(crate) cluster_id: Shared<LocalBoxFuture<'static, Result<Option<String>, String>>>,
 }
 
 /// What the user's settings say about the cluster that the token belongs to.
@@ -80,6 +81,8 @@ impl TokenOrigin {
 enum IdMatch {
     Same,
     NoAddress,
+    /// The server at `BAO_ADDR` is sealed or uninitialized. The text says so.
+    Sealed(String),
     /// Why the ID at `BAO_ADDR` is unknown.
     Unknown(String),
 }
@@ -152,10 +155,14 @@ impl TokenScope {
             Err(why) => IdMatch::Unknown(format!(
                 "the cluster ID at {variable} could not be read ({why})"
             )),
-            Ok(home_id) => match cluster_id(health.await?.as_ref()) {
-                Ok(id) if id == home_id => IdMatch::Same,
+            Ok(None) => IdMatch::Sealed(format!(
+                "the server at {variable} is sealed or uninitialized, and may belong to another \
+                 cluster"
+            )),
+            Ok(Some(home_id)) => match cluster_id(health.await?.as_ref()).unwrap_or_default() {
+                Some(id) if id == home_id => IdMatch::Same,
                 id => {
-                    let id = id.unwrap_or_else(|_| "none".to_owned());
+                    let id = id.as_deref().unwrap_or("none");
                     return Err(self.withhold(&format!(
                         "{variable} names another cluster (its ID is {home_id}, and this server \
                          reports {id})"
@@ -192,7 +199,8 @@ impl TokenScope {
             (Some(required), _) => required.verify(chain).map(|()| true)?,
         };
         let doubt = match id_match {
-            IdMatch::Unknown(why) => why,
+            IdMatch::Sealed(why) if !is_verified => return Err(why.clone()),
+            IdMatch::Sealed(why) | IdMatch::Unknown(why) => why,
             _ if is_verified => return Ok(None),
             IdMatch::Same => {
                 "only its cluster ID, which a server can copy, shows that the token belongs to it"
@@ -247,9 +255,8 @@ impl std::fmt::Display for RequiredCertificate {
 }
 
 /// The cluster ID in a response from [`HEALTH_PATH`].
-pub(crate) fn cluster_id(body: &[u8]) -> Result<String, String> {
+pub(crate) fn cluster_id(body: &[u8]) -> Result<Option<String>, String> {
     let health = parse::<HealthBody>(body);
     let health = Health::from(health.map_err(|_| "the response is not from OpenBao")?);
-    let id = health.cluster_id.ok_or("the server reports none")?;
-    Ok(clean(&id))
+    Ok(health.cluster_id.as_deref().map(clean))
 }

@@ -259,9 +259,16 @@ fn an_upgrade_sends_it_without_proof_and_warns() {
             &[("BAO_ADDR", &ingress)],
             "although only its cluster ID",
         );
-        // An ingress reports no ID during an outage, which `resume` must be able to end.
-        let no_id = shell.address("");
-        shell.sends(UPGRADE, &[("BAO_ADDR", &no_id)], "could not be read");
+        // An ingress has no backend during an outage, which `resume` must be able to end.
+        let empty = MockApi::start(&format!("{}-empty", shell.name), |_| Reply::Json(json!({})));
+        let empty = format!("https://{}", empty.address);
+        shell.sends(UPGRADE, &[("BAO_ADDR", &empty)], "could not be read");
+        let sealed = shell.address("");
+        shell.withholds(
+            UPGRADE,
+            &[("BAO_ADDR", &sealed)],
+            "is sealed or uninitialized",
+        );
     }
 }
 
