@@ -299,3 +299,21 @@ fn a_strategy_that_changes_in_the_middle_stops_the_run() {
         matches!(world.decide(), Decision::Halt(halt) if halt.reason == HaltReason::WorkloadChanged)
     );
 }
+
+#[test]
+fn a_tag_that_the_servers_contradict_is_not_success() {
+    let mut world = upgraded("2.6.2");
+    let pinned = format!("{}@sha256:01", image("2.7.2"));
+    let voters = world.voters_mut();
+    voters.image = Some(pinned.clone());
+    for pod in &mut voters.pods {
+        pod.image = Some(pinned.clone());
+        pod.revision.clone_from(&voters.update_revision);
+    }
+    let goal = Goal::To {
+        version: Some("2.7.2".parse().expect("a version")),
+        image: None,
+    };
+    let refusal = choose(&goal, &world.beginning()).expect_err("a refusal");
+    assert!(refusal.message.contains("2.6.2"), "{refusal:?}");
+}

@@ -43,6 +43,6 @@ fn what_is_judged_is_in_the_catalogue_and_the_other_way_round() {
     for id in &judged {
         assert!(known.contains(id.as_str()), "{id} is in no catalogue");
     }
-    // S1 to S17, R1 to R8, G1 to G9, L1 to L7.
-    assert_eq!(known.len(), 17 + 8 + 9 + 7);
+    // S1 to S19, R1 to R8, G1 to G9, L1 to L7.
+    assert_eq!(known.len(), 19 + 8 + 9 + 7);
 }

@@ -1,7 +1,7 @@
 //! The snapshot that is demanded comes before anything is disturbed (S14).
 
 use crate::sim::{
-    oracle::{Oracle, SnapshotSeen, View, WriteEffect},
+    oracle::{Oracle, SavedSnapshot, SnapshotSeen, View, WriteEffect},
     sim_time::SimTime,
 };
 
@@ -34,4 +34,26 @@ fn it_is_recorded_or_waived_where_it_is_demanded() {
     // One that is empty, and one of a time to come.
     assert_eq!(wrong(seen(true, false, Some(0))), ["S14"]);
     assert_eq!(wrong(seen(false, false, Some(101))), ["S14"]);
+}
+
+#[test]
+fn a_recorded_snapshot_is_replaced_only_by_one_from_before_the_point_of_no_return() {
+    let saved = |index: u64| SavedSnapshot {
+        file: format!("{index}.snap"),
+        sha256: "digest".to_owned(),
+        index,
+    };
+    let violations = |next: Option<u64>, digest: fn(&str) -> Option<String>| {
+        let mut oracle = Oracle::default();
+        oracle.snapshots.last_old_index = Some(100);
+        oracle.recorded_snapshot("run", Some(saved(10)), SimTime::START);
+        oracle.recorded_snapshot("run", next.map(saved), SimTime::START);
+        oracle.snapshot_files(digest, SimTime::START);
+        oracle.verdict.violations.len()
+    };
+    let intact = |_: &str| Some("digest".to_owned());
+    assert_eq!(violations(Some(100), intact), 0);
+    assert_eq!(violations(Some(101), intact), 1);
+    assert_eq!(violations(None, intact), 1);
+    assert_eq!(violations(Some(10), |_| Some("other".to_owned())), 1);
 }

@@ -24,3 +24,14 @@ fn a_leader_may_fall_while_the_write_is_on_its_way_and_no_earlier() {
     assert!(!lacks_a_leader(Duration::from_millis(500)));
     assert!(lacks_a_leader(Duration::from_secs(3)));
 }
+
+#[test]
+fn exit_code_0_requires_that_the_servers_run_the_target() {
+    for (running, violations) in [("2.7.2", 0), ("2.6.2", 1)] {
+        let mut view = pods(["2.7.2"; 3]);
+        view.nodes = vec![active("prod-1", running, true)];
+        let mut oracle = Oracle::of("2.7.2", "2.7.2");
+        oracle.exited_with_success(&view, SimTime::START);
+        assert_eq!(oracle.verdict.violations.len(), violations);
+    }
+}
