@@ -24,6 +24,9 @@ pub(super) fn with_flags(
     }
     let stored = observed.recorded_run();
     let starts_rollback = run.abandoned.is_some() && stored.is_none_or(|it| it.abandoned.is_none());
+    if starts_rollback && intent.snapshot.is_some() && !intent.waives(&Waiver::AllowNoSnapshot) {
+        run.waivers.retain(|it| *it != Waiver::AllowNoSnapshot);
+    }
     if let Some(taken) = &run.snapshot {
         // A repeated command keeps a recent snapshot. After a longer pause, the user wants the
         // writes made since. The replacement gets another file, even with --force.
@@ -43,7 +46,9 @@ pub(super) fn with_flags(
         // A run that was killed between naming the file and recording it left
         // one that nobody vouches for: it stays, and the next has another name.
         Some(file) => {
-            let file = if resumed && !overwrites {
+            // The file may be the only snapshot from before the point of no return.
+            let is_protected = !one_way_door::is_known_reversible(run, observed);
+            let file = if is_protected || resumed && !overwrites {
                 unused(file, None)
             } else {
                 file.clone()
@@ -124,6 +129,21 @@ mod tests {
         assert!(!kept(friday, Some("monday.snap")), "its file is elsewhere");
         let typed_again = kept("2026-11-16T08:20:00Z", Some("monday.snap"));
         assert!(typed_again);
+    }
+
+    #[test]
+    fn a_reversible_step_does_not_prevent_a_snapshot_before_an_irreversible_one() {
+        let mut world = Example::three("2.6.2");
+        world.run.from = "2.6.1".parse().expect("a version");
+        assert!(one_way_door::can_refresh_snapshot(
+            &world.run,
+            &world.observed
+        ));
+        world.run.target.version = "2.6.2".parse().expect("a version");
+        assert!(!one_way_door::can_refresh_snapshot(
+            &world.run,
+            &world.observed
+        ));
     }
 
     #[test]

@@ -129,13 +129,12 @@ pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
     let mut status = UpgradeStatus::of(&observed, &holder, cluster_health(&observed, None));
     status.silent_driver = silent_driver;
     // During an upgrade, the field names the version that the cluster is leaving.
-    if let Some(running) = image_version::of_voters(&observed)
+    let named = status.current_version.as_deref().unwrap_or_default();
+    let mut reported = image_version::of_responding_voters(&observed);
+    if let Some(running) = reported.clone().min()
         && status.run.is_none()
         && status.operator_upgrade.is_none()
-        && !status
-            .current_version
-            .as_ref()
-            .is_some_and(|it| versions::is(it, running))
+        && !reported.any(|version| versions::is(named, version))
     {
         status.current_version = Some(running.to_string());
     }

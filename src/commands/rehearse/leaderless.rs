@@ -198,3 +198,23 @@ fn a_resume_warns_if_it_drops_a_requested_snapshot() {
         );
     });
 }
+
+#[test]
+fn force_keeps_a_snapshot_that_the_record_has_lost() {
+    on_a_thread(|| {
+        let file = env::temp_dir().join(format!("baoctl-unrecorded-{}.snap", process::id()));
+        let flags = format!("--snapshot {} --force", file.display());
+        let mut cluster = leaderless(&flags);
+        let mut record = cluster.record().expect("a record");
+        record["snapshot"].take();
+        cluster.set_record(&record);
+        let before = fs::read(&file).expect("a snapshot");
+        assert_upgrades(&mut cluster, &format!("{UPGRADE} {flags}"));
+        let after = fs::read(&file).expect("a snapshot");
+        fs::remove_file(&file).expect("removed");
+        fs::remove_file(format!("{}.2", file.display())).expect("the second file");
+        assert!(before == after, "the snapshot was overwritten");
+        let warning = cluster.finding("backup.snapshot").message;
+        assert!(warning.ends_with("2.6.2 cannot restore it"), "{warning}");
+    });
+}

@@ -40,6 +40,19 @@ fn an_operator_cluster_is_upgraded_from_the_version_that_its_servers_run() {
 }
 
 #[test]
+fn status_reports_the_servers_version_while_one_is_down() {
+    on_a_thread(|| {
+        let mut cluster = stale();
+        let path = "/api/v1/namespaces/vault/pods/prod-2";
+        let mut world = cluster.world.lock();
+        assert!(world.by_somebody(http::Method::DELETE, path, b"{}".to_vec()));
+        drop(world);
+        cluster.wait(std::time::Duration::from_millis(1500));
+        assert_eq!(cluster.status().current_version.as_deref(), Some("2.6.2"));
+    });
+}
+
+#[test]
 fn a_take_over_of_a_corrected_image_needs_consent() {
     on_a_thread(|| {
         let mut cluster = stale();

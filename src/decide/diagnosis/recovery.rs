@@ -13,7 +13,7 @@ use crate::model::{
     workload::{Pod, UpdateStrategy},
 };
 
-use super::{pod_failure, pod_state};
+use super::{another_target, pod_failure, pod_state};
 use crate::decide::{
     gates, one_way_door,
     run_choice::{
@@ -124,6 +124,19 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
         },
     );
     if run.follows_template() || run.is_restart() {
+        let template = observed.voters.known().and_then(|it| it.image.as_ref());
+        let is_set_back = template.is_some() && template == run.from_image.as_ref();
+        if is_set_back && !one_way_door::is_known_reversible(run, observed) {
+            let newest = another_target::newest(run);
+            let description = format!(
+                "{newest} may have led, and then no older server can lead. Set the template's \
+                 image to {newest} again, then run"
+            );
+            return vec![NextStep::run(
+                description,
+                run.resume_command(&cluster.reference),
+            )];
+        }
         return vec![resume];
     }
     let colours = run.blue_green.as_ref();

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use crate::decide::one_way_door;
 use crate::model::{
     cluster::{Backup, Cluster},
     fact::Fact,
@@ -86,9 +87,9 @@ fn further_snapshot(
         (Some(file), _) if !taken.was_requested_as(file) => Finding::warn(
             SNAPSHOT,
             format!(
-                "{saved}; none will be saved to {}, because a {} server has been the leader",
+                "{saved}; none will be saved to {}, because a server newer than {} has been the leader",
                 file.display(),
-                run.target.version
+                run.from
             ),
         ),
         (None, Some(file)) => Finding::warn(
@@ -131,7 +132,20 @@ fn snapshot(preflight: &Preflight<'_>) -> Finding {
                 .run
                 .pending_snapshot()
                 .map_or(file.as_path(), Path::new);
-            Finding::pass(ID, format!("will be saved to {}", file.display()))
+            let (run, saved) = (
+                preflight.run,
+                format!("will be saved to {}", file.display()),
+            );
+            match one_way_door::shut_by(&run.from, run, &preflight.survey.observed) {
+                Some(newest) => Finding::warn(
+                    ID,
+                    format!(
+                        "{saved}, but {newest} has led, so {} cannot restore it",
+                        run.from
+                    ),
+                ),
+                None => Finding::pass(ID, saved),
+            }
         }
         None if !demanded && !begun_with && !is_door_ahead(preflight) => {
             Finding::new(ID, Verdict::Skipped, "no snapshot was requested")

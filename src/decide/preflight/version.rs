@@ -6,8 +6,11 @@ use crate::{
         versions::{is_one_way, known_bad, removed_storage, stops_before_the_door, vulnerable},
     },
     model::{
-        finding::Finding, next_step::NextStep, record_supplement::RecordSupplement,
-        version::Version, waiver::Waiver,
+        finding::{Finding, Verdict},
+        next_step::NextStep,
+        record_supplement::RecordSupplement,
+        version::Version,
+        waiver::Waiver,
     },
 };
 
@@ -209,6 +212,8 @@ pub(super) fn is_not_waived_by_id(preflight: &Preflight<'_>, finding: &Finding) 
             let to = &preflight.run.target.version;
             one_way_door::shut_by(to, preflight.run, &preflight.survey.observed).is_some()
         }
+        // A run that cannot tell whose claims these are could delete the wrong ones.
+        "colours.volumes" => preflight.resuming && finding.verdict == Verdict::Unknown,
         "backup.snapshot" | "cluster.paused-by" | "cluster.migration" => true,
         _ => false,
     }

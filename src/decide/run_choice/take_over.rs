@@ -38,11 +38,10 @@ pub(crate) fn record(beginning: &Beginning<'_>) -> Result<RunRecord, Refusal> {
     };
     let to = parse("spec.version", &cluster.spec.version)?;
     // With a stale digest, the status names a version that the servers have never run.
-    let oldest = observed.nodes.values().filter_map(NodeView::version).min();
-    let from = match oldest {
-        Some(oldest) if from == to && *oldest < to && !cluster.spec.blue_green => oldest.clone(),
-        _ => from,
-    };
+    let running = image_version::of_responding_voters(observed);
+    let is_stale = from == to || running.clone().all(|version| *version != from);
+    let oldest = running.min().filter(|oldest| is_stale && **oldest < from);
+    let from = oldest.cloned().unwrap_or(from);
     let image = cluster.spec.image.clone();
     let image = image.or_else(|| derive(cluster, observed, &from, &to));
     let image = image.or_else(|| observed.voters.known()?.image.clone());

@@ -86,6 +86,14 @@ pub(crate) fn of_voters(observed: &Observation) -> Option<&Version> {
     versions.all(|it| it == Some(first)).then_some(first)
 }
 
+/// The versions that the responding voters report.
+pub(crate) fn of_responding_voters(
+    observed: &Observation,
+) -> impl Iterator<Item = &Version> + Clone {
+    let pods = observed.voters.known().into_iter().flat_map(|it| &it.pods);
+    pods.filter_map(|pod| observed.node(&pod.pod.name)?.version())
+}
+
 /// The version that a pod's server reports, or else the one that its tag states.
 pub(crate) fn of_pod(pod: &Pod, observed: &Observation) -> Option<Version> {
     let told = observed.node(&pod.pod.name).and_then(NodeView::version);

@@ -198,6 +198,11 @@ pub fn pod_at<'a>(pods: impl IntoIterator<Item = &'a Pod>, address: &str) -> Opt
     })
 }
 
+/// Whether any server that responds claims to be the leader.
+pub(crate) fn is_claimed(observed: &Observation) -> bool {
+    claimants(observed).next().is_some()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -70,19 +70,22 @@ pub(crate) fn can_refresh_snapshot(run: &RunRecord, observed: &Observation) -> b
     leader.is_some_and(|it| it.node.version().is_some()) && !is_too_late_for_snapshot(run, observed)
 }
 
-/// Whether the new version has led, so that the run's first snapshot must stay in its record.
+/// Whether a newer version has led and no irreversible step is ahead, so that the run's first
+/// snapshot must stay in its record.
 pub(crate) fn is_too_late_for_snapshot(run: &RunRecord, observed: &Observation) -> bool {
     match run.abandoned {
         Some(_) => shut_by(&run.from, run, observed).is_some(),
-        None => newest_led(run, observed).is_some_and(|newest| *newest > run.from),
+        None => {
+            !is_ahead(run, observed)
+                && newest_led(run, observed).is_some_and(|newest| *newest > run.from)
+        }
     }
 }
 
 /// Whether servers respond, but none of them claims to be the leader.
 pub(crate) fn is_leaderless(observed: &Observation) -> bool {
     let mut nodes = observed.nodes.values();
-    nodes.any(|node| node.leader.known().is_some())
-        && leadership::claimants(observed).next().is_none()
+    nodes.any(|node| node.leader.known().is_some()) && !leadership::is_claimed(observed)
 }
 
 /// The version that may have led without being observed or recorded. While an old server leads, it

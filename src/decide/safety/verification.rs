@@ -68,7 +68,7 @@ pub(crate) fn due(
 /// Whether the command is neither started nor waited for. Without a leader it would fail, and the
 /// only steps that a run takes then are those that end the outage.
 pub(crate) fn is_suspended(decision: &Decision, world: &World<'_>) -> bool {
-    one_way_door::is_leaderless(world.observed) && step(decision, world) != Some(Step::Completes)
+    !leadership::is_claimed(world.observed) && step(decision, world) != Some(Step::Completes)
 }
 
 fn step(decision: &Decision, world: &World<'_>) -> Option<Step> {

@@ -73,6 +73,9 @@ pub(crate) fn snapshot(world: &World<'_>) -> Option<Decision> {
     let file = run.pending_snapshot()?;
     let is_possible = match run.snapshot {
         Some(_) => one_way_door::can_refresh_snapshot(run, world.observed),
+        None if one_way_door::is_ahead(run, world.observed) => true,
+        // Only this run may be able to restore a leader, so it takes the snapshot afterwards.
+        None if run.abandoned.is_some() || run.took_over => leadership::is_claimed(world.observed),
         None => !one_way_door::needs_new_leader(run, world.observed),
     };
     if !is_possible {

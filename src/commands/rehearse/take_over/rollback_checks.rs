@@ -2,7 +2,9 @@
 
 use std::{env, fs, process, time::Duration};
 
-use super::{BLUE_GREEN, NEW, OLD, ROLLING, cluster};
+use serde_json::json;
+
+use super::{BLUE_GREEN, Cluster, NEW, OLD, RESOURCE, ROLLING, between, cluster, image};
 use crate::{
     commands::rehearse::{
         test_cluster::{DONE, REFUSED},
@@ -13,6 +15,7 @@ use crate::{
         planned_writes::writes,
     },
     model::action::Action,
+    sim::kubernetes::Kind,
 };
 
 #[test]
@@ -87,5 +90,57 @@ fn a_snapshot_waiver_does_not_follow_the_run_to_an_irreversible_target() {
         let ended = cluster.paste(&format!("{upgrade} 2.7.2 --accept-one-way"));
         assert_eq!(ended, REFUSED, "{}", cluster.report());
         assert!(cluster.finding("backup.snapshot").verdict.stops());
+    });
+}
+
+#[test]
+fn a_take_over_is_checked_from_the_version_that_the_servers_run() {
+    on_a_thread(|| {
+        for (shape, named) in [(BLUE_GREEN, "2.7.2"), (ROLLING, "2.7.0")] {
+            let mut cluster = between(shape, (NEW, "2.7.2"), None);
+            cluster.stop_operator();
+            let status = json!({ "status": { "currentVersion": named } });
+            cluster.patch(RESOURCE, status, "kubectl");
+            let spec = json!({ "spec": { "version": "2.7.2", "image": image("2.7.2") } });
+            cluster.patch(RESOURCE, spec, "kubectl");
+            assert_eq!(cluster.resume("--take-over"), REFUSED, "{shape}");
+            assert!(cluster.finding("version.one-way-pair").verdict.stops());
+        }
+    });
+}
+
+/// The operator's upgrade has left every pod on an image that does not exist.
+fn without_any_server() -> Cluster {
+    let cluster = cluster(ROLLING, Some("imageMissing"));
+    cluster.declare(NEW);
+    cluster.wait(Duration::from_secs(60));
+    cluster.stop_operator();
+    let spec = json!({ "spec": { "updateStrategy": { "rollingUpdate": { "partition": 0 } } } });
+    cluster.patch((Kind::StatefulSet, "prod"), spec, "kubectl");
+    for pod in ["prod-0", "prod-1"] {
+        cluster.delete(Kind::Pod, pod);
+    }
+    cluster.wait(Duration::from_secs(90));
+    cluster
+}
+
+#[test]
+fn neither_a_smoke_test_nor_a_snapshot_delays_the_end_of_an_outage() {
+    on_a_thread(|| {
+        let mut cluster = without_any_server();
+        let line = format!(
+            "baoctl upgrade rolling prod -n vault --to {NEW} --image mirror.example/openbao:{NEW} \
+             --take-over --verify smoke-test"
+        );
+        assert_eq!(cluster.paste(&line), DONE, "{}", cluster.report());
+
+        let mut cluster = without_any_server();
+        let file = env::temp_dir().join(format!("baoctl-no-server-{}.snap", process::id()));
+        let line = format!(
+            "baoctl upgrade rollback prod -n vault --take-over --snapshot {}",
+            file.display()
+        );
+        assert_eq!(cluster.paste(&line), DONE, "{}", cluster.report());
+        fs::remove_file(file).expect("a snapshot from after the repair");
     });
 }
