@@ -335,7 +335,7 @@ fn the_plan_names_every_cluster_that_a_token_goes_to() {
     let fleet = file(&scratch, waves);
     let output = server.run(&format!("fleet plan {fleet}"));
     let text = String::from_utf8_lossy(&output.stdout);
-    let destination = "the OpenBao token in /missing to:\n  c:vault/prod\n";
+    let destination = "the OpenBao token in /missing:\n  c:vault/prod\n";
     assert!(text.contains(destination), "{output:?}");
     let expected = json!([{ "type": "tokenFile", "file": "/missing",
         "clusters": [{ "context": "c", "namespace": "vault", "name": "prod" }] }]);
