@@ -3,6 +3,7 @@
 use std::{path::PathBuf, sync::Arc};
 
 use kube::{Client, Config};
+use secrecy::SecretString;
 
 use super::{
     configuration::{self, Found},
@@ -122,6 +123,14 @@ impl Connection {
     /// Obtains the credentials now. Otherwise the first request does, within its own deadline.
     pub(crate) async fn log_in(&self) -> Result<(), LoginError> {
         self.sender.session.login(None).await.map(drop)
+    }
+
+    /// The bearer token that requests carry, if the login uses one.
+    pub(crate) async fn bearer_token(&self) -> Result<Option<SecretString>, LoginError> {
+        let login = self.sender.session.login(None).await?;
+        let header = login.authorization().and_then(|it| it.to_str().ok());
+        let token = header.and_then(|it| it.strip_prefix("Bearer "));
+        Ok(token.map(SecretString::from))
     }
 
     /// The same, whose login plugin may neither ask nor write on the terminal.
