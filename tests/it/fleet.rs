@@ -417,3 +417,21 @@ fn the_manifests_name_the_context_of_an_entry_that_has_none() {
         "{text}"
     );
 }
+
+#[test]
+fn a_jwt_file_with_the_token_of_the_kubeconfig_is_refused() {
+    let scratch = Scratch::new("fleet-own-token");
+    let server = Server::start("fleet-own-token", "name: x\nto: 2.6.3\n");
+    let fleet = file(
+        &scratch,
+        "- name: one\n  access: { authRole: r, jwtFile: ci.jwt }\n  \
+         clusters: [{ namespace: vault, name: prod }, { namespace: vault, name: gone }]\n",
+    );
+    // The kubeconfig's token is "none".
+    for (token, is_refused) in [("none\n", true), ("other\n", false)] {
+        fs::write(scratch.0.join("ci.jwt"), token).expect("written");
+        let output = server.run(&format!("fleet plan {fleet} -o json"));
+        let text = String::from_utf8_lossy(&output.stdout);
+        assert_eq!(text.contains("No token was sent"), is_refused, "{output:?}");
+    }
+}

@@ -6,11 +6,12 @@
 use std::path::Path;
 
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
-use secrecy::ExposeSecret as _;
+use secrecy::{ExposeSecret as _, SecretString};
 use serde_json::Value;
 
-use super::member::Member;
+use super::{member::Member, operations::Connector};
 use crate::{
+    cli::target::TargetArgs,
     commands::reach::Reach,
     error::Error,
     input,
@@ -19,7 +20,6 @@ use crate::{
         fleet::{Credential, CredentialUse},
         waiver::Waiver,
     },
-    ports::Clock,
 };
 
 /// The pod's own token, whose audiences are those of the API server.
@@ -74,44 +74,83 @@ struct Identity {
     is_pod: bool,
     /// Its user name, if the credential may be a token of that user.
     user: Option<String>,
-    /// The audiences that the API server accepts, as far as the pod's token shows them.
+    /// The bearer token of its connection, if it has one.
+    bearer_token: Option<SecretString>,
+    /// The audiences of its own tokens, which the API server accepts besides the usual ones.
     api_audiences: Vec<String>,
 }
 
 /// Refuses a login that would give a member's servers rights on the other clusters. `reach` has
 /// not contacted a server yet.
-pub(super) async fn check<T, C: Clock + Clone + 'static>(
+pub(super) async fn check<C: Connector>(
+    connector: &C,
+    target: &TargetArgs,
     member: &Member,
-    reach: &Reach<T, C>,
+    reach: &Reach<C::Transport, C::Clock>,
 ) -> Result<(), Error> {
     let is_chart = reach.cluster.chart.is_some();
-    let user = match of(member, is_chart) {
-        Some(Credential::ServiceAccount { .. }) => Some(reach.side.user().await?),
-        _ => None,
+    let (user, bearer_token) = match of(member, is_chart).filter(|_| !member.is_alone) {
+        Some(Credential::ServiceAccount { .. }) => (
+            Some(reach.side.user().await?),
+            connector.bearer_token(target).await?,
+        ),
+        Some(Credential::JwtFile { .. }) => (None, connector.bearer_token(target).await?),
+        _ => (None, None),
     };
+    let pod_token = input::read_token(Path::new(POD_TOKEN)).ok();
+    let own_tokens = pod_token.iter().chain(&bearer_token);
     let identity = Identity {
         is_pod: reach.side.in_cluster,
         user,
-        api_audiences: audiences(Path::new(POD_TOKEN)),
+        api_audiences: own_tokens.filter_map(audiences).flatten().collect(),
+        bearer_token,
     };
     identity.check(member, is_chart)
 }
 
+/// Whether the API servers of common Kubernetes distributions accept this audience by default.
+pub(super) fn is_usual_api_audience(audience: &str) -> bool {
+    let name = audience
+        .trim_start_matches("https://")
+        .trim_end_matches('/');
+    matches!(
+        name,
+        "kubernetes" | "kubernetes.default.svc" | "k3s" | "rke2"
+    ) || name.starts_with("kubernetes.default.svc.")
+}
+
 impl Identity {
+    fn is_api_audience(&self, audience: &String) -> bool {
+        is_usual_api_audience(audience) || self.api_audiences.contains(audience)
+    }
+
+    /// A JWT without an audience counts, because legacy ServiceAccount tokens have none.
+    fn is_api_token(&self, token: &SecretString) -> bool {
+        let own = self.bearer_token.as_ref();
+        own.is_some_and(|own| own.expose_secret() == token.expose_secret())
+            || audiences(token).is_some_and(|audiences| {
+                audiences.is_empty() || audiences.iter().any(|it| self.is_api_audience(it))
+            })
+    }
+
     fn check(&self, member: &Member, is_chart: bool) -> Result<(), Error> {
         let Some(credential) = of(member, is_chart).filter(|_| !member.is_alone) else {
             return Ok(());
         };
-        let is_accepted = |audience: &String| self.api_audiences.contains(audience);
         let grants_own_rights = match &credential {
             Credential::TokenFile { .. } => false,
             Credential::PodToken => self.is_pod,
-            Credential::JwtFile { file } => audiences(Path::new(file)).iter().any(is_accepted),
+            // The login reports a file that cannot be read.
+            Credential::JwtFile { file } => {
+                input::read_token(Path::new(file)).is_ok_and(|it| self.is_api_token(&it))
+            }
             Credential::ServiceAccount { name, audience } => {
                 let namespace = &member.id.cluster.namespace;
                 // Only a chart cluster's login defaults to the API server's audience.
                 self.user == Some(format!("system:serviceaccount:{namespace}:{name}"))
-                    && audience.as_ref().map_or(is_chart, is_accepted)
+                    && audience
+                        .as_ref()
+                        .map_or(is_chart, |it| self.is_api_audience(it))
             }
         };
         if !grants_own_rights {
@@ -132,19 +171,14 @@ impl Identity {
     }
 }
 
-/// The `aud` claim of the JWT in a file. The login reports a file that cannot be read.
-fn audiences(file: &Path) -> Vec<String> {
-    let claim = || {
-        let token = input::read_token(file).ok()?;
-        let payload = token.expose_secret().split('.').nth(1)?;
-        let claims = serde_json::from_slice::<Value>(&URL_SAFE_NO_PAD.decode(payload).ok()?);
-        claims.ok()?.get("aud").cloned()
-    };
-    match claim() {
-        Some(Value::String(audience)) => vec![audience],
-        Some(several) => serde_json::from_value(several).unwrap_or_default(),
-        None => Vec::new(),
-    }
+/// The `aud` claim of a token. Returns `None` if the token is not a JWT.
+fn audiences(token: &SecretString) -> Option<Vec<String>> {
+    let payload = token.expose_secret().split('.').nth(1)?;
+    let claims: Value = serde_json::from_slice(&URL_SAFE_NO_PAD.decode(payload).ok()?).ok()?;
+    Some(match claims.get("aud").cloned().unwrap_or_default() {
+        Value::String(audience) => vec![audience],
+        other => serde_json::from_value(other).unwrap_or_default(),
+    })
 }
 
 #[cfg(test)]
@@ -172,7 +206,8 @@ mod tests {
         let job = Identity {
             is_pod: true,
             user: Some("system:serviceaccount:vault:wave".to_owned()),
-            api_audiences: vec![API.to_owned()],
+            bearer_token: None,
+            api_audiences: vec!["own".to_owned()],
         };
         job.check(member, is_chart).is_err()
     }
@@ -203,17 +238,22 @@ mod tests {
     fn a_jwt_file_is_refused_if_the_api_server_accepts_its_audience() {
         let file = env::temp_dir().join(format!("baoctl-test-{}.jwt", nonce()));
         let member = member(&format!("authRole: r, jwtFile: '{}'", file.display()));
-        let claims = [
-            r#"["openbao"]"#,
-            &format!("{API:?}"),
-            &format!(r#"["a",{API:?}]"#),
+        let cases = [
+            (r#"{"aud":["openbao"]}"#, false),
+            (r#"{"aud":"own"}"#, true),
+            (r#"{"aud":"https://kubernetes.default.svc"}"#, true),
+            (
+                r#"{"aud":["a","https://kubernetes.default.svc.cluster.local"]}"#,
+                true,
+            ),
+            (r#"{"sub":"legacy"}"#, true),
         ];
-        let refused = claims.map(|claim| {
-            let payload = URL_SAFE_NO_PAD.encode(format!(r#"{{"aud":{claim}}}"#));
+        let refused = cases.map(|(claims, _)| {
+            let payload = URL_SAFE_NO_PAD.encode(claims);
             fs::write(&file, format!("header.{payload}.signature")).expect("written");
-            is_refused(&member, true)
+            (claims, is_refused(&member, true))
         });
         fs::remove_file(&file).expect("removed");
-        assert_eq!(refused, [false, true, true]);
+        assert_eq!(refused, cases);
     }
 }

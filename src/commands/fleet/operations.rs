@@ -3,6 +3,7 @@
 
 use std::{cell::RefCell, io, rc::Rc, sync::Arc};
 
+use secrecy::SecretString;
 use tracing::Instrument as _;
 
 use super::{
@@ -51,6 +52,9 @@ pub(in crate::commands) trait Connector {
         &self,
         request: &Request<'_>,
     ) -> Result<Reach<Self::Transport, Self::Clock>, Error>;
+
+    /// The token with which this process authenticates to Kubernetes, if it uses one.
+    async fn bearer_token(&self, target: &TargetArgs) -> Result<Option<SecretString>, Error>;
 
     /// Where the events of a run are kept for `baoctl replay`.
     fn recording(&self) -> Option<Recording>;
@@ -196,7 +200,7 @@ impl<C: Connector> Operations<'_, C> {
 
     async fn connect(&self, request: &Request<'_>) -> Result<Reach<C::Transport, C::Clock>, Error> {
         let reach = self.connector.connect(request).await?;
-        credentials::check(self.member, &reach).await?;
+        credentials::check(self.connector, request.target, self.member, &reach).await?;
         Ok(reach)
     }
 

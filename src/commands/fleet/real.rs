@@ -3,6 +3,7 @@
 use std::{cell::RefCell, collections::BTreeMap, time::Duration};
 
 use jiff::Timestamp;
+use secrecy::SecretString;
 
 use super::{
     clusters::{Checked, Clusters, EventSink, Found},
@@ -27,7 +28,7 @@ use crate::{
     engine::Stop,
     error::Error,
     k8s,
-    model::{fleet::ClusterId, names::ClusterRef, platform::Platform},
+    model::{exit_code::ExitCode, fleet::ClusterId, names::ClusterRef, platform::Platform},
     ports::Clock as _,
     ui::{Screen, document::Document},
 };
@@ -64,6 +65,11 @@ impl Connector for RealClusters {
 
     async fn connect(&self, request: &Request<'_>) -> Result<Reach<Tls, SystemClock>, Error> {
         Box::pin(run::connect(request)).await
+    }
+
+    async fn bearer_token(&self, target: &TargetArgs) -> Result<Option<SecretString>, Error> {
+        let token = logged_in(target, None).await?.bearer_token().await;
+        token.map_err(|error| Error::new(ExitCode::Unreachable, error.to_string()))
     }
 
     fn recording(&self) -> Option<Recording> {

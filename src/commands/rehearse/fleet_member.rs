@@ -10,6 +10,7 @@ use std::{
 };
 
 use jiff::Timestamp;
+use secrecy::SecretString;
 use serde_json::json;
 
 use super::{
@@ -122,6 +123,10 @@ impl Connector for Simulation {
 
     async fn connect(&self, _: &Request<'_>) -> Result<Reach<WorldTransport, VirtualClock>, Error> {
         self.reach().await
+    }
+
+    async fn bearer_token(&self, _: &TargetArgs) -> Result<Option<SecretString>, Error> {
+        Ok(None)
     }
 
     fn recording(&self) -> Option<Recording> {
