@@ -2,6 +2,7 @@
 
 use std::{fs, process::Command};
 
+use baoctl::sim::kubernetes::{Key, Kind};
 use serde_json::{Value, json};
 
 use crate::{
@@ -433,5 +434,44 @@ fn a_jwt_file_with_the_token_of_the_kubeconfig_is_refused() {
         let output = server.run(&format!("fleet plan {fleet} -o json"));
         let text = String::from_utf8_lossy(&output.stdout);
         assert_eq!(text.contains("No token was sent"), is_refused, "{output:?}");
+    }
+}
+
+#[test]
+fn the_plan_shows_an_unfinished_run_and_blocks_a_rollback() {
+    let scratch = Scratch::new("fleet-rollback");
+    let server = Server::start("fleet-rollback", "name: x\nto: 2.6.3\n");
+    let fleet = file(
+        &scratch,
+        "- { name: one, clusters: [{ namespace: vault, name: prod }] }\n",
+    );
+    let plan = |to: &str, abandoned: Option<&str>| {
+        let record = json!({
+            "v": 1, "id": "run", "user": "other", "startedAt": "2026-01-01T00:00:00Z",
+            "from": "2.6.2", "order": "leader-last", "abandoned": abandoned,
+            "target": { "version": to, "image": format!("openbao/openbao:{to}"),
+                "replicas": 3, "clusterUid": "uid" },
+        });
+        let patch = json!({ "metadata": { "annotations": { "baoctl.openbao.org/run": record.to_string() } } });
+        {
+            let (mut world, key) = (
+                server.world(),
+                Key::new(Kind::OpenBaoCluster, "vault", "prod"),
+            );
+            let now = world.now();
+            assert!(world.kubernetes.edit(&key, patch, "test", now));
+        }
+        let output = server.run(&format!("fleet plan {fleet}"));
+        (
+            output.status.code(),
+            String::from_utf8(output.stdout).expect("UTF-8"),
+        )
+    };
+    let (_, text) = plan("2.6.3", None);
+    assert!(text.contains("an upgrade to 2.6.3 is unfinished"), "{text}");
+    let (code, text) = plan("2.6.2", Some("2.6.3"));
+    assert_eq!(code, Some(3), "{text}");
+    for expected in ["1 blocked", "rolled back from 2.6.3", "baoctl resume prod"] {
+        assert!(text.contains(expected), "{text}");
     }
 }

@@ -13,7 +13,7 @@ use crate::{
     model::{
         exit_code::ExitCode,
         finding::{Finding, Verdict},
-        fleet::{FleetStrategy, MemberReport, MemberState},
+        fleet::{ClusterId, FleetStrategy, MemberReport, MemberState},
         next_step::NextStep,
         pause::PauseRequest,
         version::Version,
@@ -71,8 +71,37 @@ pub(super) struct UnfinishedRun {
     pub(super) started_at: Timestamp,
     /// The Kubernetes user of this command started it.
     pub(super) is_own: bool,
+    /// The version that it leaves, if it is a rollback.
+    pub(super) abandoned: Option<Version>,
     /// How to finish it outside the fleet.
     pub(super) resume: NextStep,
+}
+
+impl UnfinishedRun {
+    pub(super) fn notice(&self) -> String {
+        let kind = self
+            .abandoned
+            .as_ref()
+            .map_or("an upgrade", |_| "a rollback");
+        let time = self.started_at.strftime("%Y-%m-%d %H:%M:%SZ");
+        format!(
+            "{kind} to {} is unfinished; its run started at {time}",
+            self.to
+        )
+    }
+
+    /// The result for a cluster that is being rolled back. Its upgrade would reverse the rollback.
+    pub(super) fn refusal(&self, cluster: &ClusterId) -> Option<Document> {
+        let message = format!(
+            "{cluster} is being rolled back from {}, and a fleet does not reverse a rollback. The \
+             cluster was not changed",
+            self.abandoned.as_ref()?
+        );
+        let error = Error::new(ExitCode::PreflightFailed, message);
+        let mut body = error.body();
+        body.next_steps = vec![self.resume.clone()];
+        Some(failure(&error).with_error(body))
+    }
 }
 
 /// What a dry run found.

@@ -10,7 +10,7 @@ use std::{
 
 use super::{
     FleetRun, before_any_change,
-    clusters::{Clusters, UnfinishedRun},
+    clusters::{Clusters, UnfinishedRun, record_check},
     member::{self, Scope},
     progress::Progress,
     schedule::Schedule,
@@ -108,7 +108,8 @@ pub(super) async fn run_index(
     Ok(Continue(()))
 }
 
-/// Waits until the member may start. Breaks if the previous wave fails its gate.
+/// Waits until the member may start. Breaks if the member is being rolled back, or if the previous
+/// wave fails its gate.
 async fn admit(
     schedule: &mut Schedule<'_, impl Clusters>,
     at: usize,
@@ -139,6 +140,12 @@ async fn admit(
         }
     }
     let mut found = clusters.read(member).await?;
+    schedule.reports[at].strategy = Some(found.strategy);
+    let unfinished = found.unfinished.as_ref();
+    if let Some(refusal) = unfinished.and_then(|run| run.refusal(&member.id)) {
+        record_check(&mut schedule.reports[at], &refusal);
+        return Ok(Break(()));
+    }
     let (job, _) = job_of(member.wave).await?;
     // Applying the manifests approves only the pauses that exist by then.
     found.pause.take_if(|pause| pause.at >= job.created);
@@ -147,7 +154,6 @@ async fn admit(
     let is_of_this_job =
         |run: &UnfinishedRun| run.is_own && run.started_at >= job.created && run.to == fleet.to;
     let is_replacement = found.unfinished.as_ref().is_some_and(is_of_this_job);
-    schedule.reports[at].strategy = Some(found.strategy);
     schedule.found[at] = Some(found);
     if is_replacement {
         let cluster = member.id.clone();

@@ -222,6 +222,7 @@ impl<C: Connector> Operations<'_, C> {
                 to: run.target.version.clone(),
                 started_at: run.started_at,
                 is_own: run.user == side.user().await?,
+                abandoned: run.abandoned.clone(),
                 resume: NextStep::run(
                     "To finish it regardless of the other clusters",
                     flags.on(cluster.platform()).command(resume),
@@ -274,6 +275,11 @@ impl<C: Connector> Operations<'_, C> {
         events: EventSink,
         stop: &Stop,
     ) -> Result<Document, Error> {
+        // A rollback can also start between the plan and the upgrade.
+        let found = self.found(&reach.side, &reach.cluster).await?;
+        if let Some(refusal) = found.unfinished.and_then(|it| it.refusal(&self.member.id)) {
+            return Ok(refusal);
+        }
         let result = Rc::default();
         let capture = Box::new(Capture {
             events,

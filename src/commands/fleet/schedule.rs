@@ -15,7 +15,7 @@ use futures::{
 };
 
 use super::{
-    clusters::{Checked, Clusters, Found, failure, record_check, record_upgrade},
+    clusters::{Checked, Clusters, Found, UnfinishedRun, failure, record_check, record_upgrade},
     credentials,
     file::Fleet,
     member::{Member, mistake},
@@ -140,6 +140,8 @@ impl<'a, C: Clusters> Schedule<'a, C> {
                     report.cluster, run.to
                 ));
                 report.next_steps = vec![run.resume.clone()];
+                // The message replaces the notice of the plan.
+                report.warnings.clear();
             }
         }
     }
@@ -268,6 +270,10 @@ fn record(report: &mut MemberReport, checked: Result<Checked, Error>) -> Option<
         Ok(checked) => {
             record_check(report, &checked.document);
             (report.strategy, report.from) = (Some(checked.found.strategy), checked.from);
+            let unfinished = checked.found.unfinished.as_ref();
+            report
+                .warnings
+                .extend(unfinished.map(UnfinishedRun::notice));
             Some(checked.found)
         }
         Err(error) => {

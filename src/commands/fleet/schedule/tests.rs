@@ -58,6 +58,8 @@ struct Fake {
     restarts: (&'static str, Vec<i64>),
     /// The run on cluster d: the second at which it started, and whether this user started it.
     unfinished: Option<(i64, bool)>,
+    /// That run is a rollback.
+    is_rollback: bool,
     /// The second at which every cluster was paused.
     paused: Option<i64>,
     selected: &'static str,
@@ -77,6 +79,7 @@ impl Fake {
             breaks: None,
             restarts: ("", Vec::new()),
             unfinished: None,
+            is_rollback: false,
             paused: None,
             selected: "d",
             more: "",
@@ -187,6 +190,7 @@ impl Clusters for Fake {
             to: self.fleet().to,
             started_at: self.time(second),
             is_own,
+            abandoned: self.is_rollback.then(|| self.fleet().to),
             resume: NextStep::note("resume"),
         };
         let pause = |second| PauseRequest {
@@ -469,4 +473,17 @@ fn a_job_ends_only_a_pause_that_is_older_than_the_job() {
         let reports = fake.run_job(JobState::Unfinished).expect("a run");
         assert_eq!(reports[3].state, state);
     }
+}
+
+#[test]
+fn a_job_does_not_reverse_a_rollback() {
+    let fake = Fake {
+        unfinished: Some((0, true)),
+        is_rollback: true,
+        ..Fake::new()
+    };
+    let reports = fake.run_job(JobState::Unfinished).expect("a run");
+    assert_eq!(reports[3].state, MemberState::Blocked);
+    assert_eq!(reports[3].next_steps, [NextStep::note("resume")]);
+    assert_eq!(fake.starts(), "");
 }
