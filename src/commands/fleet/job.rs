@@ -149,27 +149,37 @@ async fn admit(
     let (job, _) = job_of(member.wave).await?;
     // Applying the manifests approves only the pauses that exist by then.
     found.pause.take_if(|pause| pause.at >= job.created);
-    // Only a pod of this Job that passed the gate can have started such a run. Like a running
-    // upgrade, it finishes whatever happens to the other clusters.
-    let is_of_this_job =
+    // An earlier pod of this Job probably started such a run, after the soak. The record does not
+    // rule out another process of the same user, so the previous wave must still be healthy.
+    let may_be_of_this_job =
         |run: &UnfinishedRun| run.is_own && run.started_at >= job.created && run.to == fleet.to;
-    let is_replacement = found.unfinished.as_ref().is_some_and(is_of_this_job);
+    let resumes = found.unfinished.as_ref().is_some_and(may_be_of_this_job);
     schedule.found[at] = Some(found);
-    if is_replacement {
+    if let Some(previous) = previous {
+        let members = schedule.of_wave(previous);
+        let soak = if resumes {
+            Duration::ZERO
+        } else {
+            fleet.waves[previous].value.soak()
+        };
+        if schedule
+            .gate_with_soak(previous, &members, soak, progress)
+            .await
+            .is_break()
+        {
+            return Ok(Break(()));
+        }
+    }
+    if resumes {
+        // Like a running upgrade, it finishes even if another index has failed.
         let cluster = member.id.clone();
         progress.send(
             clusters.now(),
             FleetEventKind::ResumingWithoutGate { cluster },
         );
-        return Ok(Continue(()));
+    } else {
+        state_of(member.wave).await?;
     }
-    if let Some(previous) = previous {
-        let members = schedule.of_wave(previous);
-        if schedule.gate(previous, &members, progress).await.is_break() {
-            return Ok(Break(()));
-        }
-    }
-    state_of(member.wave).await?;
     Ok(Continue(()))
 }
 

@@ -195,8 +195,20 @@ impl<'a, C: Clusters> Schedule<'a, C> {
         members: &[usize],
         progress: &Progress,
     ) -> ControlFlow<()> {
+        let soak = self.fleet.waves[wave].value.soak();
+        self.gate_with_soak(wave, members, soak, progress).await
+    }
+
+    /// The same gate with another soak.
+    pub(super) async fn gate_with_soak(
+        &mut self,
+        wave: usize,
+        members: &[usize],
+        soak: Duration,
+        progress: &Progress,
+    ) -> ControlFlow<()> {
         let wave = &self.fleet.waves[wave].value;
-        let mut soaks = vec![Soak::new(wave.soak()); members.len()];
+        let mut soaks = vec![Soak::new(soak); members.len()];
         let mut is_announced = false;
         loop {
             let (mut left, mut has_failed) = (Duration::ZERO, false);

@@ -135,8 +135,8 @@ impl FleetView {
             FleetEventKind::ResumingWithoutGate { cluster } => (
                 Tone::Notice,
                 format!(
-                    "{cluster}: resuming the upgrade that an earlier pod of this Job started; \
-                     the previous wave is not checked again"
+                    "{cluster}: resuming, without waiting for a soak, the upgrade that the same \
+                     Kubernetes user started after this Job was created"
                 ),
             ),
             FleetEventKind::ClusterStarted { cluster } => {

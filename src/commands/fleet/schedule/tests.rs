@@ -418,7 +418,7 @@ fn states(reports: &[MemberReport]) -> Vec<MemberState> {
 
 #[test]
 fn a_job_does_not_finish_another_run_past_a_failed_gate() {
-    // Started by an earlier Job, and by a person.
+    // Started by an earlier Job, and by another user.
     for run in [(-60, true), (0, false)] {
         let fake = Fake {
             unfinished: Some(run),
@@ -442,10 +442,18 @@ fn a_job_does_not_finish_another_run_past_a_failed_gate() {
 }
 
 #[test]
-fn a_replacement_pod_finishes_the_run_of_its_own_job() {
+fn a_run_of_the_jobs_user_skips_the_soak_but_not_the_health_check() {
     let fake = Fake {
         unfinished: Some((0, true)),
         breaks: Some(("a", 0)),
+        ..Fake::new()
+    };
+    let reports = fake.run_job(JobState::Unfinished).expect("a run");
+    assert_eq!(states(&reports), [Sick, Pending, Pending, Pending]);
+    assert_eq!(fake.starts(), "");
+
+    let fake = Fake {
+        unfinished: Some((0, true)),
         ..Fake::new()
     };
     let reports = fake.run_job(JobState::Failed).expect("a run");
