@@ -37,7 +37,7 @@ pub(crate) enum FleetEventKind {
     Soaking { wave: String, seconds: u64 },
     /// A cluster was disrupted during the soak of its wave, so its soak starts again.
     SoakRestarted { cluster: ClusterId, cause: String },
-    /// A Job's pod continues the upgrade of a pod that it replaces, which had passed the gate.
+    /// A Job's pod skips the soak to resume an upgrade that its user started during the Job.
     ResumingWithoutGate { cluster: ClusterId },
     /// The upgrade of a cluster starts.
     ClusterStarted { cluster: ClusterId },
