@@ -168,8 +168,8 @@ macro_rules! access {
 
         impl Access {
             /// These settings, and those of `wave` that are not set here.
-            pub(super) fn over(self, wave: &Self) -> Self {
-                Self { $($field: self.$field.or(wave.$field.to_owned()),)* }
+            fn or(self, wave: Self) -> Self {
+                Self { $($field: self.$field.or(wave.$field),)* }
             }
         }
     };
@@ -207,6 +207,27 @@ access! {
 }
 
 impl Access {
+    /// These settings over those of `wave`. A token and a login are alternatives, so either one
+    /// replaces the other.
+    fn over(self, wave: &Self) -> Self {
+        let mut wave = wave.clone();
+        if self.token_file.is_some() {
+            (wave.auth_mount, wave.auth_role, wave.jwt_audience) = (None, None, None);
+            (wave.service_account, wave.jwt_file) = (None, None);
+        } else if self.has_login_setting() {
+            wave.token_file = None;
+        }
+        self.or(wave)
+    }
+
+    const fn has_login_setting(&self) -> bool {
+        self.auth_mount.is_some()
+            || self.auth_role.is_some()
+            || self.jwt_audience.is_some()
+            || self.service_account.is_some()
+            || self.jwt_file.is_some()
+    }
+
     pub(super) fn files_mut(&mut self) -> impl Iterator<Item = &mut PathBuf> {
         let files = [
             &mut self.token_file,
@@ -532,6 +553,29 @@ mod tests {
         assert_eq!(entry.waivers, [Waiver::AcceptOneWay, Waiver::AllowDowntime]);
         assert_eq!(entry.access.ca_cert, Some("ca".into()));
         assert_eq!(entry.access.token_file, Some("b".into()));
+    }
+
+    #[test]
+    fn a_token_and_a_login_replace_each_other() {
+        let merged = |own: &str, wave: &str| {
+            let [own, wave] = [own, wave].map(|it| serde_yaml::from_str::<Access>(it).expect(it));
+            serde_yaml::to_string(&own.over(&wave)).expect("YAML")
+        };
+        for field in [
+            "authMount",
+            "authRole",
+            "serviceAccount",
+            "jwtFile",
+            "jwtAudience",
+        ] {
+            let (login, token) = (&format!("{field}: a\n"), "tokenFile: t\n");
+            assert_eq!(&merged(login, token), login);
+            assert_eq!(merged(token, login), token);
+        }
+        assert_eq!(
+            merged("authRole: a", "authMount: b"),
+            "authMount: b\nauthRole: a\n"
+        );
     }
 
     #[test]
