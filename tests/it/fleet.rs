@@ -475,3 +475,13 @@ fn the_plan_shows_an_unfinished_run_and_blocks_a_rollback() {
         assert!(text.contains(expected), "{text}");
     }
 }
+
+#[test]
+fn a_long_context_does_not_make_the_snapshot_name_too_long() {
+    let context = "上海生产集群".repeat(5);
+    let waves =
+        format!("- {{ name: one, clusters: [{{ context: {context}, namespace: a, name: b }}] }}\n");
+    let (code, report) = rehearse("fleet-long-context", &waves, "");
+    assert_eq!(states(&report), ["upgraded"], "{report}");
+    assert_eq!(code, Some(0));
+}

@@ -8,6 +8,7 @@ use std::{
 
 use jiff::Timestamp;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use sha2::{Digest as _, Sha256};
 
 use super::{
     clusters::Clusters,
@@ -28,6 +29,11 @@ use crate::{
 
 /// Contexts often contain `/` and `:`. `_` separates the parts of a file name.
 const UNSAFE_IN_FILE_NAME: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.');
+
+/// The longest name that leaves room for `_TIME.snap.partial` in a file name of 255 bytes.
+const LONGEST_NAME: usize = 225;
+/// How many characters of a longer name are kept.
+const KEPT_OF_NAME: usize = 128;
 
 /// One cluster of a fleet.
 #[derive(Debug, Clone)]
@@ -244,12 +250,23 @@ impl Shared {
             .map(|it| format!("{}_", utf8_percent_encode(it, UNSAFE_IN_FILE_NAME)));
         let (context, cluster) = (context.collect::<String>(), &member.id.cluster);
         let time = now.strftime("%Y%m%dT%H%M%SZ");
-        let name = format!(
-            "{context}{}_{}_{time}.snap",
-            cluster.namespace, cluster.name
-        );
-        self.snapshot_dir.join(name)
+        let name = shortened(format!("{context}{}_{}", cluster.namespace, cluster.name));
+        self.snapshot_dir.join(format!("{name}_{time}.snap"))
     }
+}
+
+/// Replaces the start of an ASCII name that is too long with a hash of the whole name.
+fn shortened(name: String) -> String {
+    if name.len() <= LONGEST_NAME {
+        return name;
+    }
+    let digest = Sha256::digest(name.as_bytes());
+    let hash = digest
+        .iter()
+        .take(8)
+        .fold(0_u64, |hash, byte| hash << 8 | u64::from(*byte));
+    let (_, end) = name.split_at(name.len() - KEPT_OF_NAME);
+    format!("{hash:016x}-{end}")
 }
 
 /// One word, so that a value is never taken for a flag.
@@ -358,5 +375,23 @@ impl Member {
             other => other.to_string().into(),
         }));
         words
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_snapshot_name_is_shortened_and_stays_unique() {
+        let longest = "c".repeat(LONGEST_NAME);
+        assert_eq!(shortened(longest.clone()), longest);
+        assert_eq!(
+            format!("{longest}_20260101T000000Z.snap.partial").len(),
+            255
+        );
+        let [a, b] = ["a", "b"].map(|it| shortened(format!("{it}{longest}_vault_prod")));
+        assert_ne!(a, b);
+        assert!(a.len() <= LONGEST_NAME && a.ends_with("_vault_prod"), "{a}");
     }
 }
