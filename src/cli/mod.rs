@@ -74,7 +74,8 @@ pub struct Cli {
 
 impl Cli {
     /// Reads a command line, the program's name first. A variable that is set to
-    /// nothing is as one that is not set: so a pipeline leaves one out.
+    /// nothing is as one that is not set: so a pipeline leaves one out. The fleet
+    /// commands refuse a blank context or namespace.
     ///
     /// # Errors
     /// Help that was asked for, or what is wrong with the line.
@@ -92,8 +93,35 @@ impl Cli {
         let mut cli = Self::of_matches(matches).map_err(|error| error.format(&mut command))?;
         cli.target.plugin = plugin;
         cli.settle_cluster(typed)
+            .and_then(|()| cli.check_fleet_scope(is_empty))
             .map_err(|why| command.error(ErrorKind::ValueValidation, why))?;
         Ok(cli)
+    }
+
+    /// Refuses a blank context or namespace, with which a fleet would select other clusters.
+    fn check_fleet_scope(&self, is_empty: fn(&OsStr) -> bool) -> Result<(), String> {
+        if !matches!(
+            self.command,
+            Command::Fleet(_) | Command::Rehearse(RehearseCommand::Fleet(_))
+        ) {
+            return Ok(());
+        }
+        for (value, flag, variable) in [
+            (&self.target.context, "--context", "BAOCTL_CONTEXT"),
+            (&self.target.namespace, "--namespace", "BAOCTL_NAMESPACE"),
+        ] {
+            let is_blank = match value {
+                Some(value) => value.trim().is_empty(),
+                None => is_empty(OsStr::new(variable)),
+            };
+            if is_blank {
+                return Err(format!(
+                    "{variable} or {flag} is blank, so the fleet could select other clusters than \
+                     you intend; specify a value, or remove the setting"
+                ));
+            }
+        }
+        Ok(())
     }
 
     /// Reads a command line that takes nothing from the environment.

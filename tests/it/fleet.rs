@@ -485,3 +485,36 @@ fn a_long_context_does_not_make_the_snapshot_name_too_long() {
     assert_eq!(states(&report), ["upgraded"], "{report}");
     assert_eq!(code, Some(0));
 }
+
+#[test]
+fn only_fleet_commands_refuse_a_blank_scope_variable() {
+    let server = Server::start("fleet-blank-variable", "name: x\nto: 2.6.3\n");
+    for (variable, flag) in [
+        ("BAOCTL_CONTEXT", "--context c"),
+        ("BAOCTL_NAMESPACE", "-n vault"),
+    ] {
+        let run = |line: &str| {
+            server
+                .command(line)
+                .env(variable, "")
+                .output()
+                .expect("the binary runs")
+        };
+        for command in [
+            "fleet plan",
+            "fleet upgrade",
+            "fleet manifests --image i",
+            "rehearse fleet",
+        ] {
+            for (flag, cause) in [("", variable), (flag, "cannot read the fleet file")] {
+                let output = run(&format!("{command} /missing {flag}"));
+                assert_eq!(output.status.code(), Some(2), "{output:?}");
+                assert!(
+                    String::from_utf8_lossy(&output.stderr).contains(cause),
+                    "{output:?}"
+                );
+            }
+        }
+        assert_eq!(run("status -A").status.code(), Some(0));
+    }
+}
