@@ -518,3 +518,38 @@ fn only_fleet_commands_refuse_a_blank_scope_variable() {
         assert_eq!(run("status -A").status.code(), Some(0));
     }
 }
+
+#[test]
+fn the_manifests_report_a_login_with_which_a_job_would_fail() {
+    let scratch = Scratch::new("fleet-jobs-login");
+    let scenario = "name: x\nto: 2.6.3\ncluster: { strategy: chart }\n";
+    let server = Server::start("fleet-jobs-login", scenario);
+    let api = "authRole: r, jwtAudience: 'https://kubernetes.default.svc'";
+    let own_account = format!("{api}, serviceAccount: baoctl-all-one");
+    for (local, remote, code, cause) in [
+        (api, "", 2, "accepts the audience"),
+        (&own_account, "", 2, "accepts the audience"),
+        ("", "access: { authRole: r }", 0, "`authRole` alone"),
+        (
+            "",
+            "access: { authRole: r }, kind: StatefulSet",
+            2,
+            "`authRole` alone",
+        ),
+    ] {
+        let waves = format!(
+            "- {{ name: one, clusters: [{{ namespace: vault, name: prod, access: {{ {local} }} }}] }}\n\
+             - {{ name: two, clusters: [{{ context: far, namespace: a, name: b, {remote} }}] }}\n"
+        );
+        let flags = "-n vault --image baoctl:1 --snapshot-claim s --secret s";
+        let output = server.run(&format!(
+            "fleet manifests {} {flags}",
+            file(&scratch, &waves)
+        ));
+        assert_eq!(output.status.code(), Some(code), "{output:?}");
+        assert!(
+            String::from_utf8_lossy(&output.stderr).contains(cause),
+            "{output:?}"
+        );
+    }
+}

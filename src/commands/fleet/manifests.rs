@@ -88,9 +88,10 @@ impl Located {
             return;
         }
         let credential = credentials::of(&self.member, true);
+        let is_wave_account = matches!(&credential, Some(Credential::ServiceAccount { name, .. })
+            if self.is_wave_account(name, fleet, namespace));
         let (cluster, access) = (&self.member.id.cluster, &mut self.member.entry.access);
         let own_audience = || format!("baoctl:{cluster}");
-        let mut accounts = fleet.waves.iter().map(|it| fleet.job_name(&it.value));
         match credential {
             Some(Credential::PodToken) => {
                 let file_name = format!("{}_{}", cluster.namespace, cluster.name);
@@ -101,13 +102,54 @@ impl Located {
                     audience,
                 });
             }
-            Some(Credential::ServiceAccount { name, .. })
-                if cluster.namespace == namespace && accounts.any(|it| it == name) =>
-            {
+            _ if is_wave_account => {
                 access.jwt_audience.get_or_insert_with(own_audience);
             }
             _ => {}
         }
+    }
+
+    /// Refuses a login with which the Job would fail. Call it after [`Self::restrict_login`].
+    fn check_login(&self, fleet: &Fleet, namespace: &str, screen: Screen) -> Result<(), Error> {
+        let (member, id) = (&self.member, &self.member.id);
+        let audience = match credentials::of(member, true) {
+            Some(Credential::PodToken) if self.local.is_none() => {
+                let problem = format!(
+                    "{id}: a Job cannot log in to a Helm chart cluster in another context with `authRole` alone"
+                );
+                let remedy = "Set `serviceAccount` or `jwtFile` in its `access`";
+                if member.is_chart() {
+                    return Err(usage(problem).hint(remedy));
+                }
+                // The cluster was not read, and an operator cluster has an account of its own.
+                let _ = screen.announce(&format!(
+                    "{problem}. {remedy}, unless it is an operator cluster"
+                ));
+                None
+            }
+            Some(Credential::ServiceAccount { name, audience })
+                if self.local.is_some()
+                    && !member.is_alone
+                    && self.is_wave_account(&name, fleet, namespace) =>
+            {
+                audience
+            }
+            _ => self.token.as_ref().map(|token| token.audience.clone()),
+        };
+        match audience.filter(|it| credentials::is_usual_api_audience(it)) {
+            Some(audience) => Err(usage(format!(
+                "the Job would refuse to log in to {id}, because the Kubernetes API accepts the \
+                 audience {audience}"
+            ))
+            .hint("Remove `jwtAudience`, or set it to an audience that is only for OpenBao")),
+            None => Ok(()),
+        }
+    }
+
+    /// Whether this ServiceAccount in the member's namespace runs one of the Jobs.
+    fn is_wave_account(&self, name: &str, fleet: &Fleet, namespace: &str) -> bool {
+        let mut accounts = fleet.waves.iter().map(|it| fleet.job_name(&it.value));
+        self.member.id.cluster.namespace == namespace && accounts.any(|it| it == name)
     }
 }
 
@@ -176,6 +218,7 @@ pub(super) async fn run(
     };
     for located in &mut manifests.members {
         located.restrict_login(&run.fleet, &manifests.namespace);
+        located.check_login(&run.fleet, &manifests.namespace, screen)?;
     }
     if let Some(notice) = manifests.where_to_apply() {
         // The manifests repeat it.
