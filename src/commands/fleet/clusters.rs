@@ -130,6 +130,12 @@ pub(super) fn record_check(report: &mut MemberReport, document: &Document) {
 /// Takes the result of a member's upgrade into its report.
 pub(super) fn record_upgrade(report: &mut MemberReport, document: &Document) {
     record(report, document);
+    if report.exit_code == ExitCode::Ok
+        && matches!(document, Document::UpgradeResult(result) if result.run.is_none())
+    {
+        report.state = MemberState::UpToDate;
+        return;
+    }
     report.state = match report.exit_code {
         ExitCode::Ok => MemberState::Upgraded,
         ExitCode::Paused | ExitCode::TimedOut | ExitCode::Interrupted | ExitCode::Terminated => {

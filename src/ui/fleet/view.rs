@@ -215,6 +215,7 @@ fn finished(result: &MemberReport) -> (Tone, String) {
                 result.seconds.unwrap_or_default()
             ),
         ),
+        MemberState::UpToDate => (Tone::Good, format!("{cluster}: up to date")),
         MemberState::Stopped => (Tone::Notice, format!("{cluster}: {why}")),
         _ => (
             Tone::Bad,

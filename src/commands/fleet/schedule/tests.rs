@@ -234,6 +234,9 @@ impl Clusters for Fake {
         if self.paused.is_some() && approved.pause.is_none() {
             return result(ExitCode::Paused);
         }
+        if self.upgraded.borrow().contains_key(&name) {
+            return result(ExitCode::Ok);
+        }
         self.starts.borrow_mut().push((name.clone(), self.second()));
         if name == self.fails {
             self.sleep(Duration::from_secs(10)).await;
@@ -246,7 +249,9 @@ impl Clusters for Fake {
             return result(ExitCode::Interrupted);
         }
         self.upgraded.borrow_mut().insert(name, self.now());
-        result(ExitCode::Ok)
+        let mut upgraded = UpgradeResult::new(ExitCode::Ok);
+        upgraded.run = Some("run".to_owned());
+        Document::UpgradeResult(Box::new(upgraded))
     }
 
     async fn health(&self, member: &Member) -> Result<Healthy, Unhealthy> {
@@ -494,4 +499,13 @@ fn a_job_does_not_reverse_a_rollback() {
     assert_eq!(reports[3].state, MemberState::Blocked);
     assert_eq!(reports[3].next_steps, [NextStep::note("resume")]);
     assert_eq!(fake.starts(), "");
+}
+
+#[test]
+fn a_job_reports_a_cluster_that_it_did_not_change_as_up_to_date() {
+    let fake = Fake::new();
+    for (state, seconds) in [(Upgraded, Some(0)), (UpToDate, None)] {
+        let reports = fake.run_job(JobState::Unfinished).expect("a run");
+        assert_eq!((reports[3].state, reports[3].seconds), (state, seconds));
+    }
 }
