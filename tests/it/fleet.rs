@@ -553,3 +553,13 @@ fn the_manifests_report_a_login_with_which_a_job_would_fail() {
         );
     }
 }
+
+#[test]
+fn a_fault_on_a_cluster_that_is_not_upgraded_is_refused() {
+    for flags in ["--from 2.6.3 --fail a/one=outage", "--fail a/typo"] {
+        let (code, report) = rehearse("fleet-unused-fault", TWO_WAVES, flags);
+        assert_eq!(code, Some(2), "{report}");
+        let message = report["error"]["message"].to_string();
+        assert!(message.contains("names no cluster"), "{report}");
+    }
+}

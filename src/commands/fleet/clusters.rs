@@ -111,6 +111,12 @@ pub(in crate::commands) struct Checked {
     pub(super) document: Document,
 }
 
+impl Checked {
+    pub(in crate::commands) const fn has_plan(&self) -> bool {
+        matches!(self.document, Document::UpgradePlan(_))
+    }
+}
+
 /// The result of a command that ended with an error.
 pub(in crate::commands) fn failure(error: &Error) -> Document {
     let result = UpgradeResult::new(error.exit_code());

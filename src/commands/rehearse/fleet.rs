@@ -54,7 +54,7 @@ struct Simulated<'a> {
     upgraded: RefCell<BTreeMap<ClusterId, Upgraded>>,
     /// The values of `--fail`, by NAMESPACE/NAME.
     failures: BTreeMap<&'a str, Failure>,
-    /// The names in `--fail` that no cluster has matched yet.
+    /// The names in `--fail` that no cluster with a planned upgrade has matched yet.
     unmatched: RefCell<Vec<&'a str>>,
 }
 
@@ -121,7 +121,10 @@ pub(in crate::commands) fn run(
     let begin = || match clusters.unmatched.borrow().first() {
         Some(name) => Err(Error::new(
             ExitCode::Usage,
-            format!("--fail {name} names no cluster of the fleet"),
+            format!("--fail {name} names no cluster that the fleet upgrades"),
+        )
+        .hint(
+            "Name a cluster of the file, and pass a --from version that is older than the target",
         )),
         None => Ok(()),
     };
@@ -150,9 +153,7 @@ impl Simulated<'_> {
         scenario.waivers = Some(member.waivers().to_vec());
         scenario.exact_waivers = true;
         scenario.check().map_err(|error| unusable(&error))?;
-        let name = reference.to_string();
-        self.unmatched.borrow_mut().retain(|it| *it != name);
-        let failure = self.failures.get(name.as_str()).copied();
+        let failure = self.failures.get(reference.to_string().as_str()).copied();
         Ok(Simulation::new(scenario, member, &self.shared, failure))
     }
 
@@ -246,6 +247,10 @@ impl Clusters for Simulated<'_> {
 
     async fn check(&self, member: &Member) -> Result<Checked, Error> {
         let (checked, elapsed) = self.simulate(member)?.check()?;
+        if checked.has_plan() {
+            let name = member.id.cluster.to_string();
+            self.unmatched.borrow_mut().retain(|it| *it != name);
+        }
         self.clock.sleep(elapsed).await;
         Ok(checked)
     }
