@@ -9,6 +9,7 @@ use crate::model::{
     cluster_health::ClusterHealth,
     exit_code::ExitCode,
     fact::Fact,
+    fleet::ClusterId,
     node::NodeView,
     observation::Observation,
     version::Version,
@@ -67,7 +68,11 @@ impl Soak {
     }
 
     /// A cluster passes only if one observation shows a whole soak without a disruption.
-    pub(crate) fn observe(&mut self, healthy: &Healthy) -> Result<SoakProgress, Unhealthy> {
+    pub(crate) fn observe(
+        &mut self,
+        cluster: &ClusterId,
+        healthy: &Healthy,
+    ) -> Result<SoakProgress, Unhealthy> {
         let elapsed = Duration::try_from(healthy.at.duration_since(healthy.since));
         let left = self.length.saturating_sub(elapsed.unwrap_or_default());
         let before = *self.since.get_or_insert(healthy.since);
@@ -78,7 +83,7 @@ impl Soak {
         }
         if self.restarts > SOAK_RESTARTS {
             let why = format!(
-                "it was disrupted {} times during its soak of {} s; most recently, {} at {}",
+                "{cluster} was disrupted {} times during its soak of {} s; most recently, {} at {}",
                 self.restarts,
                 self.length.as_secs(),
                 healthy.event,
@@ -181,7 +186,7 @@ fn leader_event(observed: &Observation) -> Result<(Timestamp, String), Unhealthy
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::example::Example;
+    use crate::{decide::example::Example, model::names::ClusterRef};
 
     fn at_rest() -> Example {
         let mut example = Example::three("2.7.2");
@@ -237,6 +242,13 @@ mod tests {
     #[test]
     fn a_disruption_restarts_the_soak_twice_and_then_fails_it() {
         let mut soak = Soak::new(Duration::from_secs(600));
+        let cluster = ClusterId {
+            context: None,
+            cluster: ClusterRef {
+                namespace: "vault".to_owned(),
+                name: "prod".to_owned(),
+            },
+        };
         let mut observe = |since, at| {
             let time = |second| Timestamp::from_second(second).expect("a time");
             let healthy = Healthy {
@@ -244,7 +256,7 @@ mod tests {
                 since: time(since),
                 event: "prod-1 restarted".to_owned(),
             };
-            let progress = soak.observe(&healthy);
+            let progress = soak.observe(&cluster, &healthy);
             progress.map(|it| (it.left.as_secs(), it.restarted))
         };
         assert_eq!(observe(0, 100), Ok((500, false)));
@@ -252,7 +264,9 @@ mod tests {
         assert_eq!(observe(590, 601), Ok((589, true)));
         assert_eq!(observe(1100, 1190), Ok((510, true)));
         let why = observe(1650, 1700).expect_err("a third disruption").why;
-        assert!(why.contains("3 times") && why.contains("prod-1 restarted"));
+        assert!(
+            why.starts_with("vault/prod was disrupted 3 times") && why.contains("prod-1 restarted")
+        );
     }
 
     #[test]

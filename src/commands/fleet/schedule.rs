@@ -215,7 +215,9 @@ impl<'a, C: Clusters> Schedule<'a, C> {
             let observed = self.observe(members).await?;
             for ((at, soak), health) in members.iter().zip(&mut soaks).zip(observed) {
                 let report = &mut self.reports[*at];
-                match health.and_then(|healthy| Ok((soak.observe(&healthy)?, healthy.event))) {
+                match health.and_then(|healthy| {
+                    Ok((soak.observe(&report.cluster, &healthy)?, healthy.event))
+                }) {
                     Ok((own, cause)) => {
                         left = left.max(own.left);
                         if own.restarted {
