@@ -230,7 +230,7 @@ fn a_command_that_only_displays_needs_proof() {
         shell.withholds(STATUS, &other_name, "a certificate for prod.example.com");
         let no_id = shell.address("");
         let variables = [("BAO_CACERT", "own-ca.pem"), ("BAO_ADDR", &no_id)];
-        shell.withholds(STATUS, &variables, "could not be read");
+        shell.withholds(STATUS, &variables, "is sealed or uninitialized");
     }
 }
 

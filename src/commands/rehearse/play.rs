@@ -255,7 +255,7 @@ fn play_processes(
         ));
         world
             .lock()
-            .judge_exit(matches!(ended, Ended::With(Ok(ExitCode::Ok))));
+            .judge_exit(matches!(ended, Ended::With(Ok(ExitCode::Ok))) && !scenario.hand_over);
         match ended {
             Ended::With(result)
                 if patient && again < REFUSALS && code_of(&result) == ExitCode::PreflightFailed =>

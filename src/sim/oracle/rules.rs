@@ -148,7 +148,7 @@ const RULES: &[Rule] = &[
     Rule {
         id: "S19",
         of: Of::Both,
-        says: "a command exits with code 0 only if no voter runs another version than its target",
+        says: "a command other than a hand-over exits with code 0 only if no voter runs another version than its target",
         unjudged: None,
     },
     Rule {
