@@ -28,12 +28,12 @@ pub(super) fn with_flags(
         run.waivers.retain(|it| *it != Waiver::AllowNoSnapshot);
     }
     if let Some(taken) = &run.snapshot {
-        // A repeated command keeps a recent snapshot. After a longer pause, the user wants the
-        // writes made since. The replacement gets another file, even with --force.
+        // A repeated command keeps a recent snapshot, even if its file name contains the time.
+        // After a longer pause, the user wants the writes made since. The replacement gets another
+        // file, even with --force.
         let is_old = now.duration_since(taken.at) > SignedDuration::from_hours(1);
         let is_due = is_old || starts_rollback || run.pending_snapshot().is_some();
-        let file = intent.snapshot.as_ref();
-        let file = file.filter(|file| is_due || !taken.was_requested_as(file));
+        let file = intent.snapshot.as_ref().filter(|_| is_due);
         run.snapshot_wanted = match file {
             Some(file) if !one_way_door::is_too_late_for_snapshot(run, observed) => {
                 Some(unused(file, Some(&taken.file)).display().to_string())
@@ -129,6 +129,7 @@ mod tests {
         assert!(!kept(friday, Some("monday.snap")), "its file is elsewhere");
         let typed_again = kept("2026-11-16T08:20:00Z", Some("monday.snap"));
         assert!(typed_again);
+        assert!(kept("2026-11-16T08:20:00Z", Some("monday-0820.snap")));
     }
 
     #[test]

@@ -1,7 +1,5 @@
 //! The run record: what a later run cannot observe and must know.
 
-use std::{ffi::OsStr, path::Path};
-
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -309,14 +307,4 @@ pub struct SnapshotRecord {
     pub sha256: String,
     /// When it was verified.
     pub at: Timestamp,
-}
-
-impl SnapshotRecord {
-    /// Whether it was saved to `file`, or to a numbered variant because `file` existed.
-    pub(crate) fn was_requested_as(&self, file: &Path) -> bool {
-        let saved = Path::new(&self.file);
-        let number = saved.extension().and_then(OsStr::to_str);
-        let is_numbered = number.is_some_and(|it| it.parse::<u32>().is_ok());
-        saved == file || is_numbered && saved.with_extension("") == file
-    }
 }

@@ -80,11 +80,12 @@ fn further_snapshot(
         );
     }
     let stored = preflight.survey.observed.recorded_run();
+    let is_too_late = one_way_door::is_too_late_for_snapshot(run, &preflight.survey.observed);
     match (
         &preflight.intent.snapshot,
         stored.and_then(RunRecord::pending_snapshot),
     ) {
-        (Some(file), _) if !taken.was_requested_as(file) => Finding::warn(
+        (Some(file), _) if is_too_late && Path::new(&taken.file) != file => Finding::warn(
             SNAPSHOT,
             format!(
                 "{saved}; none will be saved to {}, because a server newer than {} has been the leader",
