@@ -3,6 +3,7 @@
 
 use std::{fmt::Display, time::Duration};
 
+use super::access_flags::of_access;
 use crate::{
     cli::{
         self, Cli,
@@ -13,8 +14,8 @@ use crate::{
         verify,
     },
     decide::{
-        limits::{START_TIMEOUT, STEP_DOWN_TIMEOUT},
-        unseal,
+        steps::unseal,
+        waiting::limits::{START_TIMEOUT, STEP_DOWN_TIMEOUT},
     },
     event::{Event, EventKind},
     k8s::OperatorAccount as OperatorUser,
@@ -28,8 +29,6 @@ use crate::{
     },
     ui::document::{Document, ErrorBody},
 };
-
-use super::access_flags::of_access;
 
 /// Subcommands that take the flags of locked writes.
 const LOCKED: [&str; 3] = ["upgrade", "resume", "preflight"];

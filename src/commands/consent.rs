@@ -8,11 +8,12 @@ use std::{
 
 use tokio::sync::oneshot;
 
+use super::{reach::Reach, request::Request};
 use crate::{
     bao::Transport,
     decide::{
-        one_way_door,
         run_choice::{ColourGoal, Goal},
+        safety::one_way_door,
     },
     engine::StopReason,
     error::Error,
@@ -32,8 +33,6 @@ use crate::{
         style::Look,
     },
 };
-
-use super::{reach::Reach, request::Request};
 
 /// Asks, and remembers what was accepted by typing it. No token is kept meanwhile: people
 /// may think for long, or leave with Ctrl-C. The next request logs in again.

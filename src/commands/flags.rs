@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use jiff::{SignedDuration, Timestamp};
 
 use crate::{
-    decide::one_way_door,
+    decide::safety::one_way_door,
     model::{intent::Intent, observation::Observation, record::RunRecord, waiver::Waiver},
 };
 

@@ -2,16 +2,15 @@
 
 use std::time::Duration;
 
-use crate::{
-    decide::operator_idle::acknowledged,
-    error::Error,
-    model::fact::Fact,
-    ports::{Checkpoints as _, Clock, Freshness, Leases as _},
-};
-
 use super::{
     driver::{Silence, driver},
     reach::Side,
+};
+use crate::{
+    decide::observed::operator_idle::acknowledged,
+    error::Error,
+    model::fact::Fact,
+    ports::{Checkpoints as _, Clock, Freshness, Leases as _},
 };
 
 /// How long the operator is given to say that it has seen the pause; it looks at each

@@ -2,6 +2,20 @@
 
 use std::time::Duration;
 
+use super::{
+    carried_flags::CarriedFlags,
+    checks,
+    first_look::first_look,
+    first_reads::FirstReads,
+    flags::with_flags,
+    outdated_config::OutdatedConfig,
+    preflight_evaluation::{evaluated, supplement},
+    reach::{Reach, Side},
+    refusal::{refusal, warns},
+    reports,
+    run_id::{nonce, run_id},
+    shown, signals, targets,
+};
 use crate::{
     bao::Transport,
     cli::{
@@ -9,9 +23,9 @@ use crate::{
         target::TargetArgs,
     },
     decide::{
-        order_choice,
         preflight::{self, Invoker, Preflight},
         run_choice::{Beginning, ColourGoal, ColourOptions, Goal, RunChoice, choose},
+        steps::order_choice,
     },
     engine::learn_from_logs,
     error::Error,
@@ -26,21 +40,6 @@ use crate::{
         Screen,
         document::{Document, PreflightReport},
     },
-};
-
-use super::{
-    carried_flags::CarriedFlags,
-    checks,
-    first_look::first_look,
-    first_reads::FirstReads,
-    flags::with_flags,
-    outdated_config::OutdatedConfig,
-    preflight_evaluation::{evaluated, supplement},
-    reach::{Reach, Side},
-    refusal::{refusal, warns},
-    reports,
-    run_id::{nonce, run_id},
-    shown, signals, targets,
 };
 
 /// How long what could not be evaluated is looked at again: a server that restarts is

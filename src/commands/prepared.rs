@@ -2,14 +2,29 @@
 
 use std::time::Duration;
 
+use super::{
+    consent::{again, consent},
+    first_look::first_look,
+    first_reads::PATIENCE,
+    flags::with_flags,
+    outdated_config::OutdatedConfig,
+    preflight_evaluation::{caught_up, evaluated, supplement},
+    reach::{Reach, refuse_migration},
+    refusal::{completed, refusal, refusal_with, without_trust},
+    request::Request,
+    run_id::run_id,
+    show::Show,
+    verify,
+};
 use crate::{
     bao::Transport,
     decide::{
-        hand_over, order_choice,
-        outline::outline_with,
+        operator::hand_over,
+        planning::outline::outline_with,
         preflight::{self, Invoker, Preflight},
         run_choice::{Beginning, RunChoice, choose_with},
-        services, verification,
+        safety::{services, verification},
+        steps::order_choice,
     },
     engine::{Events, StopReason, learn_from_logs},
     error::Error,
@@ -32,21 +47,6 @@ use crate::{
         document::{Document, UpgradePlan},
         prompt::{self, Consent},
     },
-};
-
-use super::{
-    consent::{again, consent},
-    first_look::first_look,
-    first_reads::PATIENCE,
-    flags::with_flags,
-    outdated_config::OutdatedConfig,
-    preflight_evaluation::{caught_up, evaluated, supplement},
-    reach::{Reach, refuse_migration},
-    refusal::{completed, refusal, refusal_with, without_trust},
-    request::Request,
-    run_id::run_id,
-    show::Show,
-    verify,
 };
 
 /// What the checks and the question came to.

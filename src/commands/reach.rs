@@ -5,9 +5,10 @@ use std::{env, future::Future, path::PathBuf, rc::Rc, time::Duration};
 
 use secrecy::SecretString;
 
+use super::{api_server::ApiServer, first_reads::FirstReads};
 use crate::{
     bao::{BaoClient, Jwt, TokenSource, Transport, UnrevokedToken},
-    decide::{migration, permissions::Access},
+    decide::{operator::migration, planning::permissions::Access},
     engine::{self, WithDeadlines},
     error::Error,
     input,
@@ -22,8 +23,6 @@ use crate::{
     },
     ui::Screen,
 };
-
-use super::{api_server::ApiServer, first_reads::FirstReads};
 
 /// The JWTs that a login presents.
 pub(super) struct AccountJwt<C> {

@@ -5,16 +5,6 @@ use std::{pin::pin, sync::Arc};
 use futures::future::{Either, select};
 use tokio::sync::Notify;
 
-use crate::{
-    bao::Transport,
-    decide::rendering,
-    engine::{End, Engine, Events, Outcome, Stop, Verifier},
-    error::Error,
-    model::exit_code::ExitCode,
-    ports::Clock,
-    ui::{Renderer, background::Background},
-};
-
 use super::{
     after_stop::{next_of, unadvised},
     carried_flags::CarriedFlags,
@@ -31,6 +21,15 @@ use super::{
     run_id::nonce,
     show::Show,
     shown, signals, verify,
+};
+use crate::{
+    bao::Transport,
+    decide::operator::rendering,
+    engine::{End, Engine, Events, Outcome, Stop, Verifier},
+    error::Error,
+    model::exit_code::ExitCode,
+    ports::Clock,
+    ui::{Renderer, background::Background},
 };
 
 /// Carries it out.

@@ -2,16 +2,28 @@
 
 use std::time::Duration;
 
+use super::{
+    carried_flags::CarriedFlags,
+    clusters,
+    connect::report_unused,
+    driver::driver,
+    first_reads::FirstReads,
+    outdated_config::OutdatedConfig,
+    reach::{Reach, Side},
+    shown, signals, watch,
+};
 use crate::{
     bao::Transport,
     cli::{kind::KindArg, status::StatusArgs, target::TargetArgs},
     decide::{
-        absence::nobody_answers,
-        cluster_health::cluster_health,
-        image_version, leadership, login_advice, migration,
-        recovery::{self, Recovery},
-        safe_to_unpause::replaced_by_unpausing,
-        storage_type, versions,
+        diagnosis::{
+            absence::nobody_answers,
+            cluster_health::cluster_health,
+            login_advice,
+            recovery::{self, Recovery},
+        },
+        operator::{migration, safe_to_unpause::replaced_by_unpausing},
+        safety::{image_version, leadership, storage_type, versions},
     },
     engine,
     error::Error,
@@ -27,17 +39,6 @@ use crate::{
         Screen,
         document::{Document, UpgradeStatus},
     },
-};
-
-use super::{
-    carried_flags::CarriedFlags,
-    clusters,
-    connect::report_unused,
-    driver::driver,
-    first_reads::FirstReads,
-    outdated_config::OutdatedConfig,
-    reach::{Reach, Side},
-    shown, signals, watch,
 };
 
 /// Looks until a node has to have answered. Each lasts 2 s where none does: enough for a

@@ -1,7 +1,8 @@
 //! `baoctl preflight --list-targets`: where a cluster can go.
 
+use super::{shown, version::OPENBAO};
 use crate::{
-    decide::versions,
+    decide::safety::versions,
     error::Error,
     model::{cluster::Cluster, exit_code::ExitCode, version::Version},
     ui::{
@@ -9,8 +10,6 @@ use crate::{
         document::{Document, Target, TargetList},
     },
 };
-
-use super::{shown, version::OPENBAO};
 
 /// Shows the versions that baoctl is tested with and that are newer than the cluster's.
 pub(super) fn list(screen: Screen, cluster: Cluster) -> Result<ExitCode, Error> {

@@ -4,6 +4,14 @@ use std::{collections::BTreeMap, time::Duration};
 
 use jiff::Timestamp;
 
+use super::{
+    Decision,
+    example_parts::{address, cluster, node, peer, pod, target},
+    observed::history::History,
+    operator::published_progress,
+    steps::rolling,
+    world::World,
+};
 use crate::model::{
     cluster::{Cluster, OperationLock, UpgradeStatus},
     fact::Fact,
@@ -14,14 +22,6 @@ use crate::model::{
     raft::Membership,
     record::RunRecord,
     workload::{Pod, UpdateStrategy, Workload},
-};
-
-use super::{
-    Decision,
-    example_parts::{address, cluster, node, peer, pod, target},
-    history::History,
-    published_progress, rolling,
-    world::World,
 };
 
 /// A world of values.
@@ -150,7 +150,7 @@ impl Example {
             run,
             history: History::default(),
             now: Duration::from_secs(1000),
-            start_timeout: crate::decide::limits::START_TIMEOUT,
+            start_timeout: crate::decide::waiting::limits::START_TIMEOUT,
             driver_change: DriverChange::None,
         }
     }

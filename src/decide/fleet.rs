@@ -4,7 +4,10 @@ use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::{cluster_health::cluster_health, image_version, leadership};
+use super::{
+    diagnosis::cluster_health::cluster_health,
+    safety::{image_version, leadership},
+};
 use crate::model::{
     cluster_health::ClusterHealth,
     exit_code::ExitCode,

@@ -2,12 +2,11 @@
 
 use std::time::Duration;
 
+use super::observed::history::History;
 use crate::model::{
     intent::DriverChange, names::PodName, observation::Observation, record::RunRecord,
     workload::Pod,
 };
-
-use super::history::History;
 
 /// What a decision is a function of. Nothing else: no client, no clock, no
 /// random number.

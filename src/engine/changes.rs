@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use crate::{
-    decide::{cluster_health::is_seen, history::History, leadership},
+    decide::{diagnosis::cluster_health::is_seen, observed::history::History, safety::leadership},
     event::EventKind,
     model::{
         names::{PodName, PodRef},

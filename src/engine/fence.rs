@@ -5,8 +5,9 @@ use std::{pin::pin, time::Duration};
 
 use futures::future::{Either, select};
 
+use super::{Kube, lease::Ownership, lease_state::Fence, reconcile::Engine, stop::as_long_as};
 use crate::{
-    decide::operation_lock,
+    decide::operator::operation_lock,
     model::{
         cluster::Cluster,
         fact::Fact,
@@ -15,8 +16,6 @@ use crate::{
     },
     ports::{BaoNodes, Checkpoints, Clock, Freshness, PortError},
 };
-
-use super::{Kube, lease::Ownership, lease_state::Fence, reconcile::Engine, stop::as_long_as};
 
 /// How long a run waits for its lease to be renewed before it gives up: nothing
 /// may be written meanwhile.

@@ -5,8 +5,12 @@ use std::time::Duration;
 use futures::{FutureExt as _, future::LocalBoxFuture};
 use tracing::{Instrument as _, debug_span};
 
+use super::{
+    Kube, execute::Act, fence::UNRENEWED, lease::Ownership, lease_state::Fence, reconcile::Engine,
+    run_state::RunState, stop::unless,
+};
 use crate::{
-    decide::{history::Refusal, one_way_door},
+    decide::{observed::history::Refusal, safety::one_way_door},
     event::EventKind,
     model::{
         action::{Action, ReleaseBy},
@@ -17,11 +21,6 @@ use crate::{
         record_supplement::SharedSupplement,
     },
     ports::{BaoNodes, Clock, Freshness, PortError, WriteMode},
-};
-
-use super::{
-    Kube, execute::Act, fence::UNRENEWED, lease::Ownership, lease_state::Fence, reconcile::Engine,
-    run_state::RunState, stop::unless,
 };
 
 /// Conflicts in a row after which somebody is clearly fighting the run.

@@ -5,20 +5,6 @@ use std::time::Duration;
 
 use futures::{FutureExt as _, future::LocalBoxFuture};
 
-use crate::{
-    decide::start_steps_done::is_untouched,
-    event::EventKind,
-    model::{
-        action::Action,
-        cluster::Cluster,
-        fact::Fact,
-        halt::{Halt, HaltReason},
-        observation::Observation,
-        record_supplement::SharedSupplement,
-    },
-    ports::{BaoNodes, Clock, PortError, WriteMode},
-};
-
 use super::{
     Kube,
     fence::Claim,
@@ -29,6 +15,19 @@ use super::{
     reconcile::Engine,
     run_state::RunState,
     stop::{Stop, unless},
+};
+use crate::{
+    decide::steps::start_steps_done::is_untouched,
+    event::EventKind,
+    model::{
+        action::Action,
+        cluster::Cluster,
+        fact::Fact,
+        halt::{Halt, HaltReason},
+        observation::Observation,
+        record_supplement::SharedSupplement,
+    },
+    ports::{BaoNodes, Clock, PortError, WriteMode},
 };
 
 /// How long the operator's status controller takes to answer a write.

@@ -3,10 +3,11 @@
 
 use std::time::Duration;
 
+use super::{Kube, Ports};
 use crate::{
     decide::{
-        advice::Halted, cluster_health::is_seen, pod_failure, server_log,
-        voters_from_logs::LISTS_MEMBERS,
+        diagnosis::{advice::Halted, cluster_health::is_seen, pod_failure, server_log},
+        observed::voters_from_logs::LISTS_MEMBERS,
     },
     model::{
         halt::{Halt, HaltReason, log_evidence},
@@ -17,8 +18,6 @@ use crate::{
     },
     ports::{BaoNodes, Clock, Colours, Workloads},
 };
-
-use super::{Kube, Ports};
 
 /// Warnings that are shown.
 const EVENTS: usize = 3;

@@ -2,12 +2,6 @@
 
 use std::time::Duration;
 
-use crate::{
-    decide::{cluster_health::last_known_health, versions::is_one_way},
-    model::{cluster_health::ClusterHealth, halt::HaltReason, observation::Observation},
-    ports::{BaoNodes, Clock, Freshness, within_or},
-};
-
 use super::{
     Kube,
     observe::{Known, blind, observe_explained},
@@ -15,6 +9,11 @@ use super::{
     reconcile::Engine,
     run_state::RunState,
     stop::unless,
+};
+use crate::{
+    decide::{diagnosis::cluster_health::last_known_health, safety::versions::is_one_way},
+    model::{cluster_health::ClusterHealth, halt::HaltReason, observation::Observation},
+    ports::{BaoNodes, Clock, Freshness, within_or},
 };
 
 /// How long a halt waits for an election that nobody planned: the slowest

@@ -1,13 +1,15 @@
 //! The last write before a run leaves the cluster alone: a hold that lasts,
 //! whoever un-pauses the operator meanwhile.
 
+use super::{Kube, lease::Ownership, reconcile::Engine, run_state::RunState};
 use crate::{
-    decide::{operation_lock::is_held_by, safe_to_unpause, versions::is_one_way},
+    decide::{
+        operator::{operation_lock::is_held_by, safe_to_unpause},
+        safety::versions::is_one_way,
+    },
     model::observation::Observation,
     ports::{BaoNodes, Clock, Freshness},
 };
-
-use super::{Kube, lease::Ownership, reconcile::Engine, run_state::RunState};
 
 /// Looks at a hold that others may change at the same moment.
 const LOOKS: u32 = 5;

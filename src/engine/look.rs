@@ -2,22 +2,21 @@
 
 use std::time::Duration;
 
-use crate::{
-    decide::{
-        cluster_health::{cluster_health, is_seen},
-        limits::STEP_DOWN_IS_SLOW,
-        operation_lock,
-    },
-    event::EventKind,
-    model::{blocker::Blocker, observation::Observation},
-    ports::{BaoNodes, Clock, Freshness},
-};
-
 use super::{
     Kube,
     observe::{Known, observe_but},
     reconcile::Engine,
     run_state::RunState,
+};
+use crate::{
+    decide::{
+        diagnosis::cluster_health::{cluster_health, is_seen},
+        operator::operation_lock,
+        waiting::limits::STEP_DOWN_IS_SLOW,
+    },
+    event::EventKind,
+    model::{blocker::Blocker, observation::Observation},
+    ports::{BaoNodes, Clock, Freshness},
 };
 
 /// How old what belongs to the colours may be in a look: no watch tells of it,

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use super::{Kube, reconcile::Engine, run_state::RunState};
 use crate::{
-    decide::{
+    decide::safety::{
         gates,
         node_id::{self, RAFT_LOG},
         services,
@@ -18,8 +19,6 @@ use crate::{
     },
     ports::{BaoNodes, Clock, Inspection, Workloads},
 };
-
-use super::{Kube, reconcile::Engine, run_state::RunState};
 
 /// How long a reading of the Services stays valid, because no watch reports their changes.
 const SERVICES_AGE: Duration = Duration::from_secs(10);

@@ -5,8 +5,13 @@ use std::{collections::BTreeMap, time::Duration};
 
 use futures::future::join_all;
 
+use super::{
+    Kube, Ports,
+    answers::{answers, connect},
+    colours, late_pods,
+};
 use crate::{
-    decide::leadership,
+    decide::safety::leadership,
     model::{
         colour_parts::ColourParts,
         fact::Fact,
@@ -16,12 +21,6 @@ use crate::{
         workload::{Pod, Workload},
     },
     ports::{BaoNodes, Checkpoints, Clock, Freshness, PortError, Workloads},
-};
-
-use super::{
-    Kube, Ports,
-    answers::{answers, connect},
-    colours, late_pods,
 };
 
 /// How old the pods of a look may be. Only a silent node makes the others' answers wait so

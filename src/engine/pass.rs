@@ -4,10 +4,18 @@ use std::{ops::ControlFlow, pin::pin, time::Duration};
 
 use futures::future::select;
 
+use super::{
+    Kube, lease::Ownership, observe::candidates, outcome::End, reconcile::Engine,
+    run_state::RunState, stop::StopReason, stranded::log_lines, voters_from_logs::listed,
+};
 use crate::{
     decide::{
-        Decision, heirs, hung_step_down, one_way_door, operation_lock::is_only_locked, requeue,
-        rolling, safe_point, stranded, timeouts, versions::is_one_way, voters_from_logs::learn,
+        Decision,
+        observed::voters_from_logs::learn,
+        operator::operation_lock::is_only_locked,
+        safety::{heirs, one_way_door, safe_point, versions::is_one_way},
+        steps::{hung_step_down, rolling, stranded},
+        waiting::{requeue, timeouts},
         world::World,
     },
     event::EventKind,
@@ -21,11 +29,6 @@ use crate::{
         record::RunRecord,
     },
     ports::{BaoNodes, Clock, Freshness, Workloads},
-};
-
-use super::{
-    Kube, lease::Ownership, observe::candidates, outcome::End, reconcile::Engine,
-    run_state::RunState, stop::StopReason, stranded::log_lines, voters_from_logs::listed,
 };
 
 /// How often a direct read replaces the watches' copy while the run waits: a

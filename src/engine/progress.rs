@@ -2,17 +2,19 @@
 
 use std::time::Duration;
 
+use super::{Kube, lease::Ownership, reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
-        leadership, limits::STEP_DOWN_IS_SLOW, operation_lock, operator_idle, rollout_hold,
-        statefulset_step,
+        observed::operator_idle,
+        operator::{operation_lock, rollout_hold},
+        safety::leadership,
+        steps::statefulset_step,
+        waiting::limits::STEP_DOWN_IS_SLOW,
     },
     event::EventKind,
     model::{action::Action, blocker::Blocker, names::Pool, observation::Observation},
     ports::{BaoNodes, Clock, WriteMode},
 };
-
-use super::{Kube, lease::Ownership, reconcile::Engine, run_state::RunState};
 
 /// How often a wait is told again.
 const HEARTBEAT: Duration = Duration::from_secs(30);

@@ -5,19 +5,6 @@ use std::{ops::ControlFlow, pin::pin, time::Duration};
 use futures::future::{Either, select};
 use tracing::{Instrument as _, debug_span};
 
-use crate::{
-    decide::{limits::STEP_DOWN_TIMEOUT, restore_path},
-    event::EventKind,
-    model::{
-        fact::Fact,
-        intent::{DriverChange, StepDownVia},
-        pause::PauseRequest,
-        record::RunRecord,
-        record_supplement::SharedSupplement,
-    },
-    ports::{BaoNodes, Clock, Freshness, within_or},
-};
-
 use super::{
     Kube, Ports,
     emit::Events,
@@ -28,6 +15,18 @@ use super::{
     run_state::RunState,
     stop::{Stop, unless},
     verification::Verifier,
+};
+use crate::{
+    decide::{diagnosis::restore_path, waiting::limits::STEP_DOWN_TIMEOUT},
+    event::EventKind,
+    model::{
+        fact::Fact,
+        intent::{DriverChange, StepDownVia},
+        pause::PauseRequest,
+        record::RunRecord,
+        record_supplement::SharedSupplement,
+    },
+    ports::{BaoNodes, Clock, Freshness, within_or},
 };
 
 /// One run of an upgrade.

@@ -4,18 +4,17 @@ use std::{collections::BTreeSet, time::Duration};
 
 use jiff::Timestamp;
 
+use super::{
+    action_limits::ActionLimits, changes::Changes, halt_report::HaltedOn, late_pods::Late,
+    stopwatch::Stopwatch, verification::Verifier,
+};
 use crate::{
-    decide::history::History,
+    decide::observed::history::History,
     event::PodTimings,
     model::{
         blocker::Blocker, cluster_health::ClusterHealth, colour_parts::ColourParts, fact::Fact,
         names::PodName, record_supplement::SharedSupplement,
     },
-};
-
-use super::{
-    action_limits::ActionLimits, changes::Changes, halt_report::HaltedOn, late_pods::Late,
-    stopwatch::Stopwatch, verification::Verifier,
 };
 
 /// What one run accumulates in this process.

@@ -4,8 +4,8 @@ use futures::future::join_all;
 
 use crate::{
     decide::{
-        one_way_door,
-        server_log::{NEWER_HAS_LED, shows_newer_leader},
+        diagnosis::server_log::{NEWER_HAS_LED, shows_newer_leader},
+        safety::one_way_door,
     },
     model::{observation::Observation, record::RunRecord},
     ports::Workloads,

@@ -5,12 +5,14 @@ use std::{collections::BTreeSet, path::Path};
 
 use futures::future::join_all;
 
+use super::{Kube, Ports, colours, emit::Events, execute::Act, observe::observe, stop::Stop};
 use crate::{
     decide::{
-        downtime, leadership,
-        permissions::{Access, permissions_with},
-        planned_writes,
-        versions::removed_plugins,
+        planning::{
+            permissions::{Access, permissions_with},
+            planned_writes,
+        },
+        safety::{downtime, leadership, versions::removed_plugins},
     },
     model::{
         action::Hold,
@@ -35,8 +37,6 @@ use crate::{
         WriteMode, dry_run_of,
     },
 };
-
-use super::{Kube, Ports, colours, emit::Events, execute::Act, observe::observe, stop::Stop};
 
 /// Gathers it.
 pub async fn survey<K: Kube, B: BaoNodes, C: Clock>(

@@ -4,8 +4,9 @@
 
 use std::time::Duration;
 
+use super::{Kube, reconcile::Engine, run_state::RunState};
 use crate::{
-    decide::{Decision, verification},
+    decide::{Decision, safety::verification},
     event::EventKind,
     model::{
         blocker::Blocker,
@@ -15,8 +16,6 @@ use crate::{
     },
     ports::{BaoNodes, Clock, Execution, VerifyCommand},
 };
-
-use super::{Kube, reconcile::Engine, run_state::RunState};
 
 /// The command, and its executions in this process.
 #[derive(Debug)]

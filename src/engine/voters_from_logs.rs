@@ -3,7 +3,7 @@
 use futures::future::join_all;
 
 use crate::{
-    decide::voters_from_logs::{LISTS_MEMBERS, Listed, newest},
+    decide::observed::voters_from_logs::{LISTS_MEMBERS, Listed, newest},
     model::observation::Observation,
     ports::Workloads,
 };

@@ -5,7 +5,7 @@ use serde_json::json;
 
 use super::*;
 use crate::{
-    decide::{advice::Halted, example::Example},
+    decide::{diagnosis::advice::Halted, example::Example},
     model::{fact::Fact, halt::HaltReason, names::PodName, record::RunRecord},
 };
 

@@ -24,7 +24,7 @@ use crate::{
     },
     decide::{
         fleet::{self, Healthy, Unhealthy},
-        versions,
+        safety::versions,
     },
     engine::Stop,
     error::Error,

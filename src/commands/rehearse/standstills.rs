@@ -3,10 +3,11 @@
 
 use std::time::Duration;
 
+use super::{parallel::Played, sweep::Sweep};
 use crate::{
     bao::FIRST_BYTE,
     cli::rehearse::RehearseArgs,
-    decide::limits::START_TIMEOUT,
+    decide::waiting::limits::START_TIMEOUT,
     error::Error,
     model::{exit_code::ExitCode, halt::HaltReason},
     sim::{
@@ -16,8 +17,6 @@ use crate::{
     },
     ui::{Screen, document::SeedFailure},
 };
-
-use super::{parallel::Played, sweep::Sweep};
 
 /// Longer than any run.
 const FOR_GOOD: Duration = Duration::from_secs(24 * 3600);

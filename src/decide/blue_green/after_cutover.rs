@@ -3,23 +3,25 @@
 
 use std::time::Duration;
 
-use crate::model::{
-    action::{Action, ColourPart, MemberChange},
-    blocker::Blocker,
-    blue_green::{BlueGreenPhase, BlueGreenStatus},
-    cluster::Cluster,
-    green,
-    workload::Workload,
-};
-
 use super::{
     before_promotion, colours::Colours, cutover, hook, member, phase, replicas, retention, stopped,
 };
-use crate::decide::{
-    Decision,
-    at_rest::{self, at_rest_with},
-    gates, pod_state, quorum, services,
-    world::World,
+use crate::{
+    decide::{
+        Decision,
+        diagnosis::pod_state,
+        operator::at_rest::{self, at_rest_with},
+        safety::{gates, quorum, services},
+        world::World,
+    },
+    model::{
+        action::{Action, ColourPart, MemberChange},
+        blocker::Blocker,
+        blue_green::{BlueGreenPhase, BlueGreenStatus},
+        cluster::Cluster,
+        green,
+        workload::Workload,
+    },
 };
 
 /// The verification period; `None` once it is over, and on the way back.

@@ -2,12 +2,15 @@
 
 use std::time::Duration;
 
-use crate::model::{
-    blocker::Blocker, blue_green::BlueGreenPhase, blue_green_run::Until, names::Pool,
-};
-
 use super::{colours::Colours, hook};
-use crate::decide::{Decision, gates, leadership, world::World};
+use crate::{
+    decide::{
+        Decision,
+        safety::{gates, leadership},
+        world::World,
+    },
+    model::{blocker::Blocker, blue_green::BlueGreenPhase, blue_green_run::Until, names::Pool},
+};
 
 /// Everything that speaks against the colour that rises being in step: its pods,
 /// their nodes, the leader's list, the indexes.

@@ -4,14 +4,13 @@
 //! `status.blueGreen.blueImage` and renders blue's template from it. Left there, it would upgrade
 //! or break every blue pod that restarts.
 
+use super::colours::Colours;
 use crate::{
-    decide::{Decision, gates, next_pod, pod_failure, world::World},
+    decide::{Decision, diagnosis::pod_failure, safety::gates, steps::next_pod, world::World},
     model::{
         action::Action, blocker::Blocker, blue_green::BlueGreenStatus, names::Pool, workload::Pod,
     },
 };
-
-use super::colours::Colours;
 
 /// The next step; `None` once blue's template and pods have the old image again.
 pub(super) fn restored(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {

@@ -1,21 +1,22 @@
 //! The two colours as one pass sees them: which rises, which falls.
 
-use crate::model::{
-    blocker::Blocker,
-    blue_green::{BlueGreenStatus, PromotionHook},
-    blue_green_run::BlueGreenRun,
-    cluster::Cluster,
-    colour_parts::ColourParts,
-    config_file::ConfigFile,
-    fact::Fact,
-    names::PodName,
-    raft::{Membership, Peer},
-    revision::Revision,
-    volume::Volume,
-    workload::{Pod, Workload},
+use crate::{
+    decide::{Decision, safety::leadership, world::World},
+    model::{
+        blocker::Blocker,
+        blue_green::{BlueGreenStatus, PromotionHook},
+        blue_green_run::BlueGreenRun,
+        cluster::Cluster,
+        colour_parts::ColourParts,
+        config_file::ConfigFile,
+        fact::Fact,
+        names::PodName,
+        raft::{Membership, Peer},
+        revision::Revision,
+        volume::Volume,
+        workload::{Pod, Workload},
+    },
 };
-
-use crate::decide::{Decision, leadership, world::World};
 
 /// Both, with what belongs to them.
 pub(super) struct Colours<'a> {

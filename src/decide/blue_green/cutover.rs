@@ -2,19 +2,21 @@
 
 use jiff::Timestamp;
 
-use crate::model::{
-    action::{Action, MemberChange},
-    blocker::Blocker,
-    blue_green_run::BlueGreenRun,
-    names::PodName,
-    record::RunRecord,
-};
-
 use super::{before_promotion, colours::Colours, member, public_service, replicas};
-use crate::decide::{
-    Decision, gates, heirs, leadership,
-    limits::{BETWEEN_STEP_DOWNS, TRIES_TO_STEP_DOWN},
-    world::World,
+use crate::{
+    decide::{
+        Decision,
+        safety::{gates, heirs, leadership},
+        waiting::limits::{BETWEEN_STEP_DOWNS, TRIES_TO_STEP_DOWN},
+        world::World,
+    },
+    model::{
+        action::{Action, MemberChange},
+        blocker::Blocker,
+        blue_green_run::BlueGreenRun,
+        names::PodName,
+        record::RunRecord,
+    },
 };
 
 /// The next step; `None` once the colour that rises votes, leads and serves, and

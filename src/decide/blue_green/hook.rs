@@ -2,18 +2,19 @@
 
 use std::time::Duration;
 
-use crate::model::{
-    action::Action,
-    blocker::Blocker,
-    blue_green_run::BlueGreenRun,
-    fact::Fact,
-    halt::{Halt, HaltReason},
-    hook::{HookJob, HookState},
-    record::RunRecord,
-};
-
 use super::colours::Colours;
-use crate::decide::{Decision, gates, world::World};
+use crate::{
+    decide::{Decision, safety::gates, world::World},
+    model::{
+        action::Action,
+        blocker::Blocker,
+        blue_green_run::BlueGreenRun,
+        fact::Fact,
+        halt::{Halt, HaltReason},
+        hook::{HookJob, HookState},
+        record::RunRecord,
+    },
+};
 
 /// The next step of the hook; `None` once it has passed, and where there is none.
 pub(super) fn passed(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {

@@ -8,17 +8,22 @@
 
 use std::time::Duration;
 
-use crate::model::{
-    action::{Action, MemberChange},
-    blocker::Blocker,
-    halt::{Halt, HaltReason},
-    names::PodName,
-    node::NodeView,
-    raft::quorum as majority,
-};
-
 use super::{before_promotion, colours::Colours};
-use crate::decide::{Decision, heirs, leadership, quorum, world::World};
+use crate::{
+    decide::{
+        Decision,
+        safety::{heirs, leadership, quorum},
+        world::World,
+    },
+    model::{
+        action::{Action, MemberChange},
+        blocker::Blocker,
+        halt::{Halt, HaltReason},
+        names::PodName,
+        node::NodeView,
+        raft::quorum as majority,
+    },
+};
 
 /// After this a change that is not seen is asked for again: one of autopilot's
 /// rounds and a half. Of three promotions sent within 0.3 s to a real leader one

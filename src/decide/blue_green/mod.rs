@@ -23,6 +23,13 @@ mod unsafe_to_stop;
 #[cfg(test)]
 mod tests;
 
+use self::colours::Colours;
+use super::{
+    Decision,
+    safety::{leadership, pinned_target::taken_back},
+    steps::{preparing, start_steps_done::is_declared},
+    world::World,
+};
 use crate::model::{
     action::Action,
     blue_green_run::{BlueGreenRun, Until},
@@ -32,12 +39,6 @@ use crate::model::{
 
 pub(super) use self::retention::{disown_commands, must_retain};
 pub(super) use self::unsafe_to_stop::is_changing_over;
-
-use self::colours::Colours;
-use super::{
-    Decision, leadership, pinned_target::taken_back, preparing, start_steps_done::is_declared,
-    world::World,
-};
 
 /// Decides, once the cluster is this run's to drive.
 #[must_use]

@@ -1,10 +1,16 @@
 //! The public Service, through which clients come: it follows the leader's
 //! colour.
 
-use crate::model::{action::Action, blocker::Blocker, cluster::Cluster, names::PodName};
-
 use super::colours::{Colours, Side};
-use crate::decide::{Decision, gates, leadership, pod_state, world::World};
+use crate::{
+    decide::{
+        Decision,
+        diagnosis::pod_state,
+        safety::{gates, leadership},
+        world::World,
+    },
+    model::{action::Action, blocker::Blocker, cluster::Cluster, names::PodName},
+};
 
 /// Keeps the clients where the leader is.
 ///

@@ -5,8 +5,10 @@
 //! upgrade (`docs/facts/operator.md` P30); on the way back once blue serves
 //! again.
 
-use crate::decide::{Decision, at_rest, statefulset_step, world::World};
-use crate::model::names::Pool;
+use crate::{
+    decide::{Decision, operator::at_rest, steps::statefulset_step, world::World},
+    model::names::Pool,
+};
 
 /// Their next step towards the run's target; `None` once each was verified there
 /// in this observation, and without any.

@@ -4,27 +4,31 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use crate::model::{
-    action::Action,
-    command::Command,
-    fact::Fact,
-    halt::{Halt, HaltReason},
-    hook::HookJob,
-    names::{ClusterRef, PodName},
-    next_step::{self, NextStep},
-    observation::Observation,
-    record::RunRecord,
-};
-
 use super::{
     another_target, blocked_eviction, config_advice,
     in_the_way::{obstacles, promotion},
     restore_path,
 };
-use crate::decide::{
-    blue_green, heirs, hung_step_down, idle, leadership, one_way_door,
-    out_of_service::out_of_service, rendering, safe_to_unpause::replaced_by_unpausing,
-    start_steps_done::is_unrecorded, unseal,
+use crate::{
+    decide::{
+        blue_green,
+        operator::{rendering, safe_to_unpause::replaced_by_unpausing},
+        safety::{heirs, idle, leadership, one_way_door},
+        steps::{
+            hung_step_down, out_of_service::out_of_service, start_steps_done::is_unrecorded, unseal,
+        },
+    },
+    model::{
+        action::Action,
+        command::Command,
+        fact::Fact,
+        halt::{Halt, HaltReason},
+        hook::HookJob,
+        names::{ClusterRef, PodName},
+        next_step::{self, NextStep},
+        observation::Observation,
+        record::RunRecord,
+    },
 };
 
 /// The least that is suggested for a pod that did not start in time.

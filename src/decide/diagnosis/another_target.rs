@@ -1,11 +1,12 @@
 //! What to type for an unfinished run to aim at something else.
 
-use crate::model::{
-    command::Command, names::ClusterRef, next_step::NextStep, observation::Observation,
-    record::RunRecord, version::Version,
+use crate::{
+    decide::safety::{one_way_door, versions::is},
+    model::{
+        command::Command, names::ClusterRef, next_step::NextStep, observation::Observation,
+        record::RunRecord, version::Version,
+    },
 };
-
-use crate::decide::{one_way_door, versions::is};
 
 /// The newest version that pods may have been brought to.
 pub(crate) fn newest(run: &RunRecord) -> &Version {

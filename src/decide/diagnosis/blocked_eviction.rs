@@ -2,13 +2,14 @@
 
 use serde_json::json;
 
-use crate::model::{
-    blocker::Blocker, command::Command, names::ClusterRef, next_step::NextStep,
-    observation::Observation, record::RunRecord, workload::Workload,
-};
-
 use super::pod_failure;
-use crate::decide::{gates, world::World};
+use crate::{
+    decide::{safety::gates, world::World},
+    model::{
+        blocker::Blocker, command::Command, names::ClusterRef, next_step::NextStep,
+        observation::Observation, record::RunRecord, workload::Workload,
+    },
+};
 
 /// Whether waiting cannot make the budget allow this eviction.
 pub(crate) fn is_permanent(blocker: &Blocker, world: &World<'_>) -> bool {

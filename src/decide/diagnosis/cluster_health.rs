@@ -2,16 +2,17 @@
 
 use jiff::Timestamp;
 
-use crate::model::{
-    cluster_health::ClusterHealth,
-    node::NodeView,
-    observation::Observation,
-    raft::{Membership, quorum},
-    workload::Pod,
-};
-
 use super::absence;
-use crate::decide::{leadership, quorum::strangers};
+use crate::{
+    decide::safety::{leadership, quorum::strangers},
+    model::{
+        cluster_health::ClusterHealth,
+        node::NodeView,
+        observation::Observation,
+        raft::{Membership, quorum},
+        workload::Pod,
+    },
+};
 
 /// What an observation shows of it; `before` are the members as a leader listed
 /// them last, which count where nobody leads now.

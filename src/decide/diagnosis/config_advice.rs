@@ -1,14 +1,15 @@
 //! The next steps after a halt that the new pods' configuration caused.
 
-use crate::model::{
-    command::Command,
-    halt::{Halt, HaltReason},
-    names::ClusterRef,
-    next_step::NextStep,
-    record::RunRecord,
+use crate::{
+    decide::safety::services,
+    model::{
+        command::Command,
+        halt::{Halt, HaltReason},
+        names::ClusterRef,
+        next_step::NextStep,
+        record::RunRecord,
+    },
 };
-
-use crate::decide::services;
 
 pub(crate) fn steps(
     halt: &Halt,

@@ -1,17 +1,18 @@
 //! What else stops the next command, whatever this run ended for.
 
-use crate::model::{
-    command::Command,
-    names::PodName,
-    next_step::{self, NextStep},
-    node::NodeView,
-    observation::Observation,
-    raft::Membership,
-    record::RunRecord,
-};
-
 use super::{absence, pod_failure};
-use crate::decide::{pinned_target, quorum};
+use crate::{
+    decide::safety::{pinned_target, quorum},
+    model::{
+        command::Command,
+        names::PodName,
+        next_step::{self, NextStep},
+        node::NodeView,
+        observation::Observation,
+        raft::Membership,
+        record::RunRecord,
+    },
+};
 
 /// What to settle before an unfinished run goes on, one line each, with what to type.
 /// `about` is the pod that is told of already.

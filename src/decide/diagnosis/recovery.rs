@@ -1,25 +1,26 @@
 //! Why an unfinished upgrade makes no progress, and which commands finish or undo it.
 
-use crate::model::{
-    blue_green::BlueGreenPhase,
-    blue_green_run::Until,
-    cluster::Cluster,
-    command::Command,
-    fact::Fact,
-    next_step::NextStep,
-    observation::Observation,
-    record::RunRecord,
-    run_kind::RunKind,
-    workload::{Pod, UpdateStrategy},
-};
-
 use super::{another_target, pod_failure, pod_state};
-use crate::decide::{
-    gates, one_way_door,
-    run_choice::{
-        Beginning,
-        declared::{self, Stage},
-        green_has_votes, take_over, upgrade_subcommand,
+use crate::{
+    decide::{
+        run_choice::{
+            Beginning,
+            declared::{self, Stage},
+            green_has_votes, take_over, upgrade_subcommand,
+        },
+        safety::{gates, one_way_door},
+    },
+    model::{
+        blue_green::BlueGreenPhase,
+        blue_green_run::Until,
+        cluster::Cluster,
+        command::Command,
+        fact::Fact,
+        next_step::NextStep,
+        observation::Observation,
+        record::RunRecord,
+        run_kind::RunKind,
+        workload::{Pod, UpdateStrategy},
     },
 };
 

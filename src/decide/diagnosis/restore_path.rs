@@ -1,14 +1,16 @@
 //! The way back once a one-way door is shut: a snapshot of before the upgrade,
 //! restored into another cluster.
 
-use crate::decide::versions::is_one_way;
-use crate::model::{
-    command::Command,
-    names::ClusterRef,
-    next_step::{self, NextStep},
-    record::{RunRecord, SnapshotRecord},
-    record_supplement::RecordSupplement,
-    version::Version,
+use crate::{
+    decide::safety::versions::is_one_way,
+    model::{
+        command::Command,
+        names::ClusterRef,
+        next_step::{self, NextStep},
+        record::{RunRecord, SnapshotRecord},
+        record_supplement::RecordSupplement,
+        version::Version,
+    },
 };
 
 /// The steps, each a line; the first says what is lost.

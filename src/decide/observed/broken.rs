@@ -2,9 +2,10 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use crate::model::workload::Pod;
-
-use crate::decide::pod_failure::{self, Class};
+use crate::{
+    decide::diagnosis::pod_failure::{self, Class},
+    model::workload::Pod,
+};
 
 /// The pods that do not come up, by UID.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -9,21 +9,24 @@ use std::{
     time::Duration,
 };
 
-use crate::model::{
-    action::Action,
-    blocker::Blocker,
-    fact::Fact,
-    names::{PodName, PodRef, Pool},
-    node::NodeView,
-    observation::Observation,
-    raft::{Identity, Membership},
-    record::RunRecord,
-    service::Service,
-};
-
 use super::{
     broken::Broken, catch_up_progress::CatchUp, hook_seen::HookSeen, operator_idle::fingerprint,
 };
+use crate::{
+    decide::{safety::leadership, waiting::limits::STEP_DOWN_FORGOTTEN},
+    model::{
+        action::Action,
+        blocker::Blocker,
+        fact::Fact,
+        names::{PodName, PodRef, Pool},
+        node::NodeView,
+        observation::Observation,
+        raft::{Identity, Membership},
+        record::RunRecord,
+        service::Service,
+    },
+};
+
 pub use super::{
     caught_up::Reading,
     leader_since::LeaderSince,
@@ -35,7 +38,6 @@ pub use super::{
     step_down::{StepDown, StepDownWatch},
     unpaused::Unpaused,
 };
-use crate::decide::{leadership, limits::STEP_DOWN_FORGOTTEN};
 
 /// The memory of one process.
 #[derive(Debug, Clone, Default)]

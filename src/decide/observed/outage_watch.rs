@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use crate::model::{node::NodeView, observation::Observation};
-
-use crate::decide::{leadership, server_log};
+use crate::{
+    decide::{diagnosis::server_log, safety::leadership},
+    model::{node::NodeView, observation::Observation},
+};
 
 /// What this process has observed of the current outage.
 #[derive(Debug, Clone, Default)]

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use crate::{
-    decide::limits::STEP_DOWN_TIMEOUT,
+    decide::waiting::limits::STEP_DOWN_TIMEOUT,
     model::{names::PodRef, observation::Observation},
 };
 

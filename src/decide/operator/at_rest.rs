@@ -1,12 +1,18 @@
 //! The status at rest: what the operator accepts as such, and when it is written.
 
-use crate::model::{
-    action::Action, blocker::Blocker, cluster::Cluster, image::repository, names::Pool,
-    record::RunRecord, version::Version, workload::UpdateStrategy,
-};
-
 use super::rollout_hold::is_on_delete_at_rest;
-use crate::decide::{Decision, gates, limits::STILL_ACKNOWLEDGED, versions::is, world::World};
+use crate::{
+    decide::{
+        Decision,
+        safety::{gates, versions::is},
+        waiting::limits::STILL_ACKNOWLEDGED,
+        world::World,
+    },
+    model::{
+        action::Action, blocker::Blocker, cluster::Cluster, image::repository, names::Pool,
+        record::RunRecord, version::Version, workload::UpdateStrategy,
+    },
+};
 
 /// `docs/facts/operator.md` P6: the version is current, no upgrade, no lock, no
 /// stale error of the upgrade's.

@@ -4,23 +4,26 @@
 //!
 //! The operator is not paused until then.
 
-use crate::model::{
-    action::Action,
-    blocker::Blocker,
-    cluster::Cluster,
-    fact::Fact,
-    halt::{Halt, HaltReason},
-    names::Pool,
-    observation::Observation,
-    workload::{Pod, Workload},
-};
-
-use crate::decide::{
-    Decision, leadership,
-    may_disrupt::{disturbing, in_step},
-    next_pod::step_down,
-    preparing::snapshot,
-    world::World,
+use crate::{
+    decide::{
+        Decision,
+        safety::{
+            leadership,
+            may_disrupt::{disturbing, in_step},
+        },
+        steps::{next_pod::step_down, preparing::snapshot},
+        world::World,
+    },
+    model::{
+        action::Action,
+        blocker::Blocker,
+        cluster::Cluster,
+        fact::Fact,
+        halt::{Halt, HaltReason},
+        names::Pool,
+        observation::Observation,
+        workload::{Pod, Workload},
+    },
 };
 
 /// Why the operator cannot release what is left, if it cannot.

@@ -5,22 +5,26 @@
 //! once, the leader included (`docs/facts/operator.md` P27). Without a failure there is
 //! nothing to retry.
 
-use crate::model::{
-    action::{Action, Hold},
-    blocker::Blocker,
-    cluster::Cluster,
-    fact::Fact,
-    intent::DriverChange,
-    names::Pool,
-    observation::Observation,
-    plan::{Plan, PlanStep},
-    record::RunRecord,
-    workload::{Pod, UpdateStrategy},
-};
-
 use super::{published_progress::progress, rendering, rollout_hold::not_on_target};
-use crate::decide::{
-    Decision, may_disrupt::disturbing, operator_idle::acknowledged, versions::is, world::World,
+use crate::{
+    decide::{
+        Decision,
+        observed::operator_idle::acknowledged,
+        safety::{may_disrupt::disturbing, versions::is},
+        world::World,
+    },
+    model::{
+        action::{Action, Hold},
+        blocker::Blocker,
+        cluster::Cluster,
+        fact::Fact,
+        intent::DriverChange,
+        names::Pool,
+        observation::Observation,
+        plan::{Plan, PlanStep},
+        record::RunRecord,
+        workload::{Pod, UpdateStrategy},
+    },
 };
 
 /// Why this run is not the operator's to finish, if it is not.

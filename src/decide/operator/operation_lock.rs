@@ -1,24 +1,25 @@
 //! Whether the cluster is this run's to drive: lock, record, pause and a quiet operator.
 
-use crate::model::{
-    action::{Action, Hold},
-    blocker::Blocker,
-    cluster::{Cluster, OperationLock},
-    fact::Fact,
-    halt::{Halt, HaltReason},
-    intent::DriverChange,
-    names::Pool,
-    record::RunRecord,
-    workload::UpdateStrategy,
-};
-
 use super::{at_rest::is_at_rest, hand_over, rollout_hold, safe_to_unpause};
-use crate::decide::{
-    Decision, gates,
-    limits::{STILL_ACKNOWLEDGED, STILL_UNACKNOWLEDGED},
-    operator_idle::acknowledged,
-    pinned_target::version_changed,
-    world::World,
+use crate::{
+    decide::{
+        Decision,
+        observed::operator_idle::acknowledged,
+        safety::{gates, pinned_target::version_changed},
+        waiting::limits::{STILL_ACKNOWLEDGED, STILL_UNACKNOWLEDGED},
+        world::World,
+    },
+    model::{
+        action::{Action, Hold},
+        blocker::Blocker,
+        cluster::{Cluster, OperationLock},
+        fact::Fact,
+        halt::{Halt, HaltReason},
+        intent::DriverChange,
+        names::Pool,
+        record::RunRecord,
+        workload::UpdateStrategy,
+    },
 };
 
 /// Lock, record and pause. `None` when all three are ours.

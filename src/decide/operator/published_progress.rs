@@ -1,17 +1,23 @@
 //! The progress in `status.upgrade`, which the operator and people read.
 
-use crate::model::{
-    action::Action,
-    blocker::Blocker,
-    cluster::Cluster,
-    names::Pool,
-    record::RunRecord,
-    version::Version,
-    workload::{Pod, Workload},
-};
-
 use super::at_rest::is_completed;
-use crate::decide::{Decision, gates, limits::RECHECK_ENTRY, requeue, versions::is, world::World};
+use crate::{
+    decide::{
+        Decision,
+        safety::{gates, versions::is},
+        waiting::{limits::RECHECK_ENTRY, requeue},
+        world::World,
+    },
+    model::{
+        action::Action,
+        blocker::Blocker,
+        cluster::Cluster,
+        names::Pool,
+        record::RunRecord,
+        version::Version,
+        workload::{Pod, Workload},
+    },
+};
 
 /// Writes the progress where the run would have to wait, or end, anyway: no pod's
 /// turn is put off for it, and no client that waits for a leader.

@@ -17,15 +17,20 @@
 //! available, so a brake that outlives its run would keep a lost pod from
 //! coming back.
 
-use crate::model::{
-    action::{Action, Hold},
-    blocker::Blocker,
-    names::Pool,
-    node::NodeView,
-    workload::{Pod, UpdateStrategy, Workload},
+use crate::{
+    decide::{
+        Decision,
+        safety::{leadership, versions::is_one_way},
+        world::World,
+    },
+    model::{
+        action::{Action, Hold},
+        blocker::Blocker,
+        names::Pool,
+        node::NodeView,
+        workload::{Pod, UpdateStrategy, Workload},
+    },
 };
-
-use crate::decide::{Decision, leadership, versions::is_one_way, world::World};
 
 /// The hold for a pool in which these pods are old; `None` without any.
 #[must_use]

@@ -1,20 +1,21 @@
 //! Whether somebody may un-pause the operator: which pods that would replace, and the
 //! hold against it.
 
-use crate::model::{
-    action::{Action, Hold},
-    cluster::Cluster,
-    fact::Fact,
-    names::{PodName, Pool},
-    record::RunRecord,
-    workload::{UpdateStrategy, Workload},
-};
-
 use super::{
     rendering,
     rollout_hold::{fitting, is_on_delete_at_rest, not_on_target},
 };
-use crate::decide::{versions::is, world::World};
+use crate::{
+    decide::{safety::versions::is, world::World},
+    model::{
+        action::{Action, Hold},
+        cluster::Cluster,
+        fact::Fact,
+        names::{PodName, Pool},
+        record::RunRecord,
+        workload::{UpdateStrategy, Workload},
+    },
+};
 
 /// The hold that has to be written before a run leaves the cluster alone, or
 /// once somebody has un-paused the operator: `None` where every pod that is not

@@ -1,31 +1,33 @@
 //! The plan for people: what will happen, in order. A projection that nothing
 //! is driven by.
 
-use crate::model::{
-    action::ReleaseBy,
-    intent::{DriverChange, Order},
-    names::{ClusterRef, PodName, Pool},
-    observation::Observation,
-    plan::{Plan, PlanStep},
-    record::RunRecord,
-    record_supplement::RecordSupplement,
-    run_kind::RunKind,
-    server_config::changes,
-    survey::Survey,
-    workload::{Pod, Workload},
-};
-
 use super::outline_colours;
-use crate::decide::{
-    at_rest::asks_for_target,
-    downtime, gates, hung_step_down, leadership, one_way_door,
-    order_choice::expected_moves,
-    preflight::{config::to_be_replaced, services::sent_to_sealed_pods},
-    preparing::runs_the_target,
-    rendering,
-    start_steps_done::{is_declared, is_locked, is_recorded, seen},
-    statefulset_step::is_held,
-    versions::is_one_way,
+use crate::{
+    decide::{
+        operator::{at_rest::asks_for_target, rendering},
+        preflight::{config::to_be_replaced, services::sent_to_sealed_pods},
+        safety::{downtime, gates, leadership, one_way_door, versions::is_one_way},
+        steps::{
+            hung_step_down,
+            order_choice::expected_moves,
+            preparing::runs_the_target,
+            start_steps_done::{is_declared, is_locked, is_recorded, seen},
+            statefulset_step::is_held,
+        },
+    },
+    model::{
+        action::ReleaseBy,
+        intent::{DriverChange, Order},
+        names::{ClusterRef, PodName, Pool},
+        observation::Observation,
+        plan::{Plan, PlanStep},
+        record::RunRecord,
+        record_supplement::RecordSupplement,
+        run_kind::RunKind,
+        server_config::changes,
+        survey::Survey,
+        workload::{Pod, Workload},
+    },
 };
 
 /// Lays out what is left to do for a run.

@@ -1,23 +1,23 @@
 //! The plan of a blue/green run for people.
 
-use crate::model::{
-    blue_green::PromotionHook,
-    blue_green_run::{BlueGreenRun, Until},
-    colour_parts::ColourParts,
-    hook::HookJob,
-    names::{ClusterRef, Pool},
-    observation::Observation,
-    plan::{Plan, PlanStep},
-    record::RunRecord,
-    volume::Volume,
-    workload::Workload,
-};
-
-use crate::decide::{
-    blue_green::must_retain,
-    leadership,
-    start_steps_done::{is_declared, is_locked, is_recorded, seen},
-    versions::is_one_way,
+use crate::{
+    decide::{
+        blue_green::must_retain,
+        safety::{leadership, versions::is_one_way},
+        steps::start_steps_done::{is_declared, is_locked, is_recorded, seen},
+    },
+    model::{
+        blue_green::PromotionHook,
+        blue_green_run::{BlueGreenRun, Until},
+        colour_parts::ColourParts,
+        hook::HookJob,
+        names::{ClusterRef, Pool},
+        observation::Observation,
+        plan::{Plan, PlanStep},
+        record::RunRecord,
+        volume::Volume,
+        workload::Workload,
+    },
 };
 
 /// Lays out what is left to do.

@@ -1,7 +1,11 @@
 //! One of each kind of write a run will make, for preflight's dry runs.
 
 use crate::{
-    decide::{blue_green::must_retain, downtime, published_progress::blocks_target, rendering},
+    decide::{
+        blue_green::must_retain,
+        operator::{published_progress::blocks_target, rendering},
+        safety::downtime,
+    },
     model::{
         action::{Action, Hold, ReleaseBy},
         blue_green::{BlueGreenPhase, BlueGreenStatus},

@@ -1,11 +1,10 @@
 //! Checks of what autopilot says and does.
 
+use super::{Preflight, deferred};
 use crate::{
-    decide::{in_the_way::promotion, quorum},
+    decide::{diagnosis::in_the_way::promotion, safety::quorum},
     model::{fact::Fact, finding::Finding, names::PodName},
 };
-
-use super::{Preflight, deferred};
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     findings.push(health(preflight));

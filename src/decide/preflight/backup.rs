@@ -2,17 +2,18 @@
 
 use std::path::Path;
 
-use crate::decide::one_way_door;
-use crate::model::{
-    cluster::{Backup, Cluster},
-    fact::Fact,
-    finding::{Finding, Verdict},
-    record::{RunRecord, SnapshotRecord},
-    record_supplement::RecordSupplement,
-    waiver::Waiver,
-};
-
 use super::{Preflight, if_applicable, is_door_ahead, judge};
+use crate::{
+    decide::safety::one_way_door,
+    model::{
+        cluster::{Backup, Cluster},
+        fact::Fact,
+        finding::{Finding, Verdict},
+        record::{RunRecord, SnapshotRecord},
+        record_supplement::RecordSupplement,
+        waiver::Waiver,
+    },
+};
 
 /// Hours after which the last backup is told of: every schedule that people
 /// write for a cluster of secrets is daily or closer.

@@ -1,14 +1,13 @@
 //! Links each check that could not be evaluated to the check that reports the cause.
 
+use super::{Preflight, nodes};
 use crate::{
-    decide::leadership,
+    decide::safety::leadership,
     model::{
         finding::{Finding, Verdict},
         survey::Login,
     },
 };
-
-use super::{Preflight, nodes};
 
 // Each entry of these lists is a check id or the start of one.
 

@@ -1,14 +1,13 @@
 //! Checks of the resource.
 
+use super::{Preflight, judge, of_cluster};
 use crate::{
-    decide::{at_rest::asks_for_target, pinned_target},
+    decide::{operator::at_rest::asks_for_target, safety::pinned_target},
     model::{
         cluster::Cluster, command::Command, fact::Fact, finding::Finding, next_step::NextStep,
         node::NodeView,
     },
 };
-
-use super::{Preflight, judge, of_cluster};
 
 /// What to do about an upgrade that the operator has not finished.
 fn take_over(cluster: &Cluster) -> [NextStep; 2] {

@@ -1,7 +1,8 @@
 //! What the checks of the servers' configuration share, and the list of differences.
 
+use super::Preflight;
 use crate::{
-    decide::{downtime, gates},
+    decide::safety::{downtime, gates},
     model::{
         fact::Fact,
         finding::Finding,
@@ -10,8 +11,6 @@ use crate::{
         server_config::{Gap, Server, changes},
     },
 };
-
-use super::Preflight;
 
 /// The servers whose pods the run has yet to replace.
 pub(in crate::decide) fn to_be_replaced<'a>(

@@ -1,14 +1,13 @@
 //! Whether the disruption budget lets a pod be evicted.
 
+use super::Preflight;
 use crate::{
-    decide::downtime,
+    decide::safety::downtime,
     model::{
         budget::DisruptionBudget, command::Command, fact::Fact, finding::Finding, intent::Order,
         next_step::NextStep,
     },
 };
-
-use super::Preflight;
 
 const ID: &str = "workload.disruption-budget";
 

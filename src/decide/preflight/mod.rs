@@ -30,21 +30,19 @@ mod workload;
 
 pub use catalog::CHECKS;
 
-use crate::{
-    decide::one_way_door,
-    model::{
-        cluster::{Cluster, ImageFailurePolicy},
-        command::Command,
-        fact::Fact,
-        finding::{Finding, Verdict},
-        intent::Intent,
-        login_failure::LoginFailure,
-        next_step::NextStep,
-        record::RunRecord,
-        record_supplement::RecordSupplement,
-        survey::Survey,
-        waiver::Waiver,
-    },
+use super::safety::one_way_door;
+use crate::model::{
+    cluster::{Cluster, ImageFailurePolicy},
+    command::Command,
+    fact::Fact,
+    finding::{Finding, Verdict},
+    intent::Intent,
+    login_failure::LoginFailure,
+    next_step::NextStep,
+    record::RunRecord,
+    record_supplement::RecordSupplement,
+    survey::Survey,
+    waiver::Waiver,
 };
 
 /// What the checks judge.

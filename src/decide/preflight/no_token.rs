@@ -1,11 +1,10 @@
 //! What a run without a token gives up, said once.
 
+use super::Preflight;
 use crate::{
-    decide::idle,
+    decide::safety::idle,
     model::{finding::Finding, waiver::Waiver},
 };
-
-use super::Preflight;
 
 /// Checks that ask what only a token may.
 const NEEDS_ONE: [&str; 8] = [

@@ -2,17 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use crate::decide::{heirs::STANDBY_READS_CHECK, versions::is};
-use crate::model::{
-    fact::Fact,
-    finding::Finding,
-    names::{PodName, Pool},
-    node::{Health, NodeView},
-    server_config::{SHAMIR, Server},
-    waiver::Waiver,
-};
-
 use super::{Preflight, deferred, per_pod};
+use crate::{
+    decide::safety::{heirs::STANDBY_READS_CHECK, versions::is},
+    model::{
+        fact::Fact,
+        finding::Finding,
+        names::{PodName, Pool},
+        node::{Health, NodeView},
+        server_config::{SHAMIR, Server},
+        waiver::Waiver,
+    },
+};
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     findings.push(unsealed(preflight));

@@ -1,7 +1,8 @@
 //! Checks of what the operator does before, during and after the run.
 
+use super::{Preflight, of_cluster, refused_template};
 use crate::{
-    decide::{
+    decide::operator::{
         migration,
         operation_lock::paused_before,
         rendering::{self, CHECK},
@@ -13,8 +14,6 @@ use crate::{
         run_kind::RunKind,
     },
 };
-
-use super::{Preflight, of_cluster, refused_template};
 
 pub(super) const VERIFICATION: &str = "image.verification";
 const PINNED: &str = "image.pinned";

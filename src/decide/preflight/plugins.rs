@@ -1,7 +1,8 @@
 //! Whether every mounted auth method and secrets engine still works on the target version.
 
+use super::{Preflight, print_policy};
 use crate::{
-    decide::{
+    decide::safety::{
         one_way_door,
         versions::{removed_backends, removed_plugins},
     },
@@ -15,8 +16,6 @@ use crate::{
         version::Version,
     },
 };
-
-use super::{Preflight, print_policy};
 
 const ID: &str = "version.removed-plugins";
 

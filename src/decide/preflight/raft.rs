@@ -1,7 +1,11 @@
 //! Checks of the raft cluster.
 
+use super::{Preflight, deferred, judge, per_pod};
 use crate::{
-    decide::{downtime, in_the_way::promotion, leadership, quorum},
+    decide::{
+        diagnosis::in_the_way::promotion,
+        safety::{downtime, leadership, quorum},
+    },
     model::{
         blocker::Blocker,
         command::Command,
@@ -14,8 +18,6 @@ use crate::{
         workload::{Pod, Workload},
     },
 };
-
-use super::{Preflight, deferred, judge, per_pod};
 
 /// Entries a standby may trail the leader by in one reading, taken within the
 /// same second: one client writing every millisecond.

@@ -1,19 +1,18 @@
 //! The refusal of a run that needs a pod template which the operator will not render
 //! (`docs/facts/operator.md` P47), and the commands that reach the target without it.
 
+use super::{Preflight, operator::VERIFICATION};
 use crate::{
     decide::{
-        one_way_door,
-        rendering::{CHECK, Reason},
+        operator::rendering::{CHECK, Reason},
         run_choice::swap_tag,
+        safety::one_way_door,
     },
     model::{
         cluster::Cluster, command::Command, finding::Finding, image::repository,
         next_step::NextStep, record::RunRecord, version::Version, waiver::Waiver,
     },
 };
-
-use super::{Preflight, operator::VERIFICATION};
 
 /// The first 2.6 release that works under an older leader. Its listener is the same as before,
 /// and the operator accepts an upgrade from it.

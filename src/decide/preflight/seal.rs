@@ -1,16 +1,15 @@
 //! Whether the new pods can use the cluster's seal.
 
+use super::{
+    Preflight,
+    config::{judge_replaced, unverified},
+};
 use crate::{
-    decide::versions::removed_seals,
+    decide::safety::versions::removed_seals,
     model::{
         finding::Finding,
         server_config::{Gap, Plugin, SHAMIR, Server},
     },
-};
-
-use super::{
-    Preflight,
-    config::{judge_replaced, unverified},
 };
 
 /// A seal that the target no longer includes must be declared as a KMS plugin.

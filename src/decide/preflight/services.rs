@@ -1,7 +1,8 @@
 //! Checks of the Services that clients use.
 
+use super::{Preflight, print_role};
 use crate::{
-    decide::{
+    decide::safety::{
         downtime,
         services::{CHECK, to_track},
     },
@@ -13,8 +14,6 @@ use crate::{
         survey::{Permission, Survey},
     },
 };
-
-use super::{Preflight, print_role};
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     findings.push(selectors(preflight));

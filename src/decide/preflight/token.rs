@@ -2,7 +2,7 @@
 
 use super::{Preflight, deferred, judge};
 use crate::{
-    decide::{leadership, login_advice},
+    decide::{diagnosis::login_advice, safety::leadership},
     model::{
         command::Command,
         fact::Fact,

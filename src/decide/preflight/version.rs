@@ -1,9 +1,14 @@
 //! Checks of the pair of versions.
 
+use super::{Preflight, config::judge_replaced, is_door_ahead, plugins, seal};
 use crate::{
     decide::{
-        another_target, downtime, image_version, one_way_door, rendering, restore_path,
-        versions::{is_one_way, known_bad, removed_storage, stops_before_the_door, vulnerable},
+        diagnosis::{another_target, restore_path},
+        operator::rendering,
+        safety::{
+            downtime, image_version, one_way_door,
+            versions::{is_one_way, known_bad, removed_storage, stops_before_the_door, vulnerable},
+        },
     },
     model::{
         finding::{Finding, Verdict},
@@ -13,8 +18,6 @@ use crate::{
         waiver::Waiver,
     },
 };
-
-use super::{Preflight, config::judge_replaced, is_door_ahead, plugins, seal};
 
 pub(super) fn check(
     preflight: &Preflight<'_>,

@@ -1,7 +1,8 @@
 //! Checks of the StatefulSets.
 
+use super::{Preflight, disruption_budget, if_applicable, judge, print_role};
 use crate::{
-    decide::gates,
+    decide::safety::gates,
     model::{
         command::Command,
         fact::Fact,
@@ -13,8 +14,6 @@ use crate::{
         workload::{UpdateStrategy, Workload},
     },
 };
-
-use super::{Preflight, disruption_budget, if_applicable, judge, print_role};
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let observed = &preflight.survey.observed;
@@ -163,7 +162,7 @@ fn replicas_ready(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
                     waiting.push(format!(
                         "{}: {}",
                         pod.pod,
-                        crate::decide::pod_state::state(pod)
+                        crate::decide::diagnosis::pod_state::state(pod)
                     ));
                 }
                 None => waiting.push(format!("{}-{ordinal} does not exist", workload.name)),

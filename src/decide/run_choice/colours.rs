@@ -2,8 +2,19 @@
 
 use serde_json::json;
 
+use super::{
+    choice::RunChoice,
+    goal::{ColourGoal, ColourOptions},
+    new_run::{Beginning, upgrade_subcommand},
+    refusal::{Refusal, of_other_strategy, unfinished_run},
+    way_back::{rolled_back, turned_back},
+    way_forward::turned_forward,
+};
 use crate::{
-    decide::{another_target, in_the_way::obstacles, one_way_door},
+    decide::{
+        diagnosis::{another_target, in_the_way::obstacles},
+        safety::one_way_door,
+    },
     model::{
         blue_green::BlueGreenPhase,
         blue_green_run::{BlueGreenRun, Until},
@@ -14,15 +25,6 @@ use crate::{
         revision::Revision,
         version::Version,
     },
-};
-
-use super::{
-    choice::RunChoice,
-    goal::{ColourGoal, ColourOptions},
-    new_run::{Beginning, upgrade_subcommand},
-    refusal::{Refusal, of_other_strategy, unfinished_run},
-    way_back::{rolled_back, turned_back},
-    way_forward::turned_forward,
 };
 
 /// Looks at the unfinished run, where there is one, and decides.

@@ -1,7 +1,8 @@
 //! The target that an OpenBaoCluster's spec declares, and how far the cluster is from it.
 
+use super::target_image::swap_tag;
 use crate::{
-    decide::{image_version, versions::is},
+    decide::safety::{image_version, versions::is},
     model::{
         cluster::Cluster,
         fact::Fact,
@@ -12,8 +13,6 @@ use crate::{
         workload::{Pod, Workload},
     },
 };
-
-use super::target_image::swap_tag;
 
 /// How far an upgrade without a run record has come.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

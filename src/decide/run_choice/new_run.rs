@@ -2,8 +2,13 @@
 
 use jiff::Timestamp;
 
+use super::{
+    declared,
+    refusal::{Refusal, parse},
+    target_image::{derive, old_image},
+};
 use crate::{
-    decide::{at_rest::at_rest_with, image_version},
+    decide::{operator::at_rest::at_rest_with, safety::image_version},
     model::{
         cluster::Cluster,
         command::Command,
@@ -13,12 +18,6 @@ use crate::{
         record::{PinnedTarget, RunRecord},
         version::Version,
     },
-};
-
-use super::{
-    declared,
-    refusal::{Refusal, parse},
-    target_image::{derive, old_image},
 };
 
 /// What a run begins from.

@@ -1,8 +1,15 @@
 //! Which run puts an image into a template that no operator writes, and brings the pods to
 //! it.
 
+use super::{
+    choice::RunChoice,
+    new_run::Beginning,
+    refusal::{Refusal, unfinished_run},
+    target_image::derive,
+    template,
+};
 use crate::{
-    decide::template::has_set_its_image,
+    decide::steps::template::has_set_its_image,
     model::{
         command::Command,
         names::ClusterRef,
@@ -10,14 +17,6 @@ use crate::{
         version::Version,
         workload::Workload,
     },
-};
-
-use super::{
-    choice::RunChoice,
-    new_run::Beginning,
-    refusal::{Refusal, unfinished_run},
-    target_image::derive,
-    template,
 };
 
 /// Decides by who else writes the template, and by the unfinished run where there is one.

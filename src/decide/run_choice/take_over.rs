@@ -2,8 +2,16 @@
 //!
 //! The ordinary rules then finish, retarget or undo it, regardless of who started it.
 
+use super::{
+    colours, declared,
+    goal::ColourOptions,
+    new_run::Beginning,
+    refusal::{Refusal, parse},
+    target_image::derive,
+    way_back::turned_back,
+};
 use crate::{
-    decide::{image_version, one_way_door, versions::is},
+    decide::safety::{image_version, one_way_door, versions::is},
     model::{
         blue_green::BlueGreenPhase,
         blue_green_run::{BlueGreenRun, Until},
@@ -13,15 +21,6 @@ use crate::{
         revision::Revision,
         version::Version,
     },
-};
-
-use super::{
-    colours, declared,
-    goal::ColourOptions,
-    new_run::Beginning,
-    refusal::{Refusal, parse},
-    target_image::derive,
-    way_back::turned_back,
 };
 
 /// The record of the upgrade that [`declared::stage`] finds.

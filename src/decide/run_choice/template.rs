@@ -3,8 +3,13 @@
 
 use std::collections::BTreeSet;
 
+use super::{choice::RunChoice, new_run::Beginning, refusal::Refusal};
 use crate::{
-    decide::{another_target, image_version, one_way_door, template::has_set_its_image},
+    decide::{
+        diagnosis::another_target,
+        safety::{image_version, one_way_door},
+        steps::template::has_set_its_image,
+    },
     model::{
         command::Command,
         fact::Fact,
@@ -13,8 +18,6 @@ use crate::{
         workload::{Pod, Workload},
     },
 };
-
-use super::{choice::RunChoice, new_run::Beginning, refusal::Refusal};
 
 /// Decides by the template, and by the unfinished run where there is one. `asked` says
 /// which version the template's image holds, where its tag does not.

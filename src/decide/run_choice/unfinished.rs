@@ -1,16 +1,6 @@
 //! What `baoctl resume` goes on with: a run of baoctl's, an upgrade of the operator's, or a
 //! pause.
 
-use crate::{
-    decide::{cr_only, hand_over, operation_lock::is_under_way},
-    model::{
-        cluster::{Cluster, OperationLock},
-        fact::Fact,
-        intent::DriverChange,
-        record::RunRecord,
-    },
-};
-
 use super::{
     choice::RunChoice,
     colours,
@@ -19,6 +9,15 @@ use super::{
     pause::pause_to_end,
     refusal::Refusal,
     take_over, template,
+};
+use crate::{
+    decide::operator::{cr_only, hand_over, operation_lock::is_under_way},
+    model::{
+        cluster::{Cluster, OperationLock},
+        fact::Fact,
+        intent::DriverChange,
+        record::RunRecord,
+    },
 };
 
 /// Decides by who began what is unfinished, and who is to finish it.

@@ -1,7 +1,7 @@
 //! An unfinished run that turns back.
 
 use crate::{
-    decide::rendering,
+    decide::operator::rendering,
     model::{cluster::Cluster, record::RunRecord},
 };
 

@@ -1,14 +1,16 @@
 //! An unfinished run on its way back that cannot get there any more: it finishes forward.
 
+use super::{new_run::Beginning, target_image::derive};
 use crate::{
-    decide::{leadership, one_way_door, rendering},
+    decide::{
+        operator::rendering,
+        safety::{leadership, one_way_door},
+    },
     model::{
         names::PodName, node::NodeView, record::RunRecord, revision::Revision, version::Version,
         waiver::Waiver,
     },
 };
-
-use super::{new_run::Beginning, target_image::derive};
 
 /// The run, forward again towards the version that it gave up. `None` if the rollback is
 /// known to be possible, or if another version is requested.

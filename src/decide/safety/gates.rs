@@ -3,21 +3,25 @@
 
 use std::time::Duration;
 
-use crate::model::{
-    blocker::Blocker,
-    names::{PodName, Pool},
-    observation::Observation,
-    record::RunRecord,
-    warning::Warning,
-    workload::{Pod, Workload},
-};
-
 use super::{
     leadership::{self, Leader},
     node_id, services,
 };
-use crate::decide::{
-    catch_up_progress::CatchUp, history::History, limits::LEADER_SETTLES, pod_state, unseal,
+use crate::{
+    decide::{
+        diagnosis::pod_state,
+        observed::{catch_up_progress::CatchUp, history::History},
+        steps::unseal,
+        waiting::limits::LEADER_SETTLES,
+    },
+    model::{
+        blocker::Blocker,
+        names::{PodName, Pool},
+        observation::Observation,
+        record::RunRecord,
+        warning::Warning,
+        workload::{Pod, Workload},
+    },
 };
 
 /// The agreed leader, once it has led long enough.

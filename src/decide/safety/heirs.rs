@@ -5,21 +5,22 @@
 //! it is elected it fails to become active, and has shut the door behind it all
 //! the same (`docs/facts/openbao.md` O2).
 
-use crate::model::{
-    action::Action,
-    blocker::Blocker,
-    fact::Fact,
-    halt::{Halt, HaltReason},
-    names::{PodName, PodRef},
-    observation::Observation,
-    record::RunRecord,
-    version::Version,
-    waiver::Waiver,
-    workload::{Pod, Workload},
-};
-
 use super::{gates, leadership, one_way_door, versions::standbys_read};
-use crate::decide::{Decision, history::History, world::World};
+use crate::{
+    decide::{Decision, observed::history::History, world::World},
+    model::{
+        action::Action,
+        blocker::Blocker,
+        fact::Fact,
+        halt::{Halt, HaltReason},
+        names::{PodName, PodRef},
+        observation::Observation,
+        record::RunRecord,
+        version::Version,
+        waiver::Waiver,
+        workload::{Pod, Workload},
+    },
+};
 
 /// Steps the leader down, once everybody who may be elected then has shown that
 /// it could lead.

@@ -1,11 +1,16 @@
 //! Who is missing where nobody leads.
 
-use crate::model::{
-    halt::Halt, names::PodName, observation::Observation, raft, raft::Membership, workload::Pod,
-};
-
 use super::{gates, quorum};
-use crate::decide::{absence, world::World};
+use crate::{
+    decide::{diagnosis::absence, world::World},
+    model::{
+        halt::Halt,
+        names::PodName,
+        observation::Observation,
+        raft::{self, Membership},
+        workload::Pod,
+    },
+};
 
 /// Completes a halt for want of a leader with whose votes are missing, or with the
 /// pod whose log may say why none of them leads.

@@ -4,16 +4,17 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use crate::model::{
-    blocker::Blocker,
-    names::PodName,
-    node::{LeaderAnswer, NodeView},
-    observation::Observation,
-    raft::quorum,
-    workload::{ContainerState, Pod, Workload},
+use crate::{
+    decide::steps::start_steps_done,
+    model::{
+        blocker::Blocker,
+        names::PodName,
+        node::{LeaderAnswer, NodeView},
+        observation::Observation,
+        raft::quorum,
+        workload::{ContainerState, Pod, Workload},
+    },
 };
-
-use crate::decide::start_steps_done;
 
 /// The active node, agreed.
 #[derive(Debug, Clone, Copy)]

@@ -5,12 +5,13 @@
 
 use std::slice;
 
-use crate::model::{
-    blocker::Blocker, names::PodName, observation::Observation, raft::Identity,
-    sanitize::sanitized, workload::Pod,
+use crate::{
+    decide::observed::{history::History, voters_from_logs},
+    model::{
+        blocker::Blocker, names::PodName, observation::Observation, raft::Identity,
+        sanitize::sanitized, workload::Pod,
+    },
 };
-
-use crate::decide::{history::History, voters_from_logs};
 
 /// Text that the log lines with the node ID and with the member list both contain.
 pub(crate) const RAFT_LOG: &str = "storage.raft";

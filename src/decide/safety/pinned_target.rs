@@ -2,16 +2,19 @@
 
 use serde_json::json;
 
-use crate::model::{
-    cluster::Cluster,
-    command::Command,
-    halt::{Halt, HaltReason},
-    names::ClusterRef,
-    record::RunRecord,
-};
-
 use super::versions::is;
-use crate::decide::{at_rest::asks_for_target, start_steps_done::is_declared, world::World};
+use crate::{
+    decide::{
+        operator::at_rest::asks_for_target, steps::start_steps_done::is_declared, world::World,
+    },
+    model::{
+        cluster::Cluster,
+        command::Command,
+        halt::{Halt, HaltReason},
+        names::ClusterRef,
+        record::RunRecord,
+    },
+};
 
 /// Why the run may not go on, if somebody has changed what it aims at.
 pub(crate) fn target_changed(world: &World<'_>, cluster: &Cluster) -> Option<Halt> {

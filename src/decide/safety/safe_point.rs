@@ -1,9 +1,10 @@
 //! Where a run may stop because somebody asks.
 
-use crate::model::{names::Pool, observation::Observation, record::RunRecord, workload::Pod};
-
 use super::gates;
-use crate::decide::{blue_green, history::History, operation_lock::is_only_locked};
+use crate::{
+    decide::{blue_green, observed::history::History, operator::operation_lock::is_only_locked},
+    model::{names::Pool, observation::Observation, record::RunRecord, workload::Pod},
+};
 
 /// Whether a person's request to stop may be granted now: no pod is between two
 /// versions, no step-down is open, and the cluster is not past a point of no

@@ -1,19 +1,20 @@
 //! Whether the Services that reached the leader before a run still work.
 
-use crate::model::{
-    blocker::Blocker,
-    fact::Fact,
-    names::Pool,
-    observation::Observation,
-    record::RunRecord,
-    revision::Revision,
-    service::{ACTIVE_LABEL, Service, TrackedService},
-    waiver::Waiver,
-    workload::Pod,
-};
-
 use super::leadership;
-use crate::decide::{history::History, world::World};
+use crate::{
+    decide::{observed::history::History, world::World},
+    model::{
+        blocker::Blocker,
+        fact::Fact,
+        names::Pool,
+        observation::Observation,
+        record::RunRecord,
+        revision::Revision,
+        service::{ACTIVE_LABEL, Service, TrackedService},
+        waiver::Waiver,
+        workload::Pod,
+    },
+};
 
 /// The preflight check. Ignoring it also turns off the gates in this file.
 pub(crate) const CHECK: &str = "service.selectors";

@@ -1,12 +1,13 @@
 //! A run that somebody else drove on while this command waited for a person or the lease.
 
-use crate::model::{
-    cluster::Cluster,
-    fact::Fact,
-    halt::{Halt, HaltReason},
+use crate::{
+    decide::{Decision, operator::at_rest::is_at_rest, world::World},
+    model::{
+        cluster::Cluster,
+        fact::Fact,
+        halt::{Halt, HaltReason},
+    },
 };
-
-use crate::decide::{Decision, at_rest::is_at_rest, world::World};
 
 /// What was typed was decided on another record than there is now: to begin with it would
 /// write what is over across what has happened since. `None` once this process has begun.

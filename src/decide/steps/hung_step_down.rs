@@ -9,21 +9,26 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use crate::model::{
-    action::Action,
-    blocker::Blocker,
-    fact::Fact,
-    intent::DriverChange,
-    names::Pool,
-    observation::Observation,
-    raft,
-    record::RunRecord,
-    workload::{ContainerState, Pod, Workload},
-};
-
 use super::{next_pod, unseal};
-use crate::decide::{
-    Decision, gates, history::History, leadership, limits::STEP_DOWN_TIMEOUT, world::World,
+use crate::{
+    decide::{
+        Decision,
+        observed::history::History,
+        safety::{gates, leadership},
+        waiting::limits::STEP_DOWN_TIMEOUT,
+        world::World,
+    },
+    model::{
+        action::Action,
+        blocker::Blocker,
+        fact::Fact,
+        intent::DriverChange,
+        names::Pool,
+        observation::Observation,
+        raft,
+        record::RunRecord,
+        workload::{ContainerState, Pod, Workload},
+    },
 };
 
 /// How long the leader must have been unresponsive. One failed request is not enough, for

@@ -1,26 +1,31 @@
 //! Which old pod goes next, and by which write.
 
-use crate::model::{
-    action::{Action, Hold, ReleaseBy},
-    blocker::Blocker,
-    fact::Fact,
-    halt::{Halt, HaltReason},
-    intent::Order,
-    names::Pool,
-    node::NodeView,
-    workload::{Pod, UpdateStrategy, Workload},
-};
-
-use crate::decide::{
-    Decision, downtime, gates, heirs, leadership,
-    limits::{
-        AFTER_CONFLICTING_EVICTION, AFTER_REFUSED_EVICTION, BETWEEN_STEP_DOWNS,
-        REPLACEMENTS_OF_ONE_POD, TRIES_TO_STEP_DOWN,
+use crate::{
+    decide::{
+        Decision,
+        diagnosis::{pod_failure, pod_state},
+        safety::{
+            downtime, gates, heirs, leadership,
+            may_disrupt::{disturbing, in_step},
+            quorum,
+            versions::is_one_way,
+        },
+        waiting::limits::{
+            AFTER_CONFLICTING_EVICTION, AFTER_REFUSED_EVICTION, BETWEEN_STEP_DOWNS,
+            REPLACEMENTS_OF_ONE_POD, TRIES_TO_STEP_DOWN,
+        },
+        world::World,
     },
-    may_disrupt::{disturbing, in_step},
-    pod_failure, pod_state, quorum,
-    versions::is_one_way,
-    world::World,
+    model::{
+        action::{Action, Hold, ReleaseBy},
+        blocker::Blocker,
+        fact::Fact,
+        halt::{Halt, HaltReason},
+        intent::Order,
+        names::Pool,
+        node::NodeView,
+        workload::{Pod, UpdateStrategy, Workload},
+    },
 };
 
 /// Which of the old pods goes next, and how.

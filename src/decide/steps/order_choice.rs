@@ -1,13 +1,14 @@
 //! Which order a run takes.
 
-use crate::model::{
-    action::{Action, Hold, ReleaseBy},
-    intent::{Order, OrderChoice},
-    record::RunRecord,
-    survey::{DryRun, Survey},
+use crate::{
+    decide::safety::leadership,
+    model::{
+        action::{Action, Hold, ReleaseBy},
+        intent::{Order, OrderChoice},
+        record::RunRecord,
+        survey::{DryRun, Survey},
+    },
 };
-
-use crate::decide::leadership;
 
 /// The order, and why.
 ///

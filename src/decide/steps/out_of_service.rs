@@ -1,14 +1,15 @@
 //! A pod that is to be made elsewhere because its node is away.
 
-use crate::model::{
-    command::Command,
-    halt::{Halt, HaltReason},
-    next_step::NextStep,
-    observation::Observation,
-    workload::Disruption,
+use crate::{
+    decide::diagnosis::pod_failure,
+    model::{
+        command::Command,
+        halt::{Halt, HaltReason},
+        next_step::NextStep,
+        observation::Observation,
+        workload::Disruption,
+    },
 };
-
-use crate::decide::pod_failure;
 
 /// How to have a pod made elsewhere whose node is away; `None` where no node is lost,
 /// or others are served from it: the taint would evict them, too.

@@ -1,26 +1,32 @@
 //! The steps before the first pod is replaced.
 
-use crate::model::{
-    action::Action,
-    blocker::Blocker,
-    cluster::Cluster,
-    fact::Fact,
-    halt::{Halt, HaltReason},
-    intent::Order,
-    names::Pool,
-    record::RunRecord,
-    workload::Pod,
-};
-
 use super::statefulset_step;
-use crate::decide::{
-    Decision,
-    at_rest::{asks_for_target, is_completed},
-    gates, heirs, leadership,
-    limits::{TRIES_TO_LEAD_FIRST, TRIES_TO_STEP_DOWN},
-    may_disrupt::{disturbing, in_step},
-    one_way_door, published_progress,
-    world::World,
+use crate::{
+    decide::{
+        Decision,
+        operator::{
+            at_rest::{asks_for_target, is_completed},
+            published_progress,
+        },
+        safety::{
+            gates, heirs, leadership,
+            may_disrupt::{disturbing, in_step},
+            one_way_door,
+        },
+        waiting::limits::{TRIES_TO_LEAD_FIRST, TRIES_TO_STEP_DOWN},
+        world::World,
+    },
+    model::{
+        action::Action,
+        blocker::Blocker,
+        cluster::Cluster,
+        fact::Fact,
+        halt::{Halt, HaltReason},
+        intent::Order,
+        names::Pool,
+        record::RunRecord,
+        workload::Pod,
+    },
 };
 
 /// Takes the snapshot, moves leadership to ordinal 0 if the order needs that, and declares the

@@ -1,28 +1,32 @@
 //! The next step of a rolling upgrade.
 
-use crate::model::{
-    action::Action,
-    cluster::Cluster,
-    fact::Fact,
-    halt::{Halt, HaltReason},
-    intent::DriverChange,
-    names::Pool,
-    record::RunRecord,
-    record_supplement::RecordSupplement,
-};
-
 use super::{
     changed_record, hung_step_down, preparing::prepare, statefulset_step, stranded, template,
 };
-use crate::decide::{
-    Decision,
-    at_rest::{complete, is_at_rest, is_completed, unheld},
-    blue_green, cr_only, hand_over, one_way_door,
-    operation_lock::{is_only_locked, own, quiet},
-    pinned_target::target_changed,
-    published_progress::{publish, publish_meanwhile},
-    rendering, timeouts,
-    world::World,
+use crate::{
+    decide::{
+        Decision, blue_green,
+        operator::{
+            at_rest::{complete, is_at_rest, is_completed, unheld},
+            cr_only, hand_over,
+            operation_lock::{is_only_locked, own, quiet},
+            published_progress::{publish, publish_meanwhile},
+            rendering,
+        },
+        safety::{one_way_door, pinned_target::target_changed},
+        waiting::timeouts,
+        world::World,
+    },
+    model::{
+        action::Action,
+        cluster::Cluster,
+        fact::Fact,
+        halt::{Halt, HaltReason},
+        intent::DriverChange,
+        names::Pool,
+        record::RunRecord,
+        record_supplement::RecordSupplement,
+    },
 };
 
 /// Decides. Every rule is asked in the same order in every pass, from what is

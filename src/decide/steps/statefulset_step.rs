@@ -2,25 +2,25 @@
 
 use std::collections::BTreeSet;
 
-use crate::model::{
-    action::{Action, Hold},
-    blocker::Blocker,
-    fact::Fact,
-    halt::{Halt, HaltReason},
-    names::{PodName, Pool},
-    workload::{UpdateStrategy, Workload},
-};
-
 use super::next_pod::{choose, where_nobody_leads};
-use crate::decide::{
-    Decision,
-    at_rest::is_at_rest,
-    gates, leadership,
-    may_disrupt::out_of_step,
-    quorum,
-    rollout_hold::{against_a_rollout, held},
-    services,
-    world::World,
+use crate::{
+    decide::{
+        Decision,
+        operator::{
+            at_rest::is_at_rest,
+            rollout_hold::{against_a_rollout, held},
+        },
+        safety::{gates, leadership, may_disrupt::out_of_step, quorum, services},
+        world::World,
+    },
+    model::{
+        action::{Action, Hold},
+        blocker::Blocker,
+        fact::Fact,
+        halt::{Halt, HaltReason},
+        names::{PodName, Pool},
+        workload::{UpdateStrategy, Workload},
+    },
 };
 
 /// Whether a pool needs anything.

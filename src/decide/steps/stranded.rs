@@ -7,19 +7,23 @@
 
 use std::time::Duration;
 
-use crate::model::{
-    action::Action,
-    intent::DriverChange,
-    names::Pool,
-    record::RunRecord,
-    version::Version,
-    waiver::Waiver,
-    workload::{Pod, Workload},
-};
-
 use super::next_pod;
-use crate::decide::{
-    Decision, leadership, one_way_door, pod_failure, versions::is_one_way, world::World,
+use crate::{
+    decide::{
+        Decision,
+        diagnosis::pod_failure,
+        safety::{leadership, one_way_door, versions::is_one_way},
+        world::World,
+    },
+    model::{
+        action::Action,
+        intent::DriverChange,
+        names::Pool,
+        record::RunRecord,
+        version::Version,
+        waiver::Waiver,
+        workload::{Pod, Workload},
+    },
 };
 
 /// How long the cluster must have had no leader. The slowest measured election took 18.9 s (O30).

@@ -1,23 +1,25 @@
 //! A run that brings the pods to a template that no operator writes: what comes before the
 //! pods, and after them. Nobody has to be kept from them, and nothing to be declared.
 
-use crate::model::{
-    action::Action,
-    blocker::Blocker,
-    cluster::Cluster,
-    fact::Fact,
-    halt::{Halt, HaltReason},
-    names::Pool,
-    record::{RunRecord, TemplateImage},
-    waiver::Waiver,
-    workload::{UpdateStrategy, Workload},
-};
-
 use super::{changed_record, preparing};
-use crate::decide::{
-    Decision, gates,
-    operation_lock::{record_removed, stored_run},
-    world::World,
+use crate::{
+    decide::{
+        Decision,
+        operator::operation_lock::{record_removed, stored_run},
+        safety::gates,
+        world::World,
+    },
+    model::{
+        action::Action,
+        blocker::Blocker,
+        cluster::Cluster,
+        fact::Fact,
+        halt::{Halt, HaltReason},
+        names::Pool,
+        record::{RunRecord, TemplateImage},
+        waiver::Waiver,
+        workload::{UpdateStrategy, Workload},
+    },
 };
 
 /// The record, and a template that is still the one that was pinned (S9). `None` once the

@@ -1,9 +1,14 @@
 //! A stuck operator releases the last pod itself.
 
 use super::codes;
-use crate::decide::{Decision, cr_only::refused, example::Example};
-use crate::model::{
-    action::Action, cluster::OperationLock, fact::Fact, intent::DriverChange, intent::Order,
+use crate::{
+    decide::{Decision, example::Example, operator::cr_only::refused},
+    model::{
+        action::Action,
+        cluster::OperationLock,
+        fact::Fact,
+        intent::{DriverChange, Order},
+    },
 };
 
 /// Two of three pods new, the old one leads, and the operator holds the lock.

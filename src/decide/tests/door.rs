@@ -1,14 +1,16 @@
 //! Going back, before the one-way door and beyond it.
 
 use super::set_image::chosen;
-use crate::decide::{
-    Decision,
-    example::{Example, image},
-    history::History,
-    one_way_door,
-    run_choice::{Goal, RunChoice},
+use crate::{
+    decide::{
+        Decision,
+        example::{Example, image},
+        observed::history::History,
+        run_choice::{Goal, RunChoice},
+        safety::one_way_door,
+    },
+    model::{action::Action, fact::Fact, halt::HaltReason, intent::Order},
 };
-use crate::model::{action::Action, fact::Fact, halt::HaltReason, intent::Order};
 
 /// `prod-2` runs 2.7.2, and the run goes back to 2.6.2: declared and published,
 /// the template still that of 2.7.2.

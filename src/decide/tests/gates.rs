@@ -4,7 +4,7 @@ use crate::{
     decide::{
         Decision,
         example::{Example, image},
-        gates::{missing, on_target, settled_leader, trouble, version_trouble},
+        safety::gates::{missing, on_target, settled_leader, trouble, version_trouble},
     },
     model::{
         action::Action,

@@ -60,7 +60,7 @@ fn nobody_who_was_not_asked_is_trusted_to_lead() {
     world.observed.candidates.clear();
     let decision = world.decide();
     assert_eq!(codes(&decision), ["NotAsked", "NotAsked"]);
-    let asked = crate::decide::heirs::to_be_asked(&decision);
+    let asked = crate::decide::safety::heirs::to_be_asked(&decision);
     assert_eq!(asked, [PodName::of("prod", 1), PodName::of("prod", 2)]);
     answers(&mut world, 1, Fact::Known(true));
     answers(&mut world, 2, Fact::Unknown("no answer".to_owned()));
@@ -103,7 +103,7 @@ fn nobody_who_could_take_over_goes_before_a_new_node_could() {
     answers(&mut world, 2, answer.expect("asked"));
     assert_eq!(released(&world.behind_holds()).0, "prod-1");
     // Nor is it asked again, until the step-down.
-    crate::decide::heirs::remember(&mut world.history, &world.observed);
+    crate::decide::safety::heirs::remember(&mut world.history, &world.observed);
     world.observed.candidates.clear();
     assert_eq!(released(&world.decide()).0, "prod-1");
     world.history.could_lead.clear();
@@ -176,8 +176,8 @@ fn a_step_down_is_recorded_as_an_activation_before_it_is_sent() {
         panic!("a record")
     };
     assert_eq!(record.newest_active, "2.7.2".parse::<Version>().ok());
-    assert!(crate::decide::versions::door_ahead(&world.run));
-    assert!(!crate::decide::versions::door_ahead(&record));
+    assert!(crate::decide::safety::versions::door_ahead(&world.run));
+    assert!(!crate::decide::safety::versions::door_ahead(&record));
     world.run = *record;
     assert!(matches!(
         world.decide(),

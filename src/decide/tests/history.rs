@@ -2,14 +2,20 @@
 
 use std::time::Duration;
 
-use crate::decide::{example::Example, example::start, gates, history::StepDown, leadership};
-use crate::model::{
-    action::Action,
-    blocker::Blocker,
-    cluster::OperationLock,
-    fact::Fact,
-    names::{PodName, PodRef},
-    workload::Workload,
+use crate::{
+    decide::{
+        example::{Example, start},
+        observed::history::StepDown,
+        safety::{gates, leadership},
+    },
+    model::{
+        action::Action,
+        blocker::Blocker,
+        cluster::OperationLock,
+        fact::Fact,
+        names::{PodName, PodRef},
+        workload::Workload,
+    },
 };
 
 const SECOND: Duration = Duration::from_secs(1);

@@ -3,14 +3,20 @@
 use std::time::Duration;
 
 use super::{codes, released};
-use crate::decide::{Decision, example::Example, rollout_hold, safe_to_unpause};
-use crate::model::{
-    action::{Action, Hold, ReleaseBy},
-    fact::Fact,
-    halt::HaltReason,
-    intent::Order,
-    names::Pool,
-    workload::{ContainerState, UpdateStrategy},
+use crate::{
+    decide::{
+        Decision,
+        example::Example,
+        operator::{rollout_hold, safe_to_unpause},
+    },
+    model::{
+        action::{Action, Hold, ReleaseBy},
+        fact::Fact,
+        halt::HaltReason,
+        intent::Order,
+        names::Pool,
+        workload::{ContainerState, UpdateStrategy},
+    },
 };
 
 fn partition(partition: u32) -> UpdateStrategy {

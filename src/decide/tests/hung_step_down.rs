@@ -1,7 +1,7 @@
 //! The eviction of a leader whose step-down hangs.
 
 use super::*;
-use crate::decide::hung_step_down::warning;
+use crate::decide::steps::hung_step_down::warning;
 
 /// Only the leader, prod-0, is old. It has accepted a step-down and stopped responding.
 fn hanging(seconds: u64) -> Example {

@@ -3,7 +3,12 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use crate::{
-    decide::{Decision, cluster_health::cluster_health, example::Example, node_id, services},
+    decide::{
+        Decision,
+        diagnosis::cluster_health::cluster_health,
+        example::Example,
+        safety::{node_id, services},
+    },
     model::{
         action::Action,
         fact::Fact,

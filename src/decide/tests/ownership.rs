@@ -3,22 +3,24 @@
 use std::time::Duration;
 
 use super::codes;
-use crate::decide::{
-    Decision,
-    example::{Example, image, start},
-    operation_lock::is_under_way,
-    operator_idle::acknowledged,
-    rolling,
-    world::World,
-};
-use crate::model::{
-    action::Action,
-    blocker::Blocker,
-    cluster::{Condition, OperationLock},
-    fact::Fact,
-    halt::HaltReason,
-    intent::{DriverChange, Order},
-    pause::PauseRequest,
+use crate::{
+    decide::{
+        Decision,
+        example::{Example, image, start},
+        observed::operator_idle::acknowledged,
+        operator::operation_lock::is_under_way,
+        steps::rolling,
+        world::World,
+    },
+    model::{
+        action::Action,
+        blocker::Blocker,
+        cluster::{Condition, OperationLock},
+        fact::Fact,
+        halt::HaltReason,
+        intent::{DriverChange, Order},
+        pause::PauseRequest,
+    },
 };
 
 fn lock(holder: &str) -> OperationLock {

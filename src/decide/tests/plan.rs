@@ -1,17 +1,19 @@
 //! The plan that a person consents to names every step and every write.
 
-use crate::decide::{
-    example::{Example, image},
-    example_parts::survey,
-    outline::outline,
-};
-use crate::model::{
-    fact::Fact,
-    intent::Order,
-    names::{PodName, Pool},
-    plan::Plan,
-    record::SnapshotRecord,
-    workload::Workload,
+use crate::{
+    decide::{
+        example::{Example, image},
+        example_parts::survey,
+        planning::outline::outline,
+    },
+    model::{
+        fact::Fact,
+        intent::Order,
+        names::{PodName, Pool},
+        plan::Plan,
+        record::SnapshotRecord,
+        workload::Workload,
+    },
 };
 
 fn plan(world: &Example) -> Plan {

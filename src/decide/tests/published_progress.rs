@@ -3,12 +3,14 @@
 use std::time::Duration;
 
 use super::{codes, released};
-use crate::decide::{
-    Decision,
-    example::{Example, image},
-    published_progress::{progress, publish},
+use crate::{
+    decide::{
+        Decision,
+        example::{Example, image},
+        operator::published_progress::{progress, publish},
+    },
+    model::{action::Action, blocker::Blocker, fact::Fact, intent::Order},
 };
-use crate::model::{action::Action, blocker::Blocker, fact::Fact, intent::Order};
 
 /// One voter replaced, and nothing published about it.
 fn one_done() -> Example {

@@ -1,13 +1,15 @@
 //! The quorum is that of the voter list, not of the replicas.
 
 use super::codes;
-use crate::decide::{Decision, example::Example, quorum};
-use crate::model::{
-    action::Action,
-    fact::Fact,
-    intent::Order,
-    names::PodName,
-    raft::{Membership, Peer},
+use crate::{
+    decide::{Decision, example::Example, safety::quorum},
+    model::{
+        action::Action,
+        fact::Fact,
+        intent::Order,
+        names::PodName,
+        raft::{Membership, Peer},
+    },
 };
 
 fn membership(world: &mut Example) -> &mut Membership {

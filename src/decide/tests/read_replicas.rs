@@ -3,18 +3,20 @@
 use std::collections::BTreeSet;
 
 use super::{codes, released};
-use crate::decide::{
-    Decision,
-    example::{Example, image},
-    safe_point::safe_point,
-    statefulset_step,
-};
-use crate::model::{
-    action::{Action, Hold, ReleaseBy},
-    fact::Fact,
-    intent::Order,
-    names::{PodName, Pool},
-    workload::{UpdateStrategy, Workload},
+use crate::{
+    decide::{
+        Decision,
+        example::{Example, image},
+        safety::safe_point::safe_point,
+        steps::statefulset_step,
+    },
+    model::{
+        action::{Action, Hold, ReleaseBy},
+        fact::Fact,
+        intent::Order,
+        names::{PodName, Pool},
+        workload::{UpdateStrategy, Workload},
+    },
 };
 
 fn held_at(partition: u32) -> UpdateStrategy {

@@ -3,15 +3,21 @@
 use std::time::Duration;
 
 use super::{alone, break_pod, codes, released, replaced};
-use crate::decide::{Decision, example::Example, history::Refusal, history::StepDown};
-use crate::model::{
-    action::{Action, Hold, ReleaseBy},
-    blocker::Blocker,
-    fact::Fact,
-    halt::HaltReason,
-    intent::Order,
-    names::{PodName, Pool},
-    workload::UpdateStrategy,
+use crate::{
+    decide::{
+        Decision,
+        example::Example,
+        observed::history::{Refusal, StepDown},
+    },
+    model::{
+        action::{Action, Hold, ReleaseBy},
+        blocker::Blocker,
+        fact::Fact,
+        halt::HaltReason,
+        intent::Order,
+        names::{PodName, Pool},
+        workload::UpdateStrategy,
+    },
 };
 
 const SECOND: Duration = Duration::from_secs(1);

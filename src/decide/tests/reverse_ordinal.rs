@@ -2,8 +2,12 @@
 
 use std::time::Duration;
 
-use crate::decide::{Decision, advice::advice, example::Example, limits::START_TIMEOUT};
-use crate::model::{action::Action, fact::Fact, halt::HaltReason};
+use crate::{
+    decide::{
+        Decision, diagnosis::advice::advice, example::Example, waiting::limits::START_TIMEOUT,
+    },
+    model::{action::Action, fact::Fact, halt::HaltReason},
+};
 
 /// A run that is about to move leadership where its order wants it.
 fn begun_in_reverse() -> Example {

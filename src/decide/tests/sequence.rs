@@ -277,7 +277,7 @@ fn one_replica_is_released_without_a_step_down() {
 /// given up.
 #[test]
 fn a_run_is_under_way_by_what_the_resource_shows() {
-    use crate::decide::operation_lock::is_under_way;
+    use crate::decide::operator::operation_lock::is_under_way;
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     let run = world.run.clone();
     assert!(is_under_way(&run, world.cluster()));

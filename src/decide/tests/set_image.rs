@@ -100,7 +100,7 @@ fn the_image_is_set_once_wherever_a_run_dies() {
                 driver_change: DriverChange::None,
                 end_pause: false,
             };
-            world.history = crate::decide::history::History::default();
+            world.history = crate::decide::observed::history::History::default();
             world = runs(world, &resume);
             // As its first look shows.
             world.history.begun = true;

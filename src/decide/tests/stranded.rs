@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::{
-    decide::stranded::{self, needs_logs},
+    decide::steps::stranded::{self, needs_logs},
     model::{halt::HaltReason, waiver::Waiver},
 };
 

@@ -3,15 +3,17 @@
 use std::time::Duration;
 
 use super::codes;
-use crate::decide::{Decision, example::Example, history::StepDown, timeouts::left};
-use crate::model::{
-    action::Action,
-    fact::Fact,
-    halt::{Halt, HaltReason},
-    intent::Order,
-    names::PodName,
-    waiver::Waiver,
-    workload::ContainerState,
+use crate::{
+    decide::{Decision, example::Example, observed::history::StepDown, waiting::timeouts::left},
+    model::{
+        action::Action,
+        fact::Fact,
+        halt::{Halt, HaltReason},
+        intent::Order,
+        names::PodName,
+        waiver::Waiver,
+        workload::ContainerState,
+    },
 };
 
 /// Makes one thing not fine.

@@ -3,10 +3,13 @@
 
 use std::time::Duration;
 
-use crate::model::{blocker::Blocker, names::PodName, raft::quorum};
-
-use crate::decide::{
-    cluster_health, downtime, gates, idle, leadership, pod_failure, pod_state, world::World,
+use crate::{
+    decide::{
+        diagnosis::{cluster_health, pod_failure, pod_state},
+        safety::{downtime, gates, idle, leadership},
+        world::World,
+    },
+    model::{blocker::Blocker, names::PodName, raft::quorum},
 };
 
 /// A budget normally allows the next eviction within 2 s (`docs/facts/kubernetes.md` K21).

@@ -6,13 +6,14 @@
 
 use std::time::Duration;
 
-use crate::model::{blocker::Blocker, names::PodName, node::NodeView, workload::UpdateStrategy};
-
 use super::limits::{
     READING_INTERVAL, RECHECK, RECHECK_CUTOVER, RECHECK_ENTRY, RECHECK_LEADER, RECHECK_NODE,
     STEP_DOWN_IS_SLOW, TRANSFER_BEGINS,
 };
-use crate::decide::{history::Reading, world::World};
+use crate::{
+    decide::{observed::history::Reading, world::World},
+    model::{blocker::Blocker, names::PodName, node::NodeView, workload::UpdateStrategy},
+};
 
 /// How long an entry that is on its way is looked for that often.
 pub(crate) const SOON: Duration = Duration::from_secs(2);
@@ -174,7 +175,7 @@ mod tests {
         decide::{
             example::{Example, image},
             example_parts::colours,
-            history::StepDown,
+            observed::history::StepDown,
         },
         model::{names::Pool, revision::Revision},
     };

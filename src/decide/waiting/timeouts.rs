@@ -2,17 +2,22 @@
 
 use std::time::Duration;
 
-use crate::model::{
-    blocker::Blocker,
-    halt::{Halt, HaltReason},
-    names::PodName,
-    workload::{Disruption, Pod, Workload},
-};
-
 use super::{limits::START_TIMEOUT, merge_blockers::joined};
-use crate::decide::{
-    Decision, blocked_eviction, catch_up_progress::CatchUp, gates, heirs, leaderless, pod_failure,
-    pod_state, unseal, world::World,
+use crate::{
+    decide::{
+        Decision,
+        diagnosis::{blocked_eviction, pod_failure, pod_state},
+        observed::catch_up_progress::CatchUp,
+        safety::{gates, heirs, leaderless},
+        steps::unseal,
+        world::World,
+    },
+    model::{
+        blocker::Blocker,
+        halt::{Halt, HaltReason},
+        names::PodName,
+        workload::{Disruption, Pod, Workload},
+    },
 };
 
 const SECOND: Duration = Duration::from_secs(1);

@@ -10,7 +10,7 @@ use crate::{
         test_cluster::{DONE, REFUSED},
         two_colours::on_a_thread,
     },
-    decide::{
+    decide::planning::{
         permissions::{Access, permissions},
         planned_writes::writes,
     },

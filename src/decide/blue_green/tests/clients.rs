@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use super::{codes, stage::Stage};
-use crate::decide::{Decision, safe_point::safe_point};
-use crate::model::{action::Action, fact::Fact, node::NodeView, revision::Revision};
+use crate::{
+    decide::{Decision, safety::safe_point::safe_point},
+    model::{action::Action, fact::Fact, node::NodeView, revision::Revision},
+};
 
 #[test]
 fn clients_follow_the_new_leader_before_anything_else() {

@@ -4,17 +4,19 @@ use super::{
     codes, index,
     stage::{Stage, file},
 };
-use crate::decide::{Decision, example::image, in_the_way::in_the_way};
-use crate::model::{
-    action::{Action, MemberChange},
-    blue_green::BlueGreenPhase,
-    blue_green_run::Until,
-    cluster::ClusterSpec,
-    fact::Fact,
-    halt::HaltReason,
-    names::PodName,
-    node::NodeView,
-    raft::{Peer, quorum},
+use crate::{
+    decide::{Decision, diagnosis::in_the_way::in_the_way, example::image},
+    model::{
+        action::{Action, MemberChange},
+        blue_green::BlueGreenPhase,
+        blue_green_run::Until,
+        cluster::ClusterSpec,
+        fact::Fact,
+        halt::HaltReason,
+        names::PodName,
+        node::NodeView,
+        raft::{Peer, quorum},
+    },
 };
 
 #[test]

@@ -187,7 +187,7 @@ fn its_failure_stops_the_run_with_the_jobs_own_reason() {
 #[test]
 fn one_that_had_failed_before_this_process_began_is_made_anew() {
     let mut stage = at_the_hook();
-    stage.world.history.hook = crate::decide::hook_seen::HookSeen::default();
+    stage.world.history.hook = crate::decide::observed::hook_seen::HookSeen::default();
     stage.hook(failed());
     stage.world.pass(Duration::ZERO);
     let acts = stage.go_on(|_, decision| matches!(decision, Decision::Wait { .. }));

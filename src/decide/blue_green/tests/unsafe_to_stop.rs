@@ -1,8 +1,10 @@
 //! Where a blue/green run may be left.
 
 use super::stage::Stage;
-use crate::decide::{Decision, safe_point::safe_point, safe_to_unpause};
-use crate::model::{action::Action, fact::Fact};
+use crate::{
+    decide::{Decision, operator::safe_to_unpause, safety::safe_point::safe_point},
+    model::{action::Action, fact::Fact},
+};
 
 fn safe(stage: &Stage) -> bool {
     let world = &stage.world;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::{Decision, blue_green, diagnosis::pod_failure, safety::leadership, world::World};
 use crate::{
     bugs::{self, Bug},
     model::{
@@ -12,8 +13,6 @@ use crate::{
         workload::{UpdateStrategy, Workload},
     },
 };
-
-use super::{Decision, blue_green, leadership, pod_failure, world::World};
 
 /// How long the operator's step-down may take, counted from the beginning.
 const STEP_DOWN: Duration = Duration::from_secs(60);
@@ -72,7 +71,11 @@ fn taken_early(decision: &Decision, world: &World<'_>, voters: &Workload) -> Opt
     let unled = leadership::leader(world.observed).is_err();
     let node = match decision {
         Decision::Act(Action::StepDown { node }) => {
-            let again = world.history.step_downs.iter().any(|past| past.node == *node);
+            let again = world
+                .history
+                .step_downs
+                .iter()
+                .any(|past| past.node == *node);
             let taken =
                 bugs::has(Bug::TakesTheLeader) || (bugs::has(Bug::OldStepDownWillDo) && again);
             taken.then_some(node)?

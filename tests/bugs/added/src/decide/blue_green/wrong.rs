@@ -1,7 +1,9 @@
 //! Decisions about two colours that are wrong on purpose.
 
+use super::colours::Colours;
 use crate::{
     bugs::{self, Bug},
+    decide::{Decision, diagnosis::pod_failure, safety::leadership, world::World},
     model::{
         action::{Action, ColourPart, MemberChange},
         blocker::Blocker,
@@ -9,9 +11,6 @@ use crate::{
         names::PodName,
     },
 };
-
-use super::colours::Colours;
-use crate::decide::{Decision, leadership, pod_failure, world::World};
 
 /// The decision as the bug that is switched on makes it.
 pub(in crate::decide) fn mutate(decision: &Decision, world: &World<'_>) -> Option<Decision> {
