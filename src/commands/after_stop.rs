@@ -1,7 +1,7 @@
 //! What to type after a run that was asked to stop, and stopped.
 
 use crate::{
-    decide::{diagnosis::another_target, safety::versions::is_one_way},
+    decide::{diagnosis::another_target, facts::versions::is_one_way},
     engine::StopReason,
     model::{
         blue_green_run::Until,

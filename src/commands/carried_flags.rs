@@ -13,9 +13,9 @@ use crate::{
         target::TargetArgs,
         verify,
     },
-    decide::{
-        steps::unseal,
-        waiting::limits::{START_TIMEOUT, STEP_DOWN_TIMEOUT},
+    decide::facts::{
+        limits::{START_TIMEOUT, STEP_DOWN_TIMEOUT},
+        unseal,
     },
     event::{Event, EventKind},
     k8s::OperatorAccount as OperatorUser,

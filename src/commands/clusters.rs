@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     cli::{status::StatusArgs, target::TargetArgs},
-    decide::safety::versions::advisories,
+    decide::facts::versions::advisories,
     error::Error,
     k8s::{self, ClusterFilter},
     model::{command::Command, exit_code::ExitCode},

@@ -16,14 +16,11 @@ use crate::{
     bao::Transport,
     cli::{kind::KindArg, status::StatusArgs, target::TargetArgs},
     decide::{
-        diagnosis::{
-            absence::nobody_answers,
-            cluster_health::cluster_health,
-            login_advice,
-            recovery::{self, Recovery},
-        },
+        diagnosis::login_advice,
+        facts::{absence::nobody_answers, image_version, leadership, storage_type, versions},
         operator::{migration, safe_to_unpause::replaced_by_unpausing},
-        safety::{image_version, leadership, storage_type, versions},
+        recovery::{self, Recovery},
+        safety::cluster_health::cluster_health,
     },
     engine,
     error::Error,

@@ -2,7 +2,7 @@
 
 use super::{shown, version::OPENBAO};
 use crate::{
-    decide::safety::versions,
+    decide::facts::versions,
     error::Error,
     model::{cluster::Cluster, exit_code::ExitCode, version::Version},
     ui::{

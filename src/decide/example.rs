@@ -9,7 +9,7 @@ use super::{
     example_parts::{address, cluster, node, peer, pod, target},
     observed::history::History,
     operator::published_progress,
-    steps::rolling,
+    strategy::rolling,
     world::World,
 };
 use crate::model::{
@@ -150,7 +150,7 @@ impl Example {
             run,
             history: History::default(),
             now: Duration::from_secs(1000),
-            start_timeout: crate::decide::waiting::limits::START_TIMEOUT,
+            start_timeout: crate::decide::facts::limits::START_TIMEOUT,
             driver_change: DriverChange::None,
         }
     }

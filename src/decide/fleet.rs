@@ -5,8 +5,8 @@ use std::time::Duration;
 use jiff::{SignedDuration, Timestamp};
 
 use super::{
-    diagnosis::cluster_health::cluster_health,
-    safety::{image_version, leadership},
+    facts::{image_version, leadership},
+    safety::cluster_health::cluster_health,
 };
 use crate::model::{
     cluster_health::ClusterHealth,

@@ -2,15 +2,18 @@
 
 pub mod blue_green;
 pub(crate) mod diagnosis;
+pub(crate) mod facts;
 pub(crate) mod fleet;
 pub(crate) mod observed;
 pub(crate) mod operator;
 pub(crate) mod planning;
 pub mod preflight;
+pub(crate) mod recovery;
 mod released;
 pub mod run_choice;
 pub(crate) mod safety;
 pub(crate) mod steps;
+pub(crate) mod strategy;
 pub(crate) mod waiting;
 pub mod world;
 

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use crate::{
-    decide::{diagnosis::cluster_health::is_seen, observed::history::History, safety::leadership},
+    decide::{facts::leadership, observed::history::History, safety::cluster_health::is_seen},
     event::EventKind,
     model::{
         names::{PodName, PodRef},

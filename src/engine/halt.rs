@@ -17,7 +17,7 @@ use super::{
     stop::{Stop, unless},
 };
 use crate::{
-    decide::steps::start_steps_done::is_untouched,
+    decide::facts::start_steps_done::is_untouched,
     event::EventKind,
     model::{
         action::Action,

@@ -6,8 +6,10 @@ use std::time::Duration;
 use super::{Kube, Ports};
 use crate::{
     decide::{
-        diagnosis::{advice::Halted, cluster_health::is_seen, pod_failure, server_log},
+        diagnosis::advice::Halted,
+        facts::{pod_failure, server_log},
         observed::voters_from_logs::LISTS_MEMBERS,
+        safety::cluster_health::is_seen,
     },
     model::{
         halt::{Halt, HaltReason, log_evidence},

@@ -11,7 +11,7 @@ use super::{
     stop::unless,
 };
 use crate::{
-    decide::{diagnosis::cluster_health::last_known_health, safety::versions::is_one_way},
+    decide::{facts::versions::is_one_way, safety::cluster_health::last_known_health},
     model::{cluster_health::ClusterHealth, halt::HaltReason, observation::Observation},
     ports::{BaoNodes, Clock, Freshness, within_or},
 };

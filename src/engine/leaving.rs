@@ -4,8 +4,8 @@
 use super::{Kube, lease::Ownership, reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
+        facts::versions::is_one_way,
         operator::{operation_lock::is_held_by, safe_to_unpause},
-        safety::versions::is_one_way,
     },
     model::observation::Observation,
     ports::{BaoNodes, Clock, Freshness},

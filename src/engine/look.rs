@@ -10,9 +10,9 @@ use super::{
 };
 use crate::{
     decide::{
-        diagnosis::cluster_health::{cluster_health, is_seen},
+        facts::limits::STEP_DOWN_IS_SLOW,
         operator::operation_lock,
-        waiting::limits::STEP_DOWN_IS_SLOW,
+        safety::cluster_health::{cluster_health, is_seen},
     },
     event::EventKind,
     model::{blocker::Blocker, observation::Observation},

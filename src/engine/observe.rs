@@ -11,7 +11,7 @@ use super::{
     colours, late_pods,
 };
 use crate::{
-    decide::safety::leadership,
+    decide::facts::leadership,
     model::{
         colour_parts::ColourParts,
         fact::Fact,

@@ -11,10 +11,12 @@ use super::{
 use crate::{
     decide::{
         Decision,
+        facts::versions::is_one_way,
         observed::voters_from_logs::learn,
         operator::operation_lock::is_only_locked,
-        safety::{heirs, one_way_door, safe_point, versions::is_one_way},
-        steps::{hung_step_down, rolling, stranded},
+        safety::{heirs, one_way_door},
+        steps::{hung_step_down, stranded},
+        strategy::{rolling, safe_point},
         waiting::{requeue, timeouts},
         world::World,
     },

@@ -5,11 +5,10 @@ use std::time::Duration;
 use super::{Kube, lease::Ownership, reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
+        facts::{leadership, limits::STEP_DOWN_IS_SLOW},
         observed::operator_idle,
         operator::{operation_lock, rollout_hold},
-        safety::leadership,
         steps::statefulset_step,
-        waiting::limits::STEP_DOWN_IS_SLOW,
     },
     event::EventKind,
     model::{action::Action, blocker::Blocker, names::Pool, observation::Observation},

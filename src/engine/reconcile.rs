@@ -17,7 +17,7 @@ use super::{
     verification::Verifier,
 };
 use crate::{
-    decide::{diagnosis::restore_path, waiting::limits::STEP_DOWN_TIMEOUT},
+    decide::{diagnosis::restore_path, facts::limits::STEP_DOWN_TIMEOUT},
     event::EventKind,
     model::{
         fact::Fact,

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use crate::{
-    decide::waiting::limits::LEADER_SETTLES,
+    decide::facts::limits::LEADER_SETTLES,
     event::{EventKind, PodTimings},
     model::{action::Action, blocker::Blocker, names::PodName},
 };

@@ -4,7 +4,7 @@ use futures::future::join_all;
 
 use crate::{
     decide::{
-        diagnosis::server_log::{NEWER_HAS_LED, shows_newer_leader},
+        facts::server_log::{NEWER_HAS_LED, shows_newer_leader},
         safety::one_way_door,
     },
     model::{observation::Observation, record::RunRecord},

@@ -8,11 +8,11 @@ use futures::future::join_all;
 use super::{Kube, Ports, colours, emit::Events, execute::Act, observe::observe, stop::Stop};
 use crate::{
     decide::{
+        facts::{downtime, leadership, versions::removed_plugins},
         planning::{
             permissions::{Access, permissions_with},
             planned_writes,
         },
-        safety::{downtime, leadership, versions::removed_plugins},
     },
     model::{
         action::Hold,

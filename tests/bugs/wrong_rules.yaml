@@ -308,7 +308,7 @@
         }
     }
 
-- file: src/decide/safety/pinned_target.rs
+- file: src/decide/operator/pinned_target.rs
   rule: |
     let halt = |what: String| Some(Halt::new(HaltReason::TargetChanged, what));
   wrong: |
@@ -317,20 +317,20 @@
     }
     let halt = |what: String| Some(Halt::new(HaltReason::TargetChanged, what));
 
-- file: src/decide/safety/pinned_target.rs
+- file: src/decide/operator/pinned_target.rs
   rule: |
     if declared || (expected && !has_begun(run, cluster)) {
   wrong: |
     let begun = has_begun(run, cluster) && !bugs::has(Bug::RevertForBeginning);
     if declared || (expected && !begun) {
 
-- file: src/decide/steps/rolling.rs
+- file: src/decide/strategy/rolling.rs
   rule: |
     timeouts::bounded(next(world, supplement), world)
   wrong: |
     timeouts::bounded(super::wrong::mutate(next(world, supplement), world), world)
 
-- file: src/decide/steps/rolling.rs
+- file: src/decide/strategy/rolling.rs
   rule: |
     if !follows && let Some(decision) = prepare(world, cluster) {
   wrong: |
@@ -363,7 +363,7 @@
   wrong: |
     if gates::is_new(leader.pod, workload, world.run) || bugs::has(Bug::TrustsTheReady) {
 
-- file: src/decide/safety/leadership.rs
+- file: src/decide/facts/leadership.rs
   rule: |
     let Some(pod) = sole_claimant(observed) else {
   wrong: |
@@ -374,7 +374,7 @@
     }
     let Some(pod) = sole_claimant(observed) else {
 
-- file: src/decide/safety/leadership.rs
+- file: src/decide/facts/leadership.rs
   rule: |
     pod.pod.name.as_str() == label || pod.ip.as_deref().is_some_and(|ip| ip == host)
   wrong: |
@@ -382,7 +382,7 @@
         || (bugs::has(Bug::PartOfName) && address.contains(pod.pod.name.as_str()))
         || pod.ip.as_deref().is_some_and(|ip| ip == host)
 
-- file: src/decide/safety/leadership.rs
+- file: src/decide/facts/leadership.rs
   rule: |
     /// The nodes that say of themselves that they are active, agreed or not.
   wrong: |
@@ -403,7 +403,7 @@
         statefulset_step::hold(world).filter(|_| !bugs::has(Bug::ImageBeforeHold))
     {
 
-- file: src/decide/safety/versions.rs
+- file: src/decide/facts/versions.rs
   rule: |
     let echo_broken = Version::new(2, 6, 0)..=Version::new(2, 6, 2);
   wrong: |

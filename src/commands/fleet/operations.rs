@@ -23,8 +23,8 @@ use crate::{
         status,
     },
     decide::{
+        facts::versions,
         fleet::{self, Healthy, Unhealthy},
-        safety::versions,
     },
     engine::Stop,
     error::Error,

@@ -1,7 +1,7 @@
 //! What whoever rehearses types, as it would be typed in life.
 
 use crate::{
-    decide::safety::versions::is_one_way,
+    decide::facts::versions::is_one_way,
     model::{command::Command, waiver::Waiver},
     sim::{
         duration_text,

@@ -7,7 +7,7 @@ use super::{parallel::Played, sweep::Sweep};
 use crate::{
     bao::FIRST_BYTE,
     cli::rehearse::RehearseArgs,
-    decide::waiting::limits::START_TIMEOUT,
+    decide::facts::limits::START_TIMEOUT,
     error::Error,
     model::{exit_code::ExitCode, halt::HaltReason},
     sim::{

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use crate::{
     cli::{Cli, Command, change::OrderArg, target::TargetArgs},
     commands::{first_reads::FirstReads, reach::Side},
-    decide::safety::leadership,
+    decide::facts::leadership,
     engine,
     error::Error,
     model::{

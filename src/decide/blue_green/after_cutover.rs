@@ -9,7 +9,7 @@ use super::{
 use crate::{
     decide::{
         Decision,
-        diagnosis::pod_state,
+        facts::pod_state,
         operator::at_rest::{self, at_rest_with},
         safety::{gates, quorum, services},
         world::World,

@@ -4,11 +4,7 @@ use std::time::Duration;
 
 use super::{colours::Colours, hook};
 use crate::{
-    decide::{
-        Decision,
-        safety::{gates, leadership},
-        world::World,
-    },
+    decide::{Decision, facts::leadership, safety::gates, world::World},
     model::{blocker::Blocker, blue_green::BlueGreenPhase, blue_green_run::Until, names::Pool},
 };
 

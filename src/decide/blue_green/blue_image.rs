@@ -6,7 +6,7 @@
 
 use super::colours::Colours;
 use crate::{
-    decide::{Decision, diagnosis::pod_failure, safety::gates, steps::next_pod, world::World},
+    decide::{Decision, facts::pod_failure, safety::gates, steps::next_pod, world::World},
     model::{
         action::Action, blocker::Blocker, blue_green::BlueGreenStatus, names::Pool, workload::Pod,
     },

@@ -1,7 +1,7 @@
 //! The two colours as one pass sees them: which rises, which falls.
 
 use crate::{
-    decide::{Decision, safety::leadership, world::World},
+    decide::{Decision, facts::leadership, world::World},
     model::{
         blocker::Blocker,
         blue_green::{BlueGreenStatus, PromotionHook},

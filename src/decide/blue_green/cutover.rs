@@ -6,8 +6,11 @@ use super::{before_promotion, colours::Colours, member, public_service, replicas
 use crate::{
     decide::{
         Decision,
-        safety::{gates, heirs, leadership},
-        waiting::limits::{BETWEEN_STEP_DOWNS, TRIES_TO_STEP_DOWN},
+        facts::{
+            leadership,
+            limits::{BETWEEN_STEP_DOWNS, TRIES_TO_STEP_DOWN},
+        },
+        safety::{gates, heirs},
         world::World,
     },
     model::{

@@ -12,7 +12,8 @@ use super::{before_promotion, colours::Colours};
 use crate::{
     decide::{
         Decision,
-        safety::{heirs, leadership, quorum},
+        facts::leadership,
+        safety::{heirs, quorum},
         world::World,
     },
     model::{

@@ -26,8 +26,9 @@ mod tests;
 use self::colours::Colours;
 use super::{
     Decision,
-    safety::{leadership, pinned_target::taken_back},
-    steps::{preparing, start_steps_done::is_declared},
+    facts::{leadership, start_steps_done::is_declared},
+    operator::pinned_target::taken_back,
+    steps::preparing,
     world::World,
 };
 use crate::model::{

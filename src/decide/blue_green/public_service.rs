@@ -5,8 +5,8 @@ use super::colours::{Colours, Side};
 use crate::{
     decide::{
         Decision,
-        diagnosis::pod_state,
-        safety::{gates, leadership},
+        facts::{leadership, pod_state},
+        safety::gates,
         world::World,
     },
     model::{action::Action, blocker::Blocker, cluster::Cluster, names::PodName},

@@ -1,7 +1,7 @@
 //! The one stretch of a blue/green run in which nobody may leave it.
 
 use crate::{
-    decide::safety::leadership,
+    decide::facts::leadership,
     model::{observation::Observation, record::RunRecord, revision::Revision},
 };
 

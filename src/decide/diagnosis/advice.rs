@@ -5,18 +5,20 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::{
-    another_target, blocked_eviction, config_advice,
+    another_target, config_advice,
     in_the_way::{obstacles, promotion},
     restore_path,
 };
 use crate::{
     decide::{
         blue_green,
-        operator::{rendering, safe_to_unpause::replaced_by_unpausing},
-        safety::{heirs, idle, leadership, one_way_door},
-        steps::{
-            hung_step_down, out_of_service::out_of_service, start_steps_done::is_unrecorded, unseal,
+        facts::{
+            leadership, out_of_service::out_of_service, start_steps_done::is_unrecorded, unseal,
         },
+        operator::{rendering, safe_to_unpause::replaced_by_unpausing},
+        safety::{heirs, idle, one_way_door},
+        steps::hung_step_down,
+        waiting::blocked_eviction,
     },
     model::{
         action::Action,

@@ -1,7 +1,7 @@
 //! What to type for an unfinished run to aim at something else.
 
 use crate::{
-    decide::safety::{one_way_door, versions::is},
+    decide::{facts::versions::is, safety::one_way_door},
     model::{
         command::Command, names::ClusterRef, next_step::NextStep, observation::Observation,
         record::RunRecord, version::Version,

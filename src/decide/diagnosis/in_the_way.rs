@@ -1,8 +1,11 @@
 //! What else stops the next command, whatever this run ended for.
 
-use super::{absence, pod_failure};
 use crate::{
-    decide::safety::{pinned_target, quorum},
+    decide::{
+        facts::{absence, pod_failure},
+        operator::pinned_target,
+        safety::quorum,
+    },
     model::{
         command::Command,
         names::PodName,

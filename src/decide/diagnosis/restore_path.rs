@@ -2,7 +2,7 @@
 //! restored into another cluster.
 
 use crate::{
-    decide::safety::versions::is_one_way,
+    decide::facts::versions::is_one_way,
     model::{
         command::Command,
         names::ClusterRef,

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use crate::{
-    decide::diagnosis::pod_failure::{self, Class},
+    decide::facts::pod_failure::{self, Class},
     model::workload::Pod,
 };
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::decide::waiting::limits::READING_INTERVAL;
+use crate::decide::facts::limits::READING_INTERVAL;
 
 /// How far an incarnation was seen to follow the leader.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

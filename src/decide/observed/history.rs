@@ -13,7 +13,7 @@ use super::{
     broken::Broken, catch_up_progress::CatchUp, hook_seen::HookSeen, operator_idle::fingerprint,
 };
 use crate::{
-    decide::{safety::leadership, waiting::limits::STEP_DOWN_FORGOTTEN},
+    decide::facts::{leadership, limits::STEP_DOWN_FORGOTTEN},
     model::{
         action::Action,
         blocker::Blocker,

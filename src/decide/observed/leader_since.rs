@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use crate::{decide::safety::leadership::Leader, model::names::PodRef};
+use crate::{decide::facts::leadership::Leader, model::names::PodRef};
 
 /// A period of leadership.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::{
-    decide::{diagnosis::server_log, safety::leadership},
+    decide::facts::{leadership, server_log},
     model::{node::NodeView, observation::Observation},
 };
 

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use crate::{
-    decide::waiting::limits::STEP_DOWN_TIMEOUT,
+    decide::facts::limits::STEP_DOWN_TIMEOUT,
     model::{names::PodRef, observation::Observation},
 };
 

@@ -4,8 +4,8 @@ use super::rollout_hold::is_on_delete_at_rest;
 use crate::{
     decide::{
         Decision,
-        safety::{gates, versions::is},
-        waiting::limits::STILL_ACKNOWLEDGED,
+        facts::{limits::STILL_ACKNOWLEDGED, versions::is},
+        safety::gates,
         world::World,
     },
     model::{

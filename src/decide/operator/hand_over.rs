@@ -8,10 +8,8 @@
 use super::{published_progress::progress, rendering, rollout_hold::not_on_target};
 use crate::{
     decide::{
-        Decision,
-        observed::operator_idle::acknowledged,
-        safety::{may_disrupt::disturbing, versions::is},
-        world::World,
+        Decision, facts::versions::is, observed::operator_idle::acknowledged,
+        safety::may_disrupt::disturbing, world::World,
     },
     model::{
         action::{Action, Hold},

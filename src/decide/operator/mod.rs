@@ -1,10 +1,10 @@
 //! Rules that apply only under the operator: its lock, its status and its rollouts.
 
 pub mod at_rest;
-pub mod cr_only;
 pub mod hand_over;
 pub(crate) mod migration;
 pub mod operation_lock;
+pub mod pinned_target;
 pub mod published_progress;
 pub(crate) mod rendering;
 pub mod rollout_hold;

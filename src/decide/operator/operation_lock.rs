@@ -1,12 +1,14 @@
 //! Whether the cluster is this run's to drive: lock, record, pause and a quiet operator.
 
-use super::{at_rest::is_at_rest, hand_over, rollout_hold, safe_to_unpause};
+use super::{
+    at_rest::is_at_rest, hand_over, pinned_target::version_changed, rollout_hold, safe_to_unpause,
+};
 use crate::{
     decide::{
         Decision,
+        facts::limits::{STILL_ACKNOWLEDGED, STILL_UNACKNOWLEDGED},
         observed::operator_idle::acknowledged,
-        safety::{gates, pinned_target::version_changed},
-        waiting::limits::{STILL_ACKNOWLEDGED, STILL_UNACKNOWLEDGED},
+        safety::gates,
         world::World,
     },
     model::{

@@ -4,8 +4,9 @@ use super::at_rest::is_completed;
 use crate::{
     decide::{
         Decision,
-        safety::{gates, versions::is},
-        waiting::{limits::RECHECK_ENTRY, requeue},
+        facts::{limits::RECHECK_ENTRY, versions::is},
+        safety::gates,
+        waiting::requeue,
         world::World,
     },
     model::{

@@ -20,7 +20,7 @@
 use crate::{
     decide::{
         Decision,
-        safety::{leadership, versions::is_one_way},
+        facts::{leadership, versions::is_one_way},
         world::World,
     },
     model::{

@@ -6,7 +6,7 @@ use super::{
     rollout_hold::{fitting, is_on_delete_at_rest, not_on_target},
 };
 use crate::{
-    decide::{safety::versions::is, world::World},
+    decide::{facts::versions::is, world::World},
     model::{
         action::{Action, Hold},
         cluster::Cluster,

@@ -4,14 +4,16 @@
 use super::outline_colours;
 use crate::{
     decide::{
+        facts::{
+            downtime, leadership,
+            start_steps_done::{is_declared, is_locked, is_recorded, seen},
+            versions::is_one_way,
+        },
         operator::{at_rest::asks_for_target, rendering},
         preflight::{config::to_be_replaced, services::sent_to_sealed_pods},
-        safety::{downtime, gates, leadership, one_way_door, versions::is_one_way},
+        safety::{gates, one_way_door},
         steps::{
-            hung_step_down,
-            order_choice::expected_moves,
-            preparing::runs_the_target,
-            start_steps_done::{is_declared, is_locked, is_recorded, seen},
+            hung_step_down, order_choice::expected_moves, preparing::runs_the_target,
             statefulset_step::is_held,
         },
     },

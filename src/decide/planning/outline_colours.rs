@@ -3,8 +3,11 @@
 use crate::{
     decide::{
         blue_green::must_retain,
-        safety::{leadership, versions::is_one_way},
-        steps::start_steps_done::{is_declared, is_locked, is_recorded, seen},
+        facts::{
+            leadership,
+            start_steps_done::{is_declared, is_locked, is_recorded, seen},
+            versions::is_one_way,
+        },
     },
     model::{
         blue_green::PromotionHook,

@@ -3,8 +3,8 @@
 use crate::{
     decide::{
         blue_green::must_retain,
+        facts::downtime,
         operator::{published_progress::blocks_target, rendering},
-        safety::downtime,
     },
     model::{
         action::{Action, Hold, ReleaseBy},

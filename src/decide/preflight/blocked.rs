@@ -2,7 +2,7 @@
 
 use super::{Preflight, nodes};
 use crate::{
-    decide::safety::leadership,
+    decide::facts::leadership,
     model::{
         finding::{Finding, Verdict},
         survey::Login,

@@ -2,7 +2,7 @@
 
 use super::{Preflight, judge, of_cluster};
 use crate::{
-    decide::{operator::at_rest::asks_for_target, safety::pinned_target},
+    decide::operator::{at_rest::asks_for_target, pinned_target},
     model::{
         cluster::Cluster, command::Command, fact::Fact, finding::Finding, next_step::NextStep,
         node::NodeView,

@@ -2,7 +2,7 @@
 
 use super::Preflight;
 use crate::{
-    decide::safety::{downtime, gates},
+    decide::{facts::downtime, safety::gates},
     model::{
         fact::Fact,
         finding::Finding,

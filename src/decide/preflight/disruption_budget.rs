@@ -2,7 +2,7 @@
 
 use super::Preflight;
 use crate::{
-    decide::safety::downtime,
+    decide::facts::downtime,
     model::{
         budget::DisruptionBudget, command::Command, fact::Fact, finding::Finding, intent::Order,
         next_step::NextStep,

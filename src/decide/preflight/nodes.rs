@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::{Preflight, deferred, per_pod};
 use crate::{
-    decide::safety::{heirs::STANDBY_READS_CHECK, versions::is},
+    decide::{facts::versions::is, safety::heirs::STANDBY_READS_CHECK},
     model::{
         fact::Fact,
         finding::Finding,

@@ -2,9 +2,9 @@
 
 use super::{Preflight, print_policy};
 use crate::{
-    decide::safety::{
-        one_way_door,
-        versions::{removed_backends, removed_plugins},
+    decide::{
+        facts::versions::{removed_backends, removed_plugins},
+        safety::one_way_door,
     },
     model::{
         backends::{Backend, Backends},

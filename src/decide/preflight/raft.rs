@@ -4,7 +4,8 @@ use super::{Preflight, deferred, judge, per_pod};
 use crate::{
     decide::{
         diagnosis::in_the_way::promotion,
-        safety::{downtime, leadership, quorum},
+        facts::{downtime, leadership},
+        safety::quorum,
     },
     model::{
         blocker::Blocker,

@@ -5,7 +5,7 @@ use super::{
     config::{judge_replaced, unverified},
 };
 use crate::{
-    decide::safety::versions::removed_seals,
+    decide::facts::versions::removed_seals,
     model::{
         finding::Finding,
         server_config::{Gap, Plugin, SHAMIR, Server},

@@ -2,9 +2,9 @@
 
 use super::{Preflight, print_role};
 use crate::{
-    decide::safety::{
-        downtime,
-        services::{CHECK, to_track},
+    decide::{
+        facts::downtime,
+        safety::services::{CHECK, to_track},
     },
     model::{
         fact::Fact,

@@ -2,7 +2,7 @@
 
 use super::{Preflight, deferred, judge};
 use crate::{
-    decide::{diagnosis::login_advice, safety::leadership},
+    decide::{diagnosis::login_advice, facts::leadership},
     model::{
         command::Command,
         fact::Fact,

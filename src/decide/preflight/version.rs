@@ -4,11 +4,12 @@ use super::{Preflight, config::judge_replaced, is_door_ahead, plugins, seal};
 use crate::{
     decide::{
         diagnosis::{another_target, restore_path},
-        operator::rendering,
-        safety::{
-            downtime, image_version, one_way_door,
+        facts::{
+            downtime, image_version,
             versions::{is_one_way, known_bad, removed_storage, stops_before_the_door, vulnerable},
         },
+        operator::rendering,
+        safety::one_way_door,
     },
     model::{
         finding::{Finding, Verdict},

@@ -162,7 +162,7 @@ fn replicas_ready(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
                     waiting.push(format!(
                         "{}: {}",
                         pod.pod,
-                        crate::decide::diagnosis::pod_state::state(pod)
+                        crate::decide::facts::pod_state::state(pod)
                     ));
                 }
                 None => waiting.push(format!("{}-{ordinal} does not exist", workload.name)),

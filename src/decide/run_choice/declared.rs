@@ -2,7 +2,7 @@
 
 use super::target_image::swap_tag;
 use crate::{
-    decide::safety::{image_version, versions::is},
+    decide::facts::{image_version, versions::is},
     model::{
         cluster::Cluster,
         fact::Fact,

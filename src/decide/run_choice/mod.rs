@@ -31,7 +31,7 @@ pub(crate) use self::{
     colours::has_votes as green_has_votes, new_run::upgrade_subcommand, target_image::swap_tag,
 };
 
-use super::safety::{storage_type, versions::is_one_way};
+use super::facts::{storage_type, versions::is_one_way};
 use crate::model::{fact::Fact, intent::DriverChange, record::RunRecord, waiver::Waiver};
 
 /// Looks at the resource and decides.

@@ -8,7 +8,7 @@ use super::{
     target_image::{derive, old_image},
 };
 use crate::{
-    decide::{operator::at_rest::at_rest_with, safety::image_version},
+    decide::{facts::image_version, operator::at_rest::at_rest_with},
     model::{
         cluster::Cluster,
         command::Command,

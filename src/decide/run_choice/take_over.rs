@@ -11,7 +11,10 @@ use super::{
     way_back::turned_back,
 };
 use crate::{
-    decide::safety::{image_version, one_way_door, versions::is},
+    decide::{
+        facts::{image_version, versions::is},
+        safety::one_way_door,
+    },
     model::{
         blue_green::BlueGreenPhase,
         blue_green_run::{BlueGreenRun, Until},

@@ -6,8 +6,7 @@ use std::collections::BTreeSet;
 use super::{choice::RunChoice, new_run::Beginning, refusal::Refusal};
 use crate::{
     decide::{
-        diagnosis::another_target,
-        safety::{image_version, one_way_door},
+        diagnosis::another_target, facts::image_version, safety::one_way_door,
         steps::template::has_set_its_image,
     },
     model::{

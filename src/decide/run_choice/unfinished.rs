@@ -11,7 +11,10 @@ use super::{
     take_over, template,
 };
 use crate::{
-    decide::operator::{cr_only, hand_over, operation_lock::is_under_way},
+    decide::{
+        operator::{hand_over, operation_lock::is_under_way},
+        steps::cr_only,
+    },
     model::{
         cluster::{Cluster, OperationLock},
         fact::Fact,

@@ -2,10 +2,7 @@
 
 use super::{new_run::Beginning, target_image::derive};
 use crate::{
-    decide::{
-        operator::rendering,
-        safety::{leadership, one_way_door},
-    },
+    decide::{facts::leadership, operator::rendering, safety::one_way_door},
     model::{
         names::PodName, node::NodeView, record::RunRecord, revision::Revision, version::Version,
         waiver::Waiver,

@@ -3,16 +3,15 @@
 
 use std::time::Duration;
 
-use super::{
-    leadership::{self, Leader},
-    node_id, services,
-};
+use super::{node_id, services};
 use crate::{
     decide::{
-        diagnosis::pod_state,
+        facts::{
+            leadership::{self, Leader},
+            limits::LEADER_SETTLES,
+            pod_state, unseal,
+        },
         observed::{catch_up_progress::CatchUp, history::History},
-        steps::unseal,
-        waiting::limits::LEADER_SETTLES,
     },
     model::{
         blocker::Blocker,

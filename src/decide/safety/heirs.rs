@@ -5,9 +5,14 @@
 //! it is elected it fails to become active, and has shut the door behind it all
 //! the same (`docs/facts/openbao.md` O2).
 
-use super::{gates, leadership, one_way_door, versions::standbys_read};
+use super::{gates, one_way_door};
 use crate::{
-    decide::{Decision, observed::history::History, world::World},
+    decide::{
+        Decision,
+        facts::{leadership, versions::standbys_read},
+        observed::history::History,
+        world::World,
+    },
     model::{
         action::Action,
         blocker::Blocker,

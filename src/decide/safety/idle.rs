@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use crate::model::{
-    blocker::Blocker, blocker_text::WRITE_LOOP, command::Command, next_step::NextStep,
-    observation::Observation,
+use crate::{
+    decide::{facts::leadership, world::World},
+    model::{
+        blocker::Blocker, blocker_text::WRITE_LOOP, command::Command, next_step::NextStep,
+        observation::Observation,
+    },
 };
-
-use super::leadership;
-use crate::decide::world::World;
 
 /// The advice to generate writes.
 pub(crate) fn remedy() -> NextStep {

@@ -2,7 +2,7 @@
 
 use super::{gates, quorum};
 use crate::{
-    decide::{diagnosis::absence, world::World},
+    decide::{facts::absence, world::World},
     model::{
         halt::Halt,
         names::PodName,

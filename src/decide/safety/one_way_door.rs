@@ -1,21 +1,25 @@
 //! The door that opens one way, seen from either side: whoever leads now, or was
 //! ever recorded to have led, decides whether a version can still lead.
 
-use crate::model::{
-    action::Action,
-    halt::{Halt, HaltReason},
-    node::NodeView,
-    observation::Observation,
-    record::RunRecord,
-    version::Version,
-    workload::Pod,
+use crate::{
+    decide::{
+        Decision,
+        facts::{
+            leadership,
+            versions::{door_ahead, is_one_way},
+        },
+        world::World,
+    },
+    model::{
+        action::Action,
+        halt::{Halt, HaltReason},
+        node::NodeView,
+        observation::Observation,
+        record::RunRecord,
+        version::Version,
+        workload::Pod,
+    },
 };
-
-use super::{
-    leadership,
-    versions::{door_ahead, is_one_way},
-};
-use crate::decide::{Decision, world::World};
 
 /// The newest version any node leads with now, or was recorded to have led with.
 #[must_use]

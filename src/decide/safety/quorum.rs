@@ -4,20 +4,23 @@
 //! A peer that was never removed votes for ever. With two dead ones beside three
 //! pods the quorum is three, and each restart of a pod stops every write.
 
-use crate::model::{
-    blocker::Blocker,
-    command::Command,
-    fact::Fact,
-    names::PodName,
-    next_step::{self, NextStep},
-    node::NodeView,
-    observation::Observation,
-    raft::{self, Membership},
-    workload::Workload,
+use crate::{
+    decide::{
+        facts::{downtime, leadership},
+        world::World,
+    },
+    model::{
+        blocker::Blocker,
+        command::Command,
+        fact::Fact,
+        names::PodName,
+        next_step::{self, NextStep},
+        node::NodeView,
+        observation::Observation,
+        raft::{self, Membership},
+        workload::Workload,
+    },
 };
-
-use super::{downtime, leadership};
-use crate::decide::world::World;
 
 /// What speaks against taking a voter away now: a voter that is no pod, or too
 /// few alive. `down` is the one that is to be taken, where it is down already.

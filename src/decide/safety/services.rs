@@ -1,8 +1,7 @@
 //! Whether the Services that reached the leader before a run still work.
 
-use super::leadership;
 use crate::{
-    decide::{observed::history::History, world::World},
+    decide::{facts::leadership, observed::history::History, world::World},
     model::{
         blocker::Blocker,
         fact::Fact,

@@ -3,19 +3,20 @@
 //! Only steps that advance the upgrade wait for it. Steps that repair or protect the cluster
 //! never do, and neither does a rollback: a smoke test is expected to fail then.
 
-use crate::model::{
-    action::{Action, Hold, MemberChange},
-    blue_green::BlueGreenPhase,
-    blue_green_run::Until,
-    names::Pool,
-    plan::{Plan, PlanStep},
-    record::RunRecord,
-    verification::{VerifyContext, VerifyPhase, VerifyPoint},
-    workload::{Pod, Workload},
+use super::{gates, one_way_door};
+use crate::{
+    decide::{Decision, facts::leadership, world::World},
+    model::{
+        action::{Action, Hold, MemberChange},
+        blue_green::BlueGreenPhase,
+        blue_green_run::Until,
+        names::Pool,
+        plan::{Plan, PlanStep},
+        record::RunRecord,
+        verification::{VerifyContext, VerifyPhase, VerifyPoint},
+        workload::{Pod, Workload},
+    },
 };
-
-use super::{gates, leadership, one_way_door};
-use crate::decide::{Decision, world::World};
 
 /// What a decision means for the upgrade.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

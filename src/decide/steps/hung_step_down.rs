@@ -9,13 +9,13 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use super::{next_pod, unseal};
+use super::next_pod;
 use crate::{
     decide::{
         Decision,
+        facts::{leadership, limits::STEP_DOWN_TIMEOUT, unseal},
         observed::history::History,
-        safety::{gates, leadership},
-        waiting::limits::STEP_DOWN_TIMEOUT,
+        safety::gates,
         world::World,
     },
     model::{

@@ -3,16 +3,19 @@
 use crate::{
     decide::{
         Decision,
-        diagnosis::{pod_failure, pod_state},
-        safety::{
-            downtime, gates, heirs, leadership,
-            may_disrupt::{disturbing, in_step},
-            quorum,
+        facts::{
+            downtime, leadership,
+            limits::{
+                AFTER_CONFLICTING_EVICTION, AFTER_REFUSED_EVICTION, BETWEEN_STEP_DOWNS,
+                REPLACEMENTS_OF_ONE_POD, TRIES_TO_STEP_DOWN,
+            },
+            pod_failure, pod_state,
             versions::is_one_way,
         },
-        waiting::limits::{
-            AFTER_CONFLICTING_EVICTION, AFTER_REFUSED_EVICTION, BETWEEN_STEP_DOWNS,
-            REPLACEMENTS_OF_ONE_POD, TRIES_TO_STEP_DOWN,
+        safety::{
+            gates, heirs,
+            may_disrupt::{disturbing, in_step},
+            quorum,
         },
         world::World,
     },

@@ -1,7 +1,7 @@
 //! Which order a run takes.
 
 use crate::{
-    decide::safety::leadership,
+    decide::facts::leadership,
     model::{
         action::{Action, Hold, ReleaseBy},
         intent::{Order, OrderChoice},

@@ -4,16 +4,19 @@ use super::statefulset_step;
 use crate::{
     decide::{
         Decision,
+        facts::{
+            leadership,
+            limits::{TRIES_TO_LEAD_FIRST, TRIES_TO_STEP_DOWN},
+        },
         operator::{
             at_rest::{asks_for_target, is_completed},
             published_progress,
         },
         safety::{
-            gates, heirs, leadership,
+            gates, heirs,
             may_disrupt::{disturbing, in_step},
             one_way_door,
         },
-        waiting::limits::{TRIES_TO_LEAD_FIRST, TRIES_TO_STEP_DOWN},
         world::World,
     },
     model::{

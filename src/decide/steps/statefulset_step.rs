@@ -6,11 +6,12 @@ use super::next_pod::{choose, where_nobody_leads};
 use crate::{
     decide::{
         Decision,
+        facts::leadership,
         operator::{
             at_rest::is_at_rest,
             rollout_hold::{against_a_rollout, held},
         },
-        safety::{gates, leadership, may_disrupt::out_of_step, quorum, services},
+        safety::{gates, may_disrupt::out_of_step, quorum, services},
         world::World,
     },
     model::{

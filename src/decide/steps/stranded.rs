@@ -11,8 +11,8 @@ use super::next_pod;
 use crate::{
     decide::{
         Decision,
-        diagnosis::pod_failure,
-        safety::{leadership, one_way_door, versions::is_one_way},
+        facts::{leadership, pod_failure, versions::is_one_way},
+        safety::one_way_door,
         world::World,
     },
     model::{

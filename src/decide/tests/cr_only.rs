@@ -2,7 +2,7 @@
 
 use super::codes;
 use crate::{
-    decide::{Decision, example::Example, operator::cr_only::refused},
+    decide::{Decision, example::Example, steps::cr_only::refused},
     model::{
         action::Action,
         cluster::OperationLock,

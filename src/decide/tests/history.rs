@@ -5,8 +5,9 @@ use std::time::Duration;
 use crate::{
     decide::{
         example::{Example, start},
+        facts::leadership,
         observed::history::StepDown,
-        safety::{gates, leadership},
+        safety::gates,
     },
     model::{
         action::Action,

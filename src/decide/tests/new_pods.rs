@@ -5,9 +5,8 @@ use std::{collections::BTreeMap, time::Duration};
 use crate::{
     decide::{
         Decision,
-        diagnosis::cluster_health::cluster_health,
         example::Example,
-        safety::{node_id, services},
+        safety::{cluster_health::cluster_health, node_id, services},
     },
     model::{
         action::Action,

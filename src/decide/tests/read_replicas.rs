@@ -7,8 +7,8 @@ use crate::{
     decide::{
         Decision,
         example::{Example, image},
-        safety::safe_point::safe_point,
         steps::statefulset_step,
+        strategy::safe_point::safe_point,
     },
     model::{
         action::{Action, Hold, ReleaseBy},

@@ -183,7 +183,7 @@ fn a_cluster_without_a_server_is_not_called_upgraded() {
 #[test]
 fn a_person_may_stop_between_pods_and_not_within_one() {
     let safe = |world: &Example| {
-        crate::decide::safety::safe_point::safe_point(
+        crate::decide::strategy::safe_point::safe_point(
             &world.run,
             &world.observed,
             &world.history,

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use crate::{
     decide::{
-        diagnosis::{cluster_health, pod_failure, pod_state},
-        safety::{downtime, gates, idle, leadership},
+        facts::{downtime, leadership, pod_failure, pod_state},
+        safety::{cluster_health, gates, idle},
         world::World,
     },
     model::{blocker::Blocker, names::PodName, raft::quorum},

@@ -1,6 +1,6 @@
 //! How long each wait may last, and when to observe again.
 
-pub mod limits;
+pub(super) mod blocked_eviction;
 pub mod merge_blockers;
 pub mod requeue;
 pub mod timeouts;

@@ -6,12 +6,15 @@
 
 use std::time::Duration;
 
-use super::limits::{
-    READING_INTERVAL, RECHECK, RECHECK_CUTOVER, RECHECK_ENTRY, RECHECK_LEADER, RECHECK_NODE,
-    STEP_DOWN_IS_SLOW, TRANSFER_BEGINS,
-};
 use crate::{
-    decide::{observed::history::Reading, world::World},
+    decide::{
+        facts::limits::{
+            READING_INTERVAL, RECHECK, RECHECK_CUTOVER, RECHECK_ENTRY, RECHECK_LEADER,
+            RECHECK_NODE, STEP_DOWN_IS_SLOW, TRANSFER_BEGINS,
+        },
+        observed::history::Reading,
+        world::World,
+    },
     model::{blocker::Blocker, names::PodName, node::NodeView, workload::UpdateStrategy},
 };
 

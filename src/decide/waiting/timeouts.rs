@@ -2,14 +2,13 @@
 
 use std::time::Duration;
 
-use super::{limits::START_TIMEOUT, merge_blockers::joined};
+use super::{blocked_eviction, merge_blockers::joined};
 use crate::{
     decide::{
         Decision,
-        diagnosis::{blocked_eviction, pod_failure, pod_state},
+        facts::{limits::START_TIMEOUT, pod_failure, pod_state, unseal},
         observed::catch_up_progress::CatchUp,
         safety::{gates, heirs, leaderless},
-        steps::unseal,
         world::World,
     },
     model::{

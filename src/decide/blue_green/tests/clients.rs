@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::{codes, stage::Stage};
 use crate::{
-    decide::{Decision, safety::safe_point::safe_point},
+    decide::{Decision, strategy::safe_point::safe_point},
     model::{action::Action, fact::Fact, node::NodeView, revision::Revision},
 };
 

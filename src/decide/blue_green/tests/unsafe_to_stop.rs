@@ -2,7 +2,7 @@
 
 use super::stage::Stage;
 use crate::{
-    decide::{Decision, operator::safe_to_unpause, safety::safe_point::safe_point},
+    decide::{Decision, operator::safe_to_unpause, strategy::safe_point::safe_point},
     model::{action::Action, fact::Fact},
 };
 

@@ -2,7 +2,11 @@
 
 use std::time::Duration;
 
-use super::{Decision, blue_green, diagnosis::pod_failure, safety::leadership, world::World};
+use super::{
+    Decision, blue_green,
+    facts::{leadership, pod_failure},
+    world::World,
+};
 use crate::{
     bugs::{self, Bug},
     model::{

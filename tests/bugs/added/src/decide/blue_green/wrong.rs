@@ -3,7 +3,11 @@
 use super::colours::Colours;
 use crate::{
     bugs::{self, Bug},
-    decide::{Decision, diagnosis::pod_failure, safety::leadership, world::World},
+    decide::{
+        Decision,
+        facts::{leadership, pod_failure},
+        world::World,
+    },
     model::{
         action::{Action, ColourPart, MemberChange},
         blocker::Blocker,

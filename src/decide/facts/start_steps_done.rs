@@ -1,9 +1,7 @@
 //! What of a run's beginning has been done: a plan holds what is left.
 
-use crate::{
-    decide::safety::versions::is,
-    model::{cluster::Cluster, fact::Fact, observation::Observation, record::RunRecord},
-};
+use super::versions::is;
+use crate::model::{cluster::Cluster, fact::Fact, observation::Observation, record::RunRecord};
 
 /// Whether something can be seen on the resource.
 pub(crate) fn seen(observed: &Observation, what: impl FnOnce(&Cluster) -> bool) -> bool {

@@ -4,16 +4,14 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use crate::{
-    decide::steps::start_steps_done,
-    model::{
-        blocker::Blocker,
-        names::PodName,
-        node::{LeaderAnswer, NodeView},
-        observation::Observation,
-        raft::quorum,
-        workload::{ContainerState, Pod, Workload},
-    },
+use super::start_steps_done;
+use crate::model::{
+    blocker::Blocker,
+    names::PodName,
+    node::{LeaderAnswer, NodeView},
+    observation::Observation,
+    raft::quorum,
+    workload::{ContainerState, Pod, Workload},
 };
 
 /// The active node, agreed.

@@ -1,14 +1,12 @@
 //! A pod that is to be made elsewhere because its node is away.
 
-use crate::{
-    decide::diagnosis::pod_failure,
-    model::{
-        command::Command,
-        halt::{Halt, HaltReason},
-        next_step::NextStep,
-        observation::Observation,
-        workload::Disruption,
-    },
+use super::pod_failure;
+use crate::model::{
+    command::Command,
+    halt::{Halt, HaltReason},
+    next_step::NextStep,
+    observation::Observation,
+    workload::Disruption,
 };
 
 /// How to have a pod made elsewhere whose node is away; `None` where no node is lost,

@@ -2,10 +2,11 @@
 
 use serde_json::json;
 
-use super::versions::is;
 use crate::{
     decide::{
-        operator::at_rest::asks_for_target, steps::start_steps_done::is_declared, world::World,
+        facts::{start_steps_done::is_declared, versions::is},
+        operator::at_rest::asks_for_target,
+        world::World,
     },
     model::{
         cluster::Cluster,

@@ -2,9 +2,8 @@
 
 use serde_json::json;
 
-use super::pod_failure;
 use crate::{
-    decide::{safety::gates, world::World},
+    decide::{facts::pod_failure, safety::gates, world::World},
     model::{
         blocker::Blocker, command::Command, names::ClusterRef, next_step::NextStep,
         observation::Observation, record::RunRecord, workload::Workload,

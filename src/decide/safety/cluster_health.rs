@@ -2,9 +2,11 @@
 
 use jiff::Timestamp;
 
-use super::absence;
 use crate::{
-    decide::safety::{leadership, quorum::strangers},
+    decide::{
+        facts::{absence, leadership},
+        safety::quorum::strangers,
+    },
     model::{
         cluster_health::ClusterHealth,
         node::NodeView,

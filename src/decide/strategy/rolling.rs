@@ -1,19 +1,21 @@
 //! The next step of a rolling upgrade.
 
-use super::{
-    changed_record, hung_step_down, preparing::prepare, statefulset_step, stranded, template,
-};
 use crate::{
     decide::{
         Decision, blue_green,
         operator::{
             at_rest::{complete, is_at_rest, is_completed, unheld},
-            cr_only, hand_over,
+            hand_over,
             operation_lock::{is_only_locked, own, quiet},
+            pinned_target::target_changed,
             published_progress::{publish, publish_meanwhile},
             rendering,
         },
-        safety::{one_way_door, pinned_target::target_changed},
+        safety::one_way_door,
+        steps::{
+            changed_record, cr_only, hung_step_down, preparing::prepare, statefulset_step,
+            stranded, template,
+        },
         waiting::timeouts,
         world::World,
     },

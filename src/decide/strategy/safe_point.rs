@@ -1,8 +1,10 @@
 //! Where a run may stop because somebody asks.
 
-use super::gates;
 use crate::{
-    decide::{blue_green, observed::history::History, operator::operation_lock::is_only_locked},
+    decide::{
+        blue_green, observed::history::History, operator::operation_lock::is_only_locked,
+        safety::gates,
+    },
     model::{names::Pool, observation::Observation, record::RunRecord, workload::Pod},
 };
 

@@ -1,6 +1,9 @@
 //! Why an unfinished upgrade makes no progress, and which commands finish or undo it.
 
-use super::{another_target, pod_failure, pod_state};
+use super::{
+    diagnosis::another_target,
+    facts::{pod_failure, pod_state},
+};
 use crate::{
     decide::{
         run_choice::{

@@ -7,10 +7,8 @@
 use crate::{
     decide::{
         Decision,
-        safety::{
-            leadership,
-            may_disrupt::{disturbing, in_step},
-        },
+        facts::leadership,
+        safety::may_disrupt::{disturbing, in_step},
         steps::{next_pod::step_down, preparing::snapshot},
         world::World,
     },

@@ -1,0 +1,15 @@
+//! What one observation shows about servers, pods and versions, without any history.
+
+pub mod absence;
+pub(crate) mod downtime;
+pub(crate) mod image_version;
+pub mod leadership;
+pub mod limits;
+pub(super) mod out_of_service;
+pub mod pod_failure;
+pub mod pod_state;
+pub mod server_log;
+pub mod start_steps_done;
+pub(crate) mod storage_type;
+pub(crate) mod unseal;
+pub mod versions;
