@@ -13,7 +13,7 @@ use crate::{
     bao::Transport,
     decide::{
         run_choice::{ColourGoal, Goal},
-        safety::one_way_door,
+        safety::irreversible,
     },
     engine::StopReason,
     error::Error,
@@ -43,7 +43,7 @@ pub(super) async fn consent<T: Transport, C: Clock + 'static>(
     resumed: bool,
     observed: &Observation,
 ) -> Result<Consent, Error> {
-    let irreversible = one_way_door::is_ahead(record, observed);
+    let irreversible = irreversible::is_ahead(record, observed);
     let cluster = &reach.cluster.reference;
     let question = question(
         cluster,

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use jiff::{SignedDuration, Timestamp};
 
 use crate::{
-    decide::safety::one_way_door,
+    decide::safety::irreversible,
     model::{intent::Intent, observation::Observation, record::RunRecord, waiver::Waiver},
 };
 
@@ -35,7 +35,7 @@ pub(super) fn with_flags(
         let is_due = is_old || starts_rollback || run.pending_snapshot().is_some();
         let file = intent.snapshot.as_ref().filter(|_| is_due);
         run.snapshot_wanted = match file {
-            Some(file) if !one_way_door::is_too_late_for_snapshot(run, observed) => {
+            Some(file) if !irreversible::is_too_late_for_snapshot(run, observed) => {
                 Some(unused(file, Some(&taken.file)).display().to_string())
             }
             _ => run.snapshot_wanted.as_ref().map(|_| taken.file.clone()),
@@ -47,7 +47,7 @@ pub(super) fn with_flags(
         // one that nobody vouches for: it stays, and the next has another name.
         Some(file) => {
             // The file may be the only snapshot from before the point of no return.
-            let is_protected = !one_way_door::is_known_reversible(run, observed);
+            let is_protected = !irreversible::is_known_reversible(run, observed);
             let file = if is_protected || resumed && !overwrites {
                 unused(file, None)
             } else {
@@ -136,12 +136,12 @@ mod tests {
     fn a_reversible_step_does_not_prevent_a_snapshot_before_an_irreversible_one() {
         let mut world = Example::three("2.6.2");
         world.run.from = "2.6.1".parse().expect("a version");
-        assert!(one_way_door::can_refresh_snapshot(
+        assert!(irreversible::can_refresh_snapshot(
             &world.run,
             &world.observed
         ));
         world.run.target.version = "2.6.2".parse().expect("a version");
-        assert!(!one_way_door::can_refresh_snapshot(
+        assert!(!irreversible::can_refresh_snapshot(
             &world.run,
             &world.observed
         ));

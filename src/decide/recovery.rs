@@ -3,6 +3,7 @@
 use super::{
     diagnosis::another_target,
     facts::{pod_failure, pod_state},
+    safety::irreversible,
 };
 use crate::{
     decide::{
@@ -11,7 +12,7 @@ use crate::{
             declared::{self, Stage},
             green_has_votes, take_over, upgrade_subcommand,
         },
-        safety::{gates, one_way_door},
+        safety::gates,
     },
     model::{
         blue_green::BlueGreenPhase,
@@ -130,7 +131,7 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
     if run.follows_template() || run.is_restart() {
         let template = observed.voters.known().and_then(|it| it.image.as_ref());
         let is_set_back = template.is_some() && template == run.from_image.as_ref();
-        if is_set_back && !one_way_door::is_known_reversible(run, observed) {
+        if is_set_back && !irreversible::is_known_reversible(run, observed) {
             let newest = another_target::newest(run);
             let description = format!(
                 "{newest} may have led, and then no older server can lead. Set the template's \
@@ -145,9 +146,9 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
     }
     let colours = run.blue_green.as_ref();
     let status = cluster.status.blue_green.clone().unwrap_or_default();
-    let can_roll_back = one_way_door::shut_by(&run.from, run, observed).is_none()
+    let can_roll_back = irreversible::shut_by(&run.from, run, observed).is_none()
         && colours.is_none_or(|colours| !status.removes_blue(&colours.green));
-    let may_have_led = colours.is_none() && one_way_door::may_have_led(run, observed).is_some();
+    let may_have_led = colours.is_none() && irreversible::may_have_led(run, observed).is_some();
     if let Some(abandoned) = &run.abandoned {
         let command = forward(upgrade_subcommand(cluster)).flag("--to", abandoned);
         if !can_roll_back {

@@ -14,7 +14,10 @@ pub use super::{
         safe_to_unpause,
     },
     planning::{outline, permissions, planned_writes},
-    safety::{cluster_health, gates, heirs, leaderless, may_disrupt, one_way_door, quorum},
+    safety::{
+        cluster_health, gates, irreversible as one_way_door, leader_candidates as heirs,
+        leaderless, may_disrupt, quorum,
+    },
     steps::{cr_only, next_pod, order_choice, preparing, statefulset_step},
     strategy::{rolling, safe_point},
     waiting::{merge_blockers, requeue, timeouts},

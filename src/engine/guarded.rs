@@ -10,7 +10,7 @@ use super::{
     run_state::RunState, stop::unless,
 };
 use crate::{
-    decide::{observed::history::Refusal, safety::one_way_door},
+    decide::{observed::history::Refusal, safety::irreversible},
     event::EventKind,
     model::{
         action::{Action, ReleaseBy},
@@ -172,7 +172,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         for _ in 0..CORRECTIONS {
             let observed = self.look(run_state, Freshness::Fresh, true).await;
             let world = self.world(run_state, &observed);
-            let Some(action) = one_way_door::after_denied_step_down(&world) else {
+            let Some(action) = irreversible::after_denied_step_down(&world) else {
                 break;
             };
             self.act(run_state, ownership, action, &observed).await?;

@@ -14,8 +14,8 @@ use crate::{
         facts::versions::is_one_way,
         observed::voters_from_logs::learn,
         operator::operation_lock::is_only_locked,
-        safety::{heirs, one_way_door},
-        steps::{hung_step_down, stranded},
+        safety::{irreversible, leader_candidates},
+        steps::{hung_step_down, no_old_leader},
         strategy::{rolling, safe_point},
         waiting::{requeue, timeouts},
         world::World,
@@ -73,7 +73,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         };
         if let Decision::Act(action) = &decision
             && self.run.until_no_return
-            && one_way_door::opens(action, &self.run, &observed)
+            && irreversible::opens(action, &self.run, &observed)
         {
             return Box::pin(self.stop_at_the_door(run_state, ownership)).await;
         }
@@ -207,16 +207,16 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     }
 
     async fn decide(&self, run_state: &mut RunState, observed: &mut Observation) -> Decision {
-        if stranded::needs_logs(&self.world(run_state, observed)) {
+        if no_old_leader::needs_logs(&self.world(run_state, observed)) {
             let lines = Box::pin(log_lines(&self.ports.kube, observed)).await;
             let now = self.ports.clock.monotonic();
             run_state.history.stranded.read_logs(&lines, now);
         }
         let mut decision = self.apply_rules(run_state, observed);
-        let pods = heirs::to_be_asked(&decision);
+        let pods = leader_candidates::to_be_asked(&decision);
         if !pods.is_empty() {
             observed.candidates = Box::pin(candidates(self.ports, observed, &pods)).await;
-            heirs::remember(&mut run_state.history, observed);
+            leader_candidates::remember(&mut run_state.history, observed);
             decision = rolling::decide(&self.world(run_state, observed));
         }
         if matches!(&decision, Decision::Halt(halt) if halt.reason == HaltReason::NoLeader) {
@@ -232,7 +232,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
         let world = self.world(run_state, observed);
         let warning = hung_step_down::warning(&world, &decision)
-            .or_else(|| stranded::warning(&world, &decision));
+            .or_else(|| no_old_leader::warning(&world, &decision));
         if let Some(message) = warning {
             Box::pin(self.warn_once(run_state, message)).await;
         }

@@ -5,7 +5,7 @@ use futures::future::join_all;
 use crate::{
     decide::{
         facts::server_log::{NEWER_HAS_LED, shows_newer_leader},
-        safety::one_way_door,
+        safety::irreversible,
     },
     model::{observation::Observation, record::RunRecord},
     ports::Workloads,
@@ -18,7 +18,7 @@ pub(crate) async fn learn_from_logs(
     observed: &Observation,
     run: &mut RunRecord,
 ) {
-    let Some(newest) = one_way_door::may_have_led(run, observed).cloned() else {
+    let Some(newest) = irreversible::may_have_led(run, observed).cloned() else {
         return;
     };
     let lines = log_lines(kube, observed).await;

@@ -351,13 +351,13 @@
     (world.history.released.contains_key(&pod.pod.uid) && bugs::has(Bug::RecordsBeforeAct))
         || gates::on_target(pod, voters, world.run, world.observed)
 
-- file: src/decide/safety/heirs.rs
+- file: src/decide/safety/leader_candidates.rs
   rule: |
     if !blockers.is_empty() {
   wrong: |
     if !blockers.is_empty() && !bugs::has(Bug::TrustsTheReady) {
 
-- file: src/decide/safety/heirs.rs
+- file: src/decide/safety/leader_candidates.rs
   rule: |
     if gates::is_new(leader.pod, workload, world.run) {
   wrong: |

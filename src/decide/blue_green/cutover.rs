@@ -10,7 +10,7 @@ use crate::{
             leadership,
             limits::{BETWEEN_STEP_DOWNS, TRIES_TO_STEP_DOWN},
         },
-        safety::{gates, heirs},
+        safety::{gates, leader_candidates},
         world::World,
     },
     model::{
@@ -104,7 +104,11 @@ fn stepped_down(world: &World<'_>, colours: &Colours<'_>) -> Decision {
     let tries = world.history.step_downs.len();
     if let Some(last) = world.history.step_downs.last() {
         if tries >= TRIES_TO_STEP_DOWN {
-            return Decision::Halt(heirs::still_leads(world, &leader.pod.pod, tries));
+            return Decision::Halt(leader_candidates::still_leads(
+                world,
+                &leader.pod.pod,
+                tries,
+            ));
         }
         if world.now.saturating_sub(last.at) < BETWEEN_STEP_DOWNS {
             return Decision::wait(Blocker::SteppingDown {
@@ -117,7 +121,7 @@ fn stepped_down(world: &World<'_>, colours: &Colours<'_>) -> Decision {
         return Decision::Wait { blockers };
     }
     match colours.rising.set {
-        Some(set) => heirs::step_down(world, set, leader.pod),
+        Some(set) => leader_candidates::step_down(world, set, leader.pod),
         None => Decision::wait(Blocker::NoLeader),
     }
 }

@@ -13,7 +13,7 @@ use crate::{
     decide::{
         Decision,
         facts::leadership,
-        safety::{heirs, quorum},
+        safety::{leader_candidates, quorum},
         world::World,
     },
     model::{
@@ -143,7 +143,7 @@ fn ask(
     // While the colour that falls leads, whoever of the other has a vote may
     // have to take over (S2).
     if blockers.is_empty() && change == MemberChange::Demote {
-        let unproven = |pod| heirs::unproven(world, pod);
+        let unproven = |pod| leader_candidates::unproven(world, pod);
         blockers = colours.rising.pods().iter().filter_map(unproven).collect();
     }
     if let Some(pending) = world.history.pending_step_down() {

@@ -16,7 +16,7 @@ use crate::{
             leadership, out_of_service::out_of_service, start_steps_done::is_unrecorded, unseal,
         },
         operator::{rendering, safe_to_unpause::replaced_by_unpausing},
-        safety::{heirs, idle, one_way_door},
+        safety::{idle, irreversible, leader_candidates},
         steps::hung_step_down,
         waiting::blocked_eviction,
     },
@@ -147,8 +147,8 @@ impl Halted<'_> {
     fn is_at_point_of_no_return(&self) -> bool {
         leadership::leader(self.observed).is_ok_and(|leader| {
             let node = leader.pod.pod.clone();
-            one_way_door::is_ahead(self.run, self.observed)
-                && one_way_door::opens(&Action::StepDown { node }, self.run, self.observed)
+            irreversible::is_ahead(self.run, self.observed)
+                && irreversible::opens(&Action::StepDown { node }, self.run, self.observed)
         })
     }
 
@@ -250,7 +250,7 @@ impl Halted<'_> {
             }
             HaltReason::BeyondTheDoor | HaltReason::NoWayBack => {
                 let mut steps = another_target::forward(run, cluster);
-                if one_way_door::shut_by(&run.from, run, observed).is_some() {
+                if irreversible::shut_by(&run.from, run, observed).is_some() {
                     steps.extend(restore_path::next_steps(
                         &run.from,
                         run.snapshot.as_ref(),
@@ -365,7 +365,8 @@ impl Halted<'_> {
     /// Restarts the servers that cannot lead, one at a time because each is a voter.
     fn restarts(&self) -> Vec<NextStep> {
         let first = self.halt.pod.as_ref();
-        let others = heirs::that_could_not(self.observed).filter(|other| Some(*other) != first);
+        let others =
+            leader_candidates::that_could_not(self.observed).filter(|other| Some(*other) != first);
         let mut before = None;
         let step = |pod| {
             let description = match before.replace(pod) {
@@ -416,7 +417,7 @@ impl Halted<'_> {
             ..
         } = *self;
         let is_open =
-            run.blue_green.is_none() && one_way_door::may_have_led(run, observed).is_some();
+            run.blue_green.is_none() && irreversible::may_have_led(run, observed).is_some();
         if halt.reason == HaltReason::NoLeader && run.abandoned.is_some() && is_open {
             let note = NextStep::note(format!(
                 "If the logs contain \"failed to load response wrapping policy\", no {} server can \
@@ -426,7 +427,7 @@ impl Halted<'_> {
             let forward = another_target::forward(run, self.cluster);
             return [note].into_iter().chain(forward).collect();
         }
-        let pod = one_way_door::stranded(run, observed);
+        let pod = irreversible::stranded(run, observed);
         let Some(pod) = pod.filter(|_| halt.reason == HaltReason::NoLeader) else {
             return Vec::new();
         };
@@ -491,7 +492,7 @@ impl Halted<'_> {
             .cluster
             .known()
             .and_then(|it| it.status.blue_green.as_ref());
-        let is_too_late = one_way_door::shut_by(&run.from, run, observed).is_some()
+        let is_too_late = irreversible::shut_by(&run.from, run, observed).is_some()
             || (run.blue_green.as_ref().zip(status))
                 .is_some_and(|(colours, status)| status.removes_blue(&colours.green));
         // Without a leader, only a pod that another image could fix is replaced.

@@ -1,7 +1,7 @@
 //! What to type for an unfinished run to aim at something else.
 
 use crate::{
-    decide::{facts::versions::is, safety::one_way_door},
+    decide::{facts::versions::is, safety::irreversible},
     model::{
         command::Command, names::ClusterRef, next_step::NextStep, observation::Observation,
         record::RunRecord, version::Version,
@@ -102,7 +102,7 @@ pub(crate) fn as_asked_for(
 ) -> Option<NextStep> {
     let asked = &observed.cluster.known()?.spec.version;
     let is_back = !run.follows_template() && run.from != run.target.version && is(asked, &run.from);
-    let is_open = one_way_door::shut_by(&run.from, run, observed).is_none();
+    let is_open = irreversible::shut_by(&run.from, run, observed).is_none();
     (is_back && is_open).then(|| back(run, cluster, " to the version that the spec now names"))
 }
 

@@ -11,7 +11,7 @@ use crate::{
         },
         operator::{at_rest::asks_for_target, rendering},
         preflight::{config::to_be_replaced, services::sent_to_sealed_pods},
-        safety::{gates, one_way_door},
+        safety::{gates, irreversible},
         steps::{
             hung_step_down, order_choice::expected_moves, preparing::runs_the_target,
             statefulset_step::is_held,
@@ -130,7 +130,7 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str, kept_claims: &[St
     } else {
         draft.finish();
     }
-    let has_passed_it = one_way_door::shut_by(&run.from, run, observed).is_some();
+    let has_passed_it = irreversible::shut_by(&run.from, run, observed).is_some();
     let led_by_the_new = leader.is_some_and(|leader| draft.is_done(leader));
     Plan {
         cluster: reference,

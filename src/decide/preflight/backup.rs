@@ -4,7 +4,7 @@ use std::path::Path;
 
 use super::{Preflight, if_applicable, is_door_ahead, judge};
 use crate::{
-    decide::safety::one_way_door,
+    decide::safety::irreversible,
     model::{
         cluster::{Backup, Cluster},
         fact::Fact,
@@ -81,7 +81,7 @@ fn further_snapshot(
         );
     }
     let stored = preflight.survey.observed.recorded_run();
-    let is_too_late = one_way_door::is_too_late_for_snapshot(run, &preflight.survey.observed);
+    let is_too_late = irreversible::is_too_late_for_snapshot(run, &preflight.survey.observed);
     match (
         &preflight.intent.snapshot,
         stored.and_then(RunRecord::pending_snapshot),
@@ -138,7 +138,7 @@ fn snapshot(preflight: &Preflight<'_>) -> Finding {
                 preflight.run,
                 format!("will be saved to {}", file.display()),
             );
-            match one_way_door::shut_by(&run.from, run, &preflight.survey.observed) {
+            match irreversible::shut_by(&run.from, run, &preflight.survey.observed) {
                 Some(newest) => Finding::warn(
                     ID,
                     format!(

@@ -30,7 +30,7 @@ mod workload;
 
 pub use catalog::CHECKS;
 
-use super::safety::one_way_door;
+use super::safety::irreversible;
 use crate::model::{
     cluster::{Cluster, ImageFailurePolicy},
     command::Command,
@@ -134,7 +134,7 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
 /// already is seen, where the record does not tell: after the operator's own
 /// upgrade.
 fn is_door_ahead(preflight: &Preflight<'_>) -> bool {
-    one_way_door::is_ahead(preflight.run, &preflight.survey.observed)
+    irreversible::is_ahead(preflight.run, &preflight.survey.observed)
 }
 
 /// Whether nothing stops the upgrade but checks that could not be evaluated.

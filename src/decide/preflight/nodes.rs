@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::{Preflight, deferred, per_pod};
 use crate::{
-    decide::{facts::versions::is, safety::heirs::STANDBY_READS_CHECK},
+    decide::{facts::versions::is, safety::leader_candidates::STANDBY_READS_CHECK},
     model::{
         fact::Fact,
         finding::Finding,

@@ -4,7 +4,7 @@ use super::{Preflight, print_policy};
 use crate::{
     decide::{
         facts::versions::{removed_backends, removed_plugins},
-        safety::one_way_door,
+        safety::irreversible,
     },
     model::{
         backends::{Backend, Backends},
@@ -83,7 +83,7 @@ fn list_mounts() -> [NextStep; 2] {
 /// After the point of no return, a refusal would only leave the upgrade unfinished.
 fn is_reversible(preflight: &Preflight<'_>) -> bool {
     let run = preflight.run;
-    one_way_door::shut_by(&run.from, run, &preflight.survey.observed).is_none()
+    irreversible::shut_by(&run.from, run, &preflight.survey.observed).is_none()
 }
 
 /// The finding for the mounts whose current plugin the new pods lack.

@@ -6,7 +6,7 @@ use crate::{
     decide::{
         operator::rendering::{CHECK, Reason},
         run_choice::swap_tag,
-        safety::one_way_door,
+        safety::irreversible,
     },
     model::{
         cluster::Cluster, command::Command, finding::Finding, image::repository,
@@ -26,7 +26,7 @@ pub(super) fn finding(preflight: &Preflight<'_>, cluster: &Cluster, reason: Reas
          release renders nothing for an upgrade from {from} to {to}"
     );
     // After the point of no return, neither an intermediate version nor a rollback can lead.
-    if one_way_door::shut_by(from, run, &preflight.survey.observed).is_some() {
+    if irreversible::shut_by(from, run, &preflight.survey.observed).is_some() {
         let step = without_operator(waiving(run.clone(), CHECK), cluster, "Finish the upgrade");
         return Finding::fail(CHECK, message).steps([step]);
     }

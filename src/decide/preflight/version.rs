@@ -9,7 +9,7 @@ use crate::{
             versions::{is_one_way, known_bad, removed_storage, stops_before_the_door, vulnerable},
         },
         operator::rendering,
-        safety::one_way_door,
+        safety::irreversible,
     },
     model::{
         finding::{Finding, Verdict},
@@ -34,7 +34,7 @@ pub(super) fn check(
     findings.push(image_tag(preflight, to));
     findings.push(if to < from {
         downgrade(preflight, supplement)
-    } else if let Some(newest) = one_way_door::shut_by(to, run, &preflight.survey.observed) {
+    } else if let Some(newest) = irreversible::shut_by(to, run, &preflight.survey.observed) {
         Finding::fail(
             "version.no-downgrade",
             format!(
@@ -214,7 +214,7 @@ pub(super) fn is_not_waived_by_id(preflight: &Preflight<'_>, finding: &Finding) 
         "version.one-way-pair" => is_door_ahead(preflight),
         "version.no-downgrade" => {
             let to = &preflight.run.target.version;
-            one_way_door::shut_by(to, preflight.run, &preflight.survey.observed).is_some()
+            irreversible::shut_by(to, preflight.run, &preflight.survey.observed).is_some()
         }
         // A run that cannot tell whose claims these are could delete the wrong ones.
         "colours.volumes" => preflight.resuming && finding.verdict == Verdict::Unknown,

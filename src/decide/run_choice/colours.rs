@@ -13,7 +13,7 @@ use super::{
 use crate::{
     decide::{
         diagnosis::{another_target, in_the_way::obstacles},
-        safety::one_way_door,
+        safety::irreversible,
     },
     model::{
         blue_green::BlueGreenPhase,
@@ -157,7 +157,7 @@ fn of_a_chart(goal: &ColourGoal, stored: Option<&RunRecord>, beginning: &Beginni
     let why = format!("{cluster} uses the Helm chart, and this command requires the operator");
     let refusal = Refusal::new(why);
     match unfinished {
-        Some(run) if !one_way_door::is_known_reversible(run, beginning.observed) => {
+        Some(run) if !irreversible::is_known_reversible(run, beginning.observed) => {
             let newest = another_target::newest(run);
             let refusal = refusal.hint(format!(
                 "Do not set the template back to {}: if a {newest} server has been the leader, \

@@ -13,7 +13,7 @@ use super::{
 use crate::{
     decide::{
         facts::{image_version, versions::is},
-        safety::one_way_door,
+        safety::irreversible,
     },
     model::{
         blue_green::BlueGreenPhase,
@@ -102,7 +102,7 @@ fn blue_green(mut run: RunRecord, beginning: &Beginning<'_>) -> Result<RunRecord
         status.phase,
         Some(BlueGreenPhase::RollingBack | BlueGreenPhase::RollbackCleanup)
     );
-    let can_roll_back = !is_committed && one_way_door::shut_by(&run.from, &run, observed).is_none();
+    let can_roll_back = !is_committed && irreversible::shut_by(&run.from, &run, observed).is_none();
     if can_roll_back && (is_rolling_back || !is_green_declared) {
         run = turned_back(&run, None);
     }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use super::{choice::RunChoice, new_run::Beginning, refusal::Refusal};
 use crate::{
     decide::{
-        diagnosis::another_target, facts::image_version, safety::one_way_door,
+        diagnosis::another_target, facts::image_version, safety::irreversible,
         steps::template::has_set_its_image,
     },
     model::{
@@ -235,7 +235,7 @@ pub(super) fn aimed_at(
             run.id, run.from, target.version
         ))
         .steps([beginning.change_to(newest)]);
-        let is_shut = one_way_door::shut_by(&run.from, run, beginning.observed).is_some();
+        let is_shut = irreversible::shut_by(&run.from, run, beginning.observed).is_some();
         return Err(if is_shut {
             refusal
         } else {

@@ -2,7 +2,7 @@
 
 use super::{new_run::Beginning, target_image::derive};
 use crate::{
-    decide::{facts::leadership, operator::rendering, safety::one_way_door},
+    decide::{facts::leadership, operator::rendering, safety::irreversible},
     model::{
         names::PodName, node::NodeView, record::RunRecord, revision::Revision, version::Version,
         waiver::Waiver,
@@ -21,11 +21,11 @@ pub(super) fn turned_forward(
     let colours = run.blue_green.as_ref();
     let goes = colours.filter(|run| status.is_some_and(|it| it.removes_blue(&run.green)));
     let observed = beginning.observed;
-    let is_too_late = one_way_door::shut_by(&run.from, run, observed).is_some();
+    let is_too_late = irreversible::shut_by(&run.from, run, observed).is_some();
     // Without a leader, the new version may be the only one that can restore service.
     let may_be_too_late = colours.is_none()
         && leadership::followed(observed).is_none()
-        && one_way_door::may_have_led(run, observed).is_some();
+        && irreversible::may_have_led(run, observed).is_some();
     if goes.is_none() && !is_too_late && !may_be_too_late {
         return None;
     }

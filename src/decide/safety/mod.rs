@@ -2,12 +2,12 @@
 
 pub mod cluster_health;
 pub mod gates;
-pub mod heirs;
 pub(super) mod idle;
+pub mod irreversible;
+pub mod leader_candidates;
 pub mod leaderless;
 pub mod may_disrupt;
 pub(crate) mod node_id;
-pub mod one_way_door;
 pub mod quorum;
 pub(crate) mod services;
 pub(crate) mod verification;

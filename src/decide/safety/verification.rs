@@ -3,7 +3,7 @@
 //! Only steps that advance the upgrade wait for it. Steps that repair or protect the cluster
 //! never do, and neither does a rollback: a smoke test is expected to fail then.
 
-use super::{gates, one_way_door};
+use super::{gates, irreversible};
 use crate::{
     decide::{Decision, facts::leadership, world::World},
     model::{
@@ -81,14 +81,14 @@ fn step(decision: &Decision, world: &World<'_>) -> Option<Step> {
         Decision::Wait { .. } | Decision::Done | Decision::Halt(_) => return None,
     };
     // Once green votes, any election can make it leader.
-    let promotion = if one_way_door::is_ahead(run, observed) {
+    let promotion = if irreversible::is_ahead(run, observed) {
         Step::Irreversible
     } else {
         Step::Advances
     };
     match action {
         Action::Release { pod, .. } if !world.pod(&pod.name)?.ready => None,
-        _ if one_way_door::opens(action, run, observed) => Some(Step::Irreversible),
+        _ if irreversible::opens(action, run, observed) => Some(Step::Irreversible),
         Action::Hold {
             pool,
             hold: Hold::OnDelete,

@@ -13,7 +13,7 @@ use crate::{
             versions::is_one_way,
         },
         safety::{
-            gates, heirs,
+            gates, leader_candidates,
             may_disrupt::{disturbing, in_step},
             quorum,
         },
@@ -58,14 +58,14 @@ pub(crate) fn choose(world: &World<'_>, workload: &Workload, kind: Pool, old: &[
         .find(|pod| kind == Pool::ReadReplicas || pod.pod != leader.pod)
     {
         Some(pod) => {
-            let blockers = heirs::unproven_successors(world, workload);
+            let blockers = leader_candidates::unproven_successors(world, workload);
             if kind == Pool::Voters && !blockers.is_empty() {
                 return Decision::Wait { blockers };
             }
             release(world, workload, kind, pod, old)
         }
         None if workload.replicas == 1 => release(world, workload, kind, leader, old),
-        None if ends => heirs::before_leadership_moves(world, workload, leader)
+        None if ends => leader_candidates::before_leadership_moves(world, workload, leader)
             .unwrap_or_else(|| release(world, workload, kind, leader, old)),
         None => step_down(world, workload, leader),
     };
@@ -305,7 +305,7 @@ pub(crate) fn step_down(world: &World<'_>, workload: &Workload, leader: &Pod) ->
         .filter(|step_down| step_down.node == leader.pod)
         .count();
     if tries >= TRIES_TO_STEP_DOWN {
-        return Decision::Halt(heirs::still_leads(world, &leader.pod, tries));
+        return Decision::Halt(leader_candidates::still_leads(world, &leader.pod, tries));
     }
     if let Some(last) = world.history.step_downs.last()
         && world.now.saturating_sub(last.at) < BETWEEN_STEP_DOWNS
@@ -316,5 +316,5 @@ pub(crate) fn step_down(world: &World<'_>, workload: &Workload, leader: &Pod) ->
             needed_ms: gates::millis(BETWEEN_STEP_DOWNS),
         });
     }
-    heirs::step_down(world, workload, leader)
+    leader_candidates::step_down(world, workload, leader)
 }

@@ -13,9 +13,8 @@ use crate::{
             published_progress,
         },
         safety::{
-            gates, heirs,
+            gates, irreversible, leader_candidates,
             may_disrupt::{disturbing, in_step},
-            one_way_door,
         },
         world::World,
     },
@@ -52,7 +51,7 @@ pub(crate) fn prepare(world: &World<'_>, cluster: &Cluster) -> Option<Decision> 
     let declared = asks_for_target(run, cluster);
     if (!declared || is_pending && world.history.published.is_none())
         && run.order == Order::ReverseOrdinal
-        && !one_way_door::needs_new_leader(run, world.observed)
+        && !irreversible::needs_new_leader(run, world.observed)
         && let Some(decision) = lead_first(world)
     {
         return Some(decision);
@@ -81,11 +80,11 @@ pub(crate) fn snapshot(world: &World<'_>) -> Option<Decision> {
     let run = world.run;
     let file = run.pending_snapshot()?;
     let is_possible = match run.snapshot {
-        Some(_) => one_way_door::can_refresh_snapshot(run, world.observed),
-        None if one_way_door::is_ahead(run, world.observed) => true,
+        Some(_) => irreversible::can_refresh_snapshot(run, world.observed),
+        None if irreversible::is_ahead(run, world.observed) => true,
         // Only this run may be able to restore a leader, so it takes the snapshot afterwards.
         None if run.abandoned.is_some() || run.took_over => leadership::is_claimed(world.observed),
-        None => !one_way_door::needs_new_leader(run, world.observed),
+        None => !irreversible::needs_new_leader(run, world.observed),
     };
     if !is_possible {
         return None;
@@ -133,7 +132,7 @@ fn lead_first(world: &World<'_>) -> Option<Decision> {
     let in_vain = asked.filter(|asked| asked.node == leader.pod.pod).count();
     let is_in_vain = in_vain >= TRIES_TO_STEP_DOWN;
     if is_in_vain {
-        let still = heirs::still_leads(world, &leader.pod.pod, in_vain);
+        let still = leader_candidates::still_leads(world, &leader.pod.pod, in_vain);
         if still.reason == HaltReason::StepDownIgnored {
             return Some(Decision::Halt(still));
         }
@@ -151,7 +150,7 @@ fn lead_first(world: &World<'_>) -> Option<Decision> {
     }
     let blockers = disturbing(world, voters, Pool::Voters);
     Some(if blockers.is_empty() {
-        let step_down = heirs::step_down(world, voters, leader.pod);
+        let step_down = leader_candidates::step_down(world, voters, leader.pod);
         in_step(world, step_down, None)
     } else {
         Decision::Wait { blockers }

@@ -11,10 +11,10 @@ use crate::{
             published_progress::{publish, publish_meanwhile},
             rendering,
         },
-        safety::one_way_door,
+        safety::irreversible,
         steps::{
-            changed_record, cr_only, hung_step_down, preparing::prepare, statefulset_step,
-            stranded, template,
+            changed_record, cr_only, hung_step_down, no_old_leader, preparing::prepare,
+            statefulset_step, template,
         },
         waiting::timeouts,
         world::World,
@@ -64,16 +64,16 @@ fn next(world: &World<'_>, supplement: &RecordSupplement) -> Decision {
     if let Some(decision) = first {
         return decision;
     }
-    if let Some(decision) = learned(world).or_else(|| stranded::during_rollback(world)) {
+    if let Some(decision) = learned(world).or_else(|| no_old_leader::during_rollback(world)) {
         return decision;
     }
-    if let Some(halt) = one_way_door::halt(world) {
+    if let Some(halt) = irreversible::halt(world) {
         return Decision::Halt(halt);
     }
     if let Some(decision) = rendering::meanwhile(world, cluster) {
         return decision;
     }
-    if let Some(wait) = one_way_door::unknown(world) {
+    if let Some(wait) = irreversible::unknown(world) {
         return wait;
     }
     if let Some(decision) = hung_step_down::next(world) {
@@ -88,7 +88,7 @@ fn next(world: &World<'_>, supplement: &RecordSupplement) -> Decision {
     if world.driver_change == DriverChange::ToOperator {
         return rendering::start(world, cluster).unwrap_or_else(|| hand_over::next(world, cluster));
     }
-    if let Some(decision) = stranded::next(world) {
+    if let Some(decision) = no_old_leader::next(world) {
         return decision;
     }
     if !rendering::has_image(world.run, world.observed)
@@ -141,7 +141,7 @@ fn learned(world: &World<'_>) -> Option<Decision> {
             record: Box::new(run.clone()),
         }));
     }
-    let newest = one_way_door::newest_leading(run, world.observed)?;
+    let newest = irreversible::newest_leading(run, world.observed)?;
     if run
         .newest_active
         .as_ref()

@@ -7,7 +7,7 @@ use crate::{
         example::{Example, image},
         observed::history::History,
         run_choice::{Goal, RunChoice},
-        safety::one_way_door,
+        safety::irreversible,
     },
     model::{action::Action, fact::Fact, halt::HaltReason, intent::Order},
 };
@@ -106,7 +106,7 @@ fn a_way_back_that_is_shut_is_finished_forward() {
 fn a_claim_that_nobody_agrees_with_counts() {
     let mut world = going_back();
     world.claims(2, true);
-    let newest = one_way_door::newest_led(&world.run, &world.observed);
+    let newest = irreversible::newest_led(&world.run, &world.observed);
     assert_eq!(newest.map(ToString::to_string).as_deref(), Some("2.7.2"));
 }
 
@@ -133,7 +133,7 @@ fn while_nobody_leads_nothing_goes_back() {
 #[test]
 fn a_voter_that_is_alone_counts_as_soon_as_it_is_unsealed() {
     let newest = |world: &Example| {
-        let newest = one_way_door::newest_led(&world.run, &world.observed);
+        let newest = irreversible::newest_led(&world.run, &world.observed);
         newest.map(ToString::to_string)
     };
     let mut world = Example::of("2.6.2", 1);
@@ -158,7 +158,7 @@ fn all_old() -> Example {
 }
 
 fn stranded(world: &Example) -> Option<&str> {
-    let pod = one_way_door::stranded(&world.run, &world.observed)?;
+    let pod = irreversible::stranded(&world.run, &world.observed)?;
     Some(pod.pod.name.as_str())
 }
 

@@ -60,7 +60,7 @@ fn nobody_who_was_not_asked_is_trusted_to_lead() {
     world.observed.candidates.clear();
     let decision = world.decide();
     assert_eq!(codes(&decision), ["NotAsked", "NotAsked"]);
-    let asked = crate::decide::safety::heirs::to_be_asked(&decision);
+    let asked = crate::decide::safety::leader_candidates::to_be_asked(&decision);
     assert_eq!(asked, [PodName::of("prod", 1), PodName::of("prod", 2)]);
     answers(&mut world, 1, Fact::Known(true));
     answers(&mut world, 2, Fact::Unknown("no answer".to_owned()));
@@ -103,7 +103,7 @@ fn nobody_who_could_take_over_goes_before_a_new_node_could() {
     answers(&mut world, 2, answer.expect("asked"));
     assert_eq!(released(&world.behind_holds()).0, "prod-1");
     // Nor is it asked again, until the step-down.
-    crate::decide::safety::heirs::remember(&mut world.history, &world.observed);
+    crate::decide::safety::leader_candidates::remember(&mut world.history, &world.observed);
     world.observed.candidates.clear();
     assert_eq!(released(&world.decide()).0, "prod-1");
     world.history.could_lead.clear();

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::{
-    decide::steps::stranded::{self, needs_logs},
+    decide::steps::no_old_leader::{self, needs_logs},
     model::{halt::HaltReason, waiver::Waiver},
 };
 
@@ -59,7 +59,7 @@ fn pods_are_released_until_old_voters_cannot_elect_each_other() {
         };
         world.pass(Duration::ZERO);
         world.pass(Duration::from_secs(19));
-        assert!(stranded::next(&world.world()).is_none());
+        assert!(no_old_leader::next(&world.world()).is_none());
         world.pass(Duration::from_secs(1));
     };
     replace(&mut world, 2);
@@ -68,7 +68,7 @@ fn pods_are_released_until_old_voters_cannot_elect_each_other() {
         ("prod-1", ReleaseBy::Partition(1))
     );
     replace(&mut world, 1);
-    assert!(stranded::next(&world.world()).is_none());
+    assert!(no_old_leader::next(&world.world()).is_none());
 }
 
 #[test]

@@ -8,7 +8,7 @@ use crate::{
         Decision,
         facts::{limits::START_TIMEOUT, pod_failure, pod_state, unseal},
         observed::catch_up_progress::CatchUp,
-        safety::{gates, heirs, leaderless},
+        safety::{gates, leader_candidates, leaderless},
         world::World,
     },
     model::{
@@ -98,7 +98,7 @@ fn overdue(blocker: &Blocker, world: &World<'_>) -> Option<Halt> {
             _ => format!("{blocker}; waited {} s", waited.as_secs()),
         },
     );
-    halt.pod = heirs::suspect(reason, world)
+    halt.pod = leader_candidates::suspect(reason, world)
         .or_else(|| blocker.pod())
         .cloned();
     Some(match blocker {
@@ -108,7 +108,7 @@ fn overdue(blocker: &Blocker, world: &World<'_>) -> Option<Halt> {
             None => halt,
         },
         Blocker::CannotLead { pod } => {
-            let others = heirs::that_could_not(world.observed);
+            let others = leader_candidates::that_could_not(world.observed);
             let others: Vec<&str> = others
                 .filter(|other| *other != pod)
                 .map(PodName::as_str)

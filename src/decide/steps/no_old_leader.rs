@@ -12,7 +12,7 @@ use crate::{
     decide::{
         Decision,
         facts::{leadership, pod_failure, versions::is_one_way},
-        safety::one_way_door,
+        safety::irreversible,
         world::World,
     },
     model::{
@@ -44,7 +44,7 @@ pub(crate) fn needs_logs(world: &World<'_>) -> bool {
 /// The version that a rolling rollback leaves, while it is unknown whether that version has led.
 fn in_doubt<'w>(world: &World<'w>) -> Option<&'w Version> {
     let run = world.run;
-    one_way_door::may_have_led(run, world.observed)
+    irreversible::may_have_led(run, world.observed)
         .filter(|_| run.abandoned.is_some() && run.blue_green.is_none())
 }
 
@@ -73,7 +73,7 @@ pub(crate) fn during_rollback(world: &World<'_>) -> Option<Decision> {
 pub(crate) fn next(world: &World<'_>) -> Option<Decision> {
     let (pod, set) = candidate(world).filter(|_| world.history.stranded.confirmed)?;
     let run = world.run;
-    if one_way_door::is_ahead(run, world.observed) {
+    if irreversible::is_ahead(run, world.observed) {
         // Later runs must refuse a rollback, although baoctl never saw the new version lead.
         let record = Box::new(RunRecord {
             newest_active: Some(run.target.version.clone()),
@@ -93,7 +93,7 @@ pub(crate) fn warning(world: &World<'_>, decision: &Decision) -> Option<String> 
     };
     let (from, to) = (&world.run.from, &world.run.target.version);
     (next(world).as_ref() == Some(decision)).then(|| {
-        if one_way_door::stranded(world.run, world.observed).is_none() {
+        if irreversible::stranded(world.run, world.observed).is_none() {
             return format!(
                 "the cluster still has no leader: the {from} voters, which can no longer lead, \
                  keep electing each other; upgrading {pod} to restore service"
@@ -114,13 +114,13 @@ fn candidate<'w>(world: &World<'w>) -> Option<(&'w Pod, &'w Workload)> {
         && !run.until_no_return
         && (run.snapshot_wanted.is_none() || run.snapshot.is_some());
     // Consent and a snapshot protect only a cluster that is before the point of no return.
-    let is_allowed = (may_pass || one_way_door::needs_new_leader(run, world.observed))
+    let is_allowed = (may_pass || irreversible::needs_new_leader(run, world.observed))
         && !run.cr_only
         && world.driver_change != DriverChange::ToOperator;
     if !is_allowed || world.now.saturating_sub(since) < LEADERLESS_FOR {
         return None;
     }
-    let pod = one_way_door::stranded(run, world.observed).or_else(|| electing_each_other(world))?;
+    let pod = irreversible::stranded(run, world.observed).or_else(|| electing_each_other(world))?;
     let set = world.observed.voters.known()?;
     // A server that does not respond may be the leader, and a released pod is about to stop.
     let is_idle = |pod: &Pod| {
@@ -145,7 +145,7 @@ fn electing_each_other<'w>(world: &World<'w>) -> Option<&'w Pod> {
     let old = voters.pods.iter().filter(is_old);
     let is_stuck = run.blue_green.is_none()
         && run.target.is_image(voters.image.as_deref())
-        && one_way_door::needs_new_leader(run, observed)
+        && irreversible::needs_new_leader(run, observed)
         && world.now.saturating_sub(since) >= LEADERLESS_FOR
         && old.clone().count() >= 2;
     old.max_by_key(|pod| pod.ordinal).filter(|_| is_stuck)

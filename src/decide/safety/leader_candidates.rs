@@ -5,7 +5,7 @@
 //! it is elected it fails to become active, and has shut the door behind it all
 //! the same (`docs/facts/openbao.md` O2).
 
-use super::{gates, one_way_door};
+use super::{gates, irreversible};
 use crate::{
     decide::{
         Decision,
@@ -153,7 +153,7 @@ pub(crate) fn suspect<'a>(reason: HaltReason, world: &World<'a>) -> Option<&'a P
     if !matches!(reason, HaltReason::StepDownFailed | HaltReason::NoLeader) {
         return None;
     }
-    let stranded = one_way_door::stranded(world.run, world.observed);
+    let stranded = irreversible::stranded(world.run, world.observed);
     if let Some(pod) = stranded.filter(|_| reason == HaltReason::NoLeader) {
         return Some(&pod.pod.name);
     }
