@@ -36,11 +36,11 @@ mod voters_from_logs;
 mod with_deadlines;
 
 pub use emit::Events;
-pub(crate) use stranded::learn_from_logs;
 pub use observe::observe;
 pub use outcome::{End, Outcome};
 pub use reconcile::Engine;
 pub use stop::{Stop, StopReason, Stopper};
+pub(crate) use stranded::learn_from_logs;
 pub(crate) use survey::is_locked_by_admission;
 pub use survey::{catch_up, survey};
 pub(crate) use verification::Verifier;

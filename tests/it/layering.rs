@@ -109,7 +109,11 @@ fn every_call_of_a_port_has_its_deadline() {
     let mut ports = Vec::new();
     for (layer, file, code) in sources() {
         let code: String = code.split_whitespace().collect();
-        if file.starts_with("src/engine/with_deadlines/") {
+        if file == "src/engine/with_deadlines.rs" {
+            for lines in code.split("forward!{").skip(1) {
+                let lines = lines.split('}').next().unwrap_or_default();
+                ports.extend(lines.split(";fn").skip(1).map(|it| called(it).to_owned()));
+            }
             for (at, _) in code.match_indices("self.port.") {
                 let name = called(&code[at + "self.port.".len()..]);
                 let before = &code[code[..at].rfind("within").unwrap_or(0)..at];
@@ -182,8 +186,7 @@ fn nothing_writes_beside_the_actions() {
     assert!(writes.len() > 30, "{writes:?}");
     let mut wrong = Vec::new();
     for (layer, file, code) in sources() {
-        let may =
-            WRITERS.contains(&file.as_str()) || file.starts_with("src/engine/with_deadlines/");
+        let may = WRITERS.contains(&file.as_str()) || file == "src/engine/with_deadlines.rs";
         if may || !["engine", "commands"].contains(&layer.as_str()) {
             continue;
         }
