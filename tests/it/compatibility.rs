@@ -1,7 +1,7 @@
 //! The interfaces and stored data of released versions still work.
 //!
 //! `BLESS` never rewrites `fixtures/released`. If a test here fails, fix the code. The tests
-//! that resume run records are in `src/commands/rehearse/compatibility.rs`.
+//! that resume run records are in `src/commands/rehearse/tests/compatibility.rs`.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,52 +1,29 @@
 //! `baoctl rehearse`: the same run on an embedded cluster.
 
-#[cfg(test)]
-mod api_outage;
 mod calls;
 mod command_line;
-#[cfg(test)]
-mod compatibility;
-#[cfg(test)]
-mod configurations;
 mod crashes;
 mod event_tap;
 mod file;
 pub(super) mod fleet;
 pub(super) mod fleet_clock;
 mod fleet_member;
-#[cfg(test)]
-mod leaderless;
-#[cfg(test)]
-mod least_role;
-#[cfg(test)]
-mod operator_role;
-#[cfg(test)]
-mod outages;
 mod parallel;
 mod play;
 mod process;
-#[cfg(test)]
-mod recent_operators;
 mod repeat;
 mod seeds;
 mod single;
 mod snapshot_file;
-#[cfg(test)]
-mod stale_image;
 mod standstills;
 mod surprise;
 mod sweep;
-#[cfg(test)]
-mod take_over;
-#[cfg(test)]
-mod test_cluster;
-#[cfg(test)]
-mod two_colours;
 mod unpauses;
 mod variation;
-#[cfg(test)]
-mod verify;
 mod world;
+
+#[cfg(test)]
+mod tests;
 
 use std::{fs, time::Duration};
 

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::{BLUE_GREEN, Cluster, NEW, OLD, cluster};
 use crate::{
-    commands::rehearse::two_colours::on_a_thread,
+    commands::rehearse::tests::blue_green::on_a_thread,
     model::exit_code::ExitCode,
     sim::{executor::Ended, kubernetes::Kind},
 };

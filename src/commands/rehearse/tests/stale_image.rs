@@ -3,8 +3,8 @@
 use serde_json::json;
 
 use super::{
-    test_cluster::{Cluster, DONE, REFUSED},
-    two_colours::on_a_thread,
+    blue_green::on_a_thread,
+    cluster::{Cluster, DONE, REFUSED},
 };
 use crate::sim::kubernetes::Kind;
 

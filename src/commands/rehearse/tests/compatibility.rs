@@ -6,7 +6,9 @@ use std::{env, fs, path::Path};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
+use super::cluster::{Cluster, DONE, KILLED, REFUSED};
 use crate::{
+    commands::rehearse::{command_line::Purpose, process::USER, snapshot_file::SnapshotFile},
     model::{
         exit_code::ExitCode,
         finding::Verdict,
@@ -19,13 +21,6 @@ use crate::{
         kubernetes::{Key, Kind},
         scenario::Scenario,
     },
-};
-
-use super::{
-    command_line::Purpose,
-    process::USER,
-    snapshot_file::SnapshotFile,
-    test_cluster::{Cluster, DONE, KILLED, REFUSED},
 };
 
 fn released<T: DeserializeOwned>(name: &str) -> T {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::{BLUE_GREEN, Cluster, NEW, OLD, RESOURCE, ROLLING, between, cluster};
-use crate::commands::rehearse::two_colours::on_a_thread;
+use crate::commands::rehearse::tests::blue_green::on_a_thread;
 
 const TICK: Duration = Duration::from_millis(50);
 /// After this long without a change, the operator has finished or is stuck.

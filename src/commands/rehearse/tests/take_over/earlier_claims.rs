@@ -6,9 +6,9 @@ use serde_json::json;
 
 use super::{BLUE_GREEN, Cluster, NEW, OLD, cluster};
 use crate::{
-    commands::rehearse::{
-        test_cluster::{DONE, KILLED, REFUSED},
-        two_colours::on_a_thread,
+    commands::rehearse::tests::{
+        blue_green::on_a_thread,
+        cluster::{DONE, KILLED, REFUSED},
     },
     sim::kubernetes::Kind,
 };

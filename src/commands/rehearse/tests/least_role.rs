@@ -11,7 +11,15 @@ use serde_json::json;
 
 use crate::{
     cli::{Cli, output::Format},
-    commands::screen::machine,
+    commands::{
+        rehearse::{
+            command_line,
+            event_tap::Told,
+            process::{USER, process, reach, request},
+            snapshot_file::SnapshotFile,
+        },
+        screen::machine,
+    },
     engine::{self, Stop},
     model::{
         exit_code::ExitCode,
@@ -26,13 +34,6 @@ use crate::{
         strategy::Strategy,
         world::Shared,
     },
-};
-
-use super::{
-    command_line,
-    event_tap::Told,
-    process::{USER, process, reach, request},
-    snapshot_file::SnapshotFile,
 };
 
 /// These belong to no namespace, and baoctl does without them: nodes, and how the
@@ -84,10 +85,10 @@ impl Least {
     fn upgrade(&self) -> ExitCode {
         let told = Rc::new(RefCell::new(Told::default()));
         let (_stopper, stop) = Stop::new();
-        let run = super::process::Process {
+        let run = crate::commands::rehearse::process::Process {
             number: 1,
             purpose: command_line::Purpose::Upgrade,
-            variation: super::variation::Variation::default(),
+            variation: crate::commands::rehearse::variation::Variation::default(),
         };
         let screen = machine(Format::Json);
         let file = SnapshotFile::of(&self.scenario);

@@ -261,7 +261,7 @@ async fn drive(
 }
 
 /// Plays them on a thread with the room that rehearsals have.
-pub(in crate::commands::rehearse) fn on_a_thread(runs: impl FnOnce() + Send + 'static) {
+pub(in crate::commands::rehearse::tests) fn on_a_thread(runs: impl FnOnce() + Send + 'static) {
     let thread = thread::Builder::new().stack_size(STACK).spawn(runs);
     let ended = thread.expect("a thread").join();
     ended.unwrap_or_else(|what| std::panic::resume_unwind(what));

@@ -9,8 +9,8 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::{
-    test_cluster::{Cluster, DONE, REFUSED},
-    two_colours::on_a_thread,
+    blue_green::on_a_thread,
+    cluster::{Cluster, DONE, REFUSED},
 };
 use crate::{
     model::{exit_code::ExitCode, halt::HaltReason},
@@ -191,7 +191,7 @@ fn the_operator_finishes_a_patch_upgrade_that_was_handed_over() {
                  faults: [{{ when: {{ event: podDone }}, what: {{ crash: {{}} }} }}]\n"
             ));
             let line = "baoctl upgrade rolling prod -n vault --to 2.6.2 --as-operator";
-            cluster.ends(line, super::test_cluster::KILLED);
+            cluster.ends(line, super::cluster::KILLED);
             assert!(cluster.resource()["status"]["upgrade"].is_object());
             cluster.ends(
                 "baoctl resume prod -n vault --hand-over --as-operator",
@@ -278,7 +278,7 @@ fn status_names_the_pods_that_a_crash_during_rendering_leaves_unheld() {
              cluster: { operator: '0.6', lock: since0.6, leader: 2 }\n\
              faults: [{ when: { write: 13 }, what: { crash: { side: after } } }]\n",
         );
-        cluster.ends(TO_2_7, super::test_cluster::KILLED);
+        cluster.ends(TO_2_7, super::cluster::KILLED);
         cluster.wait(Duration::from_secs(60));
         let problems = cluster.status().problems;
         let wanted = "restart on 2.7.2 if they are deleted or evicted: prod-0, prod-1, prod-2";

@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::{Cluster, DONE, HALTED, REFUSED, STOPPED, TO_2_7, WAIVER, cluster, on_a_thread};
-use crate::{commands::rehearse::test_cluster::KILLED, sim::kubernetes::pinned};
+use crate::{commands::rehearse::tests::cluster::KILLED, sim::kubernetes::pinned};
 
 const TO_2_6: &str = "baoctl upgrade rolling prod -n vault --to 2.6.3 --as-operator";
 const VERIFIED: &str = "imageVerification: enforced";

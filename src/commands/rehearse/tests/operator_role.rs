@@ -3,8 +3,8 @@
 use std::{env, fs, process, time::Duration};
 
 use super::{
-    test_cluster::{Cluster, DONE, REFUSED},
-    two_colours::on_a_thread,
+    blue_green::on_a_thread,
+    cluster::{Cluster, DONE, REFUSED},
 };
 use crate::{
     model::{exit_code::ExitCode, finding::Verdict, halt::HaltReason, version::Version},

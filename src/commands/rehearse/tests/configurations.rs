@@ -4,17 +4,14 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
+use super::cluster::{Cluster, DONE, REFUSED};
 use crate::{
+    commands::rehearse::command_line::Purpose,
     model::{exit_code::ExitCode, finding::Verdict, halt::HaltReason},
     sim::{
         executor::Ended,
         kubernetes::{Key, Kind},
     },
-};
-
-use super::{
-    command_line::Purpose,
-    test_cluster::{Cluster, DONE, REFUSED},
 };
 
 const HALTED: Ended<ExitCode> = Ended::With(ExitCode::Halted);

@@ -12,12 +12,11 @@ use std::time::Duration;
 use http::Method;
 use serde_json::{Value, json};
 
+use super::cluster::{Cluster, DONE};
 use crate::{
     sim::kubernetes::{Key, Kind},
     ui::document::UpgradeStatus,
 };
-
-use super::test_cluster::{Cluster, DONE};
 
 const OLD: &str = "2.6.1";
 const NEW: &str = "2.6.2";

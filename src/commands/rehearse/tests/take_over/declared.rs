@@ -6,7 +6,10 @@ use serde_json::{Value, json};
 
 use super::{BLUE_GREEN, Cluster, NEW, OLD, RESOURCE, ROLLING, cluster, image};
 use crate::{
-    commands::rehearse::{process::USER, test_cluster::DONE, two_colours::on_a_thread},
+    commands::rehearse::{
+        process::USER,
+        tests::{blue_green::on_a_thread, cluster::DONE},
+    },
     model::{exit_code::ExitCode, finding::Verdict, pause::PauseRequest},
     sim::{executor::Ended, kubernetes::Kind},
 };
@@ -153,8 +156,8 @@ fn jobs(example: &str) -> Vec<(Value, String)> {
 fn the_gitops_examples_upgrade_a_changed_spec_and_unpause_an_unchanged_one() {
     on_a_thread(|| {
         for example in [
-            include_str!("../../../../examples/pipelines/argo-cd-operator.yaml"),
-            include_str!("../../../../examples/pipelines/flux-operator.yaml"),
+            include_str!("../../../../../examples/pipelines/argo-cd-operator.yaml"),
+            include_str!("../../../../../examples/pipelines/flux-operator.yaml"),
         ] {
             let [(pauses_as, before), (upgrades_as, after)] = &jobs(example)[..] else {
                 panic!("an example has two Jobs");
@@ -196,7 +199,7 @@ fn set_template_image(cluster: &Cluster, image: &str) {
 #[test]
 fn the_chart_hook_replaces_a_broken_pod_after_a_commit_corrects_or_reverts_the_image() {
     on_a_thread(|| {
-        let example = include_str!("../../../../examples/pipelines/argo-cd-chart.yaml");
+        let example = include_str!("../../../../../examples/pipelines/argo-cd-chart.yaml");
         let upgrade = upgrade_command(example);
         for image in [format!("mirror.example/openbao:{NEW}"), image(OLD)] {
             let mut cluster = cluster("strategy: chart", Some("imageMissing"));
@@ -216,7 +219,7 @@ fn the_chart_hook_replaces_a_broken_pod_after_a_commit_corrects_or_reverts_the_i
 #[test]
 fn the_operator_hook_needs_the_image_flag_to_correct_a_halted_run() {
     on_a_thread(|| {
-        let example = include_str!("../../../../examples/pipelines/argo-cd-operator.yaml");
+        let example = include_str!("../../../../../examples/pipelines/argo-cd-operator.yaml");
         let upgrade = upgrade_command(example);
         let mut cluster = cluster("lock: january", Some("imageMissing"));
         pause(&cluster, USER);

@@ -11,7 +11,17 @@ use serde_json::{Value, json};
 use crate::{
     bao::UnrevokedToken,
     cli::{Cli, output::Format},
-    commands::{screen::machine, status},
+    commands::{
+        rehearse::{
+            AFTERMATH,
+            command_line::{Purpose, command_line},
+            event_tap::Told,
+            play::pause,
+            process::{invoke, reach, request},
+        },
+        screen::machine,
+        status,
+    },
     engine::{Stop, StopReason},
     model::{exit_code::ExitCode, finding::Finding, plan::Plan},
     ports::Clock as _,
@@ -25,14 +35,6 @@ use crate::{
         world::{Death, Shared},
     },
     ui::document::{Document, ErrorBody, UpgradeResult, UpgradeStatus},
-};
-
-use super::{
-    AFTERMATH,
-    command_line::{Purpose, command_line},
-    event_tap::Told,
-    play::pause,
-    process::{invoke, reach, request},
 };
 
 const ANNOTATION: &str = "baoctl.openbao.org/run";

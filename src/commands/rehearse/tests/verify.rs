@@ -9,17 +9,16 @@ use std::{
     thread,
 };
 
-use super::{
-    AFTERMATH,
-    leaderless::leaderless,
-    parallel::STACK,
-    process::{reach, request},
-    two_colours::on_a_thread,
-};
+use super::{blue_green::on_a_thread, leaderless::leaderless};
 use crate::{
     cli::{Cli, output::Format},
     commands::{
         carried_flags::CarriedFlags,
+        rehearse::{
+            AFTERMATH,
+            parallel::STACK,
+            process::{reach, request},
+        },
         run::{Invocation, carry_out},
         screen::machine,
         show::Show,

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use crate::model::halt::HaltReason;
-
-use super::{command_line::Purpose, test_cluster::Cluster};
+use super::cluster::Cluster;
+use crate::{commands::rehearse::command_line::Purpose, model::halt::HaltReason};
 
 /// The outage begins 3 s into the run, and the run announces that it waits for 120 s.
 const DEADLINE: u64 = 123;

@@ -5,8 +5,8 @@ use std::{env, fs, process, time::Duration};
 use serde_json::json;
 
 use super::{
-    test_cluster::{Cluster, DONE, KILLED, REFUSED},
-    two_colours::on_a_thread,
+    blue_green::on_a_thread,
+    cluster::{Cluster, DONE, KILLED, REFUSED},
 };
 use crate::{
     model::halt::HaltReason,

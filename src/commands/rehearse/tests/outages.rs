@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
-use crate::{model::halt::HaltReason, sim::oracle::Ending};
-
-use super::{
-    AFTERMATH,
-    command_line::{Purpose, command_line},
-    test_cluster::{Cluster, DONE, KILLED},
+use super::cluster::{Cluster, DONE, KILLED};
+use crate::{
+    commands::rehearse::{
+        AFTERMATH,
+        command_line::{Purpose, command_line},
+    },
+    model::halt::HaltReason,
+    sim::oracle::Ending,
 };
 
 const EVICTING: &str = "evicting the pod";
@@ -121,7 +123,7 @@ fn a_run_that_is_killed_before_the_eviction_evicts_nothing_when_it_resumes() {
 
 #[test]
 fn a_cluster_in_which_no_old_voter_can_lead_recovers() {
-    let example = include_str!("../../../examples/none-can-lead.yaml");
+    let example = include_str!("../../../../examples/none-can-lead.yaml");
     for shape in ["leader: 2", "leader: 2, lock: since0.4, operator: since0.4"] {
         let mut cluster = Cluster::new(&example.replace("leader: 2", shape));
         assert_eq!(

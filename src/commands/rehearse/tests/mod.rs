@@ -1,0 +1,15 @@
+//! Tests that run whole commands against the simulated cluster.
+
+mod api_outage;
+mod blue_green;
+mod cluster;
+mod compatibility;
+mod configurations;
+mod leaderless;
+mod least_role;
+mod operator_role;
+mod outages;
+mod recent_operators;
+mod stale_image;
+mod take_over;
+mod verify;
