@@ -1,55 +1,35 @@
 //! From the command line to a result.
 
-mod access_flags;
-mod after_stop;
-mod api_server;
-mod carried_flags;
-mod checks;
-mod clock;
-mod clusters;
 pub mod completions;
 mod connect;
-mod consent;
-pub mod defect;
-mod driver;
-mod ending;
-mod first_look;
-mod first_reads;
-mod flags;
 mod fleet;
-mod live_names;
-mod only_cluster;
-mod outdated_config;
+mod output;
 mod pause;
-mod paused;
 mod preflight;
-mod preflight_evaluation;
-mod prepared;
-mod process_memory;
+mod process;
 mod rbac;
-mod reach;
-mod read_out;
-mod recorded_run;
-mod recording;
-mod refusal;
+mod recordings;
 mod rehearse;
-mod replay;
-mod reports;
+mod released;
 mod request;
-mod run;
-mod run_id;
-pub mod screen;
-mod show;
-mod signals;
 mod status;
 mod support_bundle;
-mod targets;
+mod upgrade;
 mod verify;
 pub mod version;
-mod watch;
 
 use std::{ffi::OsString, future::Future, io};
 
+use self::{
+    output::{
+        carried_flags::CarriedFlags,
+        error_document::{Kind, misuse},
+        reports,
+        screen::{machine, of as screen_of},
+    },
+    preflight::check_ids,
+    process::{defect::caught, memory},
+};
 use crate::{
     cli::{Cli, Command, output::Format, rehearse::RehearseCommand, reports::ReportArgs},
     error::Error,
@@ -58,10 +38,8 @@ use crate::{
     ui::{Screen, outcome, report::Report},
 };
 
-use self::{
-    carried_flags::CarriedFlags,
-    ending::{Kind, misuse},
-};
+#[doc(hidden)]
+pub use self::released::*;
 
 /// Runs the command line `arguments` (the program's name first) to its exit
 /// code.
@@ -79,24 +57,23 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
 /// Runs a parsed command line to its exit code.
 #[must_use]
 pub fn run(cli: &Cli) -> ExitCode {
-    let screen = screen::of(&cli.output);
+    let screen = screen_of(&cli.output);
     let (log, opened) = match reports::log(&cli.output) {
         Ok(log) => (log, Ok(())),
         Err(error) => (None, Err(error)),
     };
     logging::start(cli.output.verbose, screen.err.color, log);
-    process_memory::keep_private();
+    memory::keep_private();
     let files = reports::of(&cli.command);
     let files = files.as_ref();
-    let typed = checks::typed(&cli.command);
+    let typed = check_ids::typed(&cli.command);
     let ready = opened
         .and(typed)
         .and_then(|()| files.map_or(Ok(()), reports::check));
     if let Err(error) = ready {
         return fail(cli, screen, &error, None);
     }
-    defect::caught(|| dispatch(cli, screen))
-        .unwrap_or_else(|error| fail(cli, screen, &error, files))
+    caught(|| dispatch(cli, screen)).unwrap_or_else(|error| fail(cli, screen, &error, files))
 }
 
 /// Each command's function; those that need a cluster are `async` and go
@@ -106,8 +83,8 @@ fn dispatch(cli: &Cli, screen: Screen) -> Result<ExitCode, Error> {
     match &cli.command {
         Command::Completions(arguments) => completions::run(arguments),
         Command::Version => version::run(screen),
-        Command::Replay(arguments) => replay::replay(screen, arguments),
-        Command::Report(arguments) => replay::report(screen, arguments),
+        Command::Replay(arguments) => recordings::replay(screen, arguments),
+        Command::Report(arguments) => recordings::report(screen, arguments),
         Command::Rbac(arguments) => wait_for(rbac::run(target, screen, arguments)),
         Command::Preflight(arguments) => wait_for(preflight::run(target, screen, arguments)),
         Command::Status(arguments) => wait_for(status::run(target, screen, arguments)),
@@ -115,8 +92,8 @@ fn dispatch(cli: &Cli, screen: Screen) -> Result<ExitCode, Error> {
             wait_for(support_bundle::run(target, screen, arguments))
         }
         Command::Pause(arguments) => wait_for(pause::run(target, screen, arguments)),
-        Command::Upgrade(upgrade) => {
-            wait_for(run::run(request::of_upgrade(target, screen, upgrade)))
+        Command::Upgrade(arguments) => {
+            wait_for(upgrade::run(request::of_upgrade(target, screen, arguments)))
         }
         Command::Fleet(command) => wait_for(Box::pin(fleet::run(target, screen, command))),
         Command::Rehearse(RehearseCommand::Fleet(arguments)) => {
@@ -124,7 +101,7 @@ fn dispatch(cli: &Cli, screen: Screen) -> Result<ExitCode, Error> {
         }
         Command::Rehearse(rehearsed) => rehearse::run(target, screen, &rehearsed.with_strategy()),
         Command::Resume(arguments) => {
-            wait_for(run::run(request::of_resume(target, screen, arguments)))
+            wait_for(upgrade::run(request::of_resume(target, screen, arguments)))
         }
     }
 }
@@ -190,7 +167,7 @@ fn usage(error: &clap::Error, arguments: &[OsString]) -> ExitCode {
     if !format.is_for_people() {
         let body = misuse(error).body();
         let document = Kind::meant(arguments).document(ExitCode::Usage);
-        let _ = screen::machine(format).present(&document.with_error(body));
+        let _ = machine(format).present(&document.with_error(body));
     }
     ExitCode::Usage
 }

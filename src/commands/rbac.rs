@@ -2,6 +2,10 @@
 
 use std::io::{self, Write};
 
+use super::{
+    connect::{first_reads::FirstReads, session::Side},
+    shown,
+};
 use crate::{
     cli::{change::OperatorAccount, rbac::RbacArgs, target::TargetArgs},
     error::Error,
@@ -14,8 +18,6 @@ use crate::{
     },
     ui::{Format, Screen, manifests, policy},
 };
-
-use super::{first_reads::FirstReads, reach::Side, shown};
 
 /// Runs it.
 pub(super) async fn run(

@@ -167,7 +167,7 @@ const WRITERS: &[&str] = &[
     "src/engine/execute_blue_green.rs",
     "src/engine/lease.rs",
     "src/engine/survey.rs",
-    "src/commands/pause.rs",
+    "src/commands/pause/mod.rs",
 ];
 
 /// Each write of a run is an `Action`, which one place performs.

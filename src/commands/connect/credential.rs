@@ -7,6 +7,7 @@ use secrecy::{ExposeSecret as _, SecretString};
 use super::{
     bao_cli::BaoCli,
     implicit_token::{self, ImplicitToken},
+    session::{AccountJwt, JwtOrigin, Side},
 };
 use crate::{
     bao::{
@@ -14,10 +15,7 @@ use crate::{
         token_scope::{Purpose, TokenScope},
     },
     cli::{access::AccessArgs, change::WaiverArgs},
-    commands::{
-        clock::SystemClock,
-        reach::{AccountJwt, JwtOrigin, Side},
-    },
+    commands::process::clock::SystemClock,
     error::Error,
     input,
     model::{

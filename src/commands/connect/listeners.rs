@@ -4,11 +4,11 @@ use std::{fs, path::Path};
 
 use secrecy::{ExposeSecret as _, SecretSlice};
 
-use super::{bao_cli::BaoCli, has_mixed_tls};
+use super::{bao_cli::BaoCli, has_mixed_tls, session::Side};
 use crate::{
     bao::{Identity, Security, Trust},
     cli::access::AccessArgs,
-    commands::{clock::SystemClock, reach::Side},
+    commands::process::clock::SystemClock,
     error::Error,
     input,
     model::{cluster::Cluster, exit_code::ExitCode, platform::Platform},

@@ -1,20 +1,26 @@
 //! The real ports of one cluster, from what was typed.
 
+pub(super) mod api_server;
 mod bao_cli;
 mod credential;
+pub(super) mod first_observation;
+pub(super) mod first_reads;
 mod implicit_token;
+pub(super) mod lease_holder;
 mod listeners;
+mod only_cluster;
+pub(super) mod session;
 
 use std::rc::Rc;
 
-use self::listeners::CaSource;
-use super::{
+use self::{
     api_server::{ApiServer, logged_in, unconfigured},
-    clock::SystemClock,
     first_reads::FirstReads,
+    listeners::CaSource,
     only_cluster::only_cluster,
-    reach::{Reach, Side, Way},
+    session::{Reach, Side, Way},
 };
+use super::process::clock::SystemClock;
 use crate::{
     bao::{Security, ServerNames, TlsTransport, TokenSource, Trust},
     cli::{

@@ -12,7 +12,7 @@ use serde_json::Value;
 use super::{member::Member, operations::Connector};
 use crate::{
     cli::target::TargetArgs,
-    commands::reach::Reach,
+    commands::connect::session::Reach,
     error::Error,
     input,
     model::{
@@ -186,7 +186,7 @@ mod tests {
     use std::{env, fs};
 
     use super::*;
-    use crate::commands::{fleet::file::Entry, run_id::nonce};
+    use crate::commands::{fleet::file::Entry, process::run_id::nonce};
 
     const API: &str = "https://kubernetes.default.svc";
 

@@ -15,7 +15,7 @@ use serde_yaml::Spanned;
 
 use super::values::{AsOperator, Connect, Image, Kind, Label, Name, Selector, Span, not_blank};
 use crate::{
-    commands::checks,
+    commands::preflight::check_ids,
     error::Error,
     input::{self, Limit},
     model::{
@@ -272,7 +272,7 @@ impl Entry {
         let access = &self.access;
         let impersonates = access.as_operator.as_ref().is_some_and(AsOperator::is_on);
         let unknown = self.waivers.iter().find_map(|waiver| match waiver {
-            Waiver::IgnoreCheck(id) => checks::why_unknown(id),
+            Waiver::IgnoreCheck(id) => check_ids::why_unknown(id),
             _ => None,
         });
         let why = match (&self.name, &self.selector, &self.namespace) {

@@ -18,10 +18,11 @@ use super::{
 use crate::{
     cli::{fleet::FleetJobArgs, reports::ReportArgs, target::TargetArgs},
     commands::{
-        api_server::{ApiServer, connection, unconfigured},
-        clock::SystemClock,
-        first_reads::FirstReads,
-        signals,
+        connect::{
+            api_server::{ApiServer, connection, unconfigured},
+            first_reads::FirstReads,
+        },
+        process::{clock::SystemClock, signals},
     },
     error::Error,
     event::fleet::FleetEventKind,

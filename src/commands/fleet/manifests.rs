@@ -24,10 +24,8 @@ use super::{
 use crate::{
     cli::{fleet::FleetManifestsArgs, reports::ReportArgs, target::TargetArgs},
     commands::{
-        api_server::connection,
-        first_reads::FirstReads,
+        connect::{api_server::connection, first_reads::FirstReads, session::Side},
         rbac::{self, Account},
-        reach::Side,
         shown,
     },
     error::Error,

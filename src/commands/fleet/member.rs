@@ -230,7 +230,9 @@ impl Shared {
             words.push(flag("--snapshot", self.snapshot_file(member, now)));
         }
         let mut cli = Cli::without_environment(&words).map_err(|error| {
-            let why = crate::commands::ending::misuse(&error).body().message;
+            let why = crate::commands::output::error_document::misuse(&error)
+                .body()
+                .message;
             let message = format!(
                 "the settings on line {} do not apply to {}: {why}",
                 member.line, member.id

@@ -32,7 +32,12 @@ use self::{
     real::RealClusters,
     schedule::{Schedule, unless_stopped},
 };
-use super::{api_server::connection, reports, show::peak_rss_kib, shown, signals};
+use super::{
+    connect::api_server::connection,
+    output::{reports, show::peak_rss_kib},
+    process::signals,
+    shown,
+};
 use crate::{
     cli::{
         fleet::{FleetCommand, FleetPlanArgs},

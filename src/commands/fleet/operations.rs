@@ -15,12 +15,11 @@ use crate::{
     bao::{Transport, UnrevokedToken},
     cli::{Cli, Command, target::TargetArgs, upgrade::UpgradeCommand},
     commands::{
-        carried_flags::CarriedFlags,
-        reach::{Reach, Side},
-        recording::Recording,
+        connect::session::{Reach, Side},
+        output::{carried_flags::CarriedFlags, recording::Recording},
         request::{self, EndsPause, Request},
-        run::{Invocation, carry_out},
         status,
+        upgrade::{Invocation, carry_out},
     },
     decide::{
         facts::versions,

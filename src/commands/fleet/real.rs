@@ -14,15 +14,17 @@ use super::{
 use crate::{
     cli::target::TargetArgs,
     commands::{
-        api_server::{ApiServer, logged_in, unconfigured},
-        clock::SystemClock,
-        clusters::filter,
-        connect::Tls,
-        first_reads::FirstReads,
-        reach::{Reach, Side},
-        recording::Recording,
+        connect::{
+            Tls,
+            api_server::{ApiServer, logged_in, unconfigured},
+            first_reads::FirstReads,
+            session::{Reach, Side},
+        },
+        output::recording::Recording,
+        process::clock::SystemClock,
         request::Request,
-        run,
+        status::all_namespaces::filter,
+        upgrade,
     },
     decide::fleet::{Healthy, Unhealthy},
     engine::Stop,
@@ -64,7 +66,7 @@ impl Connector for RealClusters {
     }
 
     async fn connect(&self, request: &Request<'_>) -> Result<Reach<Tls, SystemClock>, Error> {
-        Box::pin(run::connect(request)).await
+        Box::pin(upgrade::connect(request)).await
     }
 
     async fn bearer_token(&self, target: &TargetArgs) -> Result<Option<SecretString>, Error> {

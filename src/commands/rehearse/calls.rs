@@ -12,7 +12,7 @@ use std::{
 use futures::future::join_all;
 use tokio::{runtime::Builder, signal::unix::signal};
 
-use crate::{commands::signals, engine::Stopper};
+use crate::{commands::process::signals, engine::Stopper};
 
 /// Listens on a thread of its own, which ends with the process.
 pub(super) fn listen(stopper: Stopper, called: Arc<AtomicBool>) -> io::Result<()> {

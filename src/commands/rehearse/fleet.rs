@@ -30,7 +30,7 @@ use crate::{
             clusters::{Checked, Clusters, EventSink, Found, failure},
             member::{Member, Scope, Selected, Selection, Shared},
         },
-        run_id::nonce,
+        process::run_id::nonce,
     },
     decide::fleet::{Healthy, Unhealthy},
     engine::Stop,

@@ -22,15 +22,14 @@ use super::{
 use crate::{
     cli::{Cli, output::Format, target::TargetArgs},
     commands::{
+        connect::session::{Reach, Side},
         fleet::{
             clusters::{Checked, Found},
             member::{Member, Shared},
             operations::{Connector, Operations},
         },
-        reach::{Reach, Side},
-        recording::Recording,
+        output::{recording::Recording, screen::machine},
         request::Request,
-        screen::machine,
     },
     decide::fleet::{Healthy, Unhealthy},
     engine::Stop,

@@ -30,13 +30,13 @@ use std::{fs, time::Duration};
 use serde_json::json;
 
 use self::seeds::{amount, with_chance};
+use super::output::carried_flags::CarriedFlags;
 use crate::{
     cli::{
         colours::UntilArg,
         rehearse::{Chance, RehearseArgs, Speed},
         target::TargetArgs,
     },
-    commands::carried_flags::CarriedFlags,
     error::Error,
     event::EventKind,
     model::exit_code::ExitCode,

@@ -5,17 +5,24 @@ use futures::future::{Either, select};
 use std::{cell::RefCell, ffi::OsString, pin::pin, rc::Rc, sync::Arc};
 use tokio::sync::mpsc::Receiver;
 
+use super::{
+    command_line::{Purpose, command_line, printed},
+    event_tap::{EventTap, Told, show_strikes},
+    snapshot_file::SnapshotFile,
+    variation::{Variation, simulated_verifier},
+};
 use crate::{
     bao::TokenSource,
     cli::{Cli, Command},
     commands::{
-        api_server::ApiServer,
-        carried_flags::CarriedFlags,
-        first_reads::FirstReads,
-        reach::{Reach, Side, Way},
+        connect::{
+            api_server::ApiServer,
+            first_reads::FirstReads,
+            session::{Reach, Side, Way},
+        },
+        output::{carried_flags::CarriedFlags, show::Show},
         request::{self, Request},
-        run::{Invocation, carry_out},
-        show::Show,
+        upgrade::{Invocation, carry_out},
     },
     engine::{Events, Stop},
     error::Error,
@@ -27,13 +34,6 @@ use crate::{
         servers::GIVEN, world::Shared,
     },
     ui::Screen,
-};
-
-use super::{
-    command_line::{Purpose, command_line, printed},
-    event_tap::{EventTap, Told, show_strikes},
-    snapshot_file::SnapshotFile,
-    variation::{Variation, simulated_verifier},
 };
 
 /// The user who rehearses, as the embedded API server knows them.

@@ -6,9 +6,17 @@ use std::{
     sync::{Arc, atomic::AtomicBool},
 };
 
+use super::{
+    calls,
+    command_line::{in_life, with_faults},
+    event_tap::Told,
+    play::{Performance, Rehearsed, play},
+    repeat::repeat,
+    seeds::{amount, clusters, with_chance},
+};
 use crate::{
     cli::rehearse::RehearseArgs,
-    commands::{carried_flags::CarriedFlags, shown},
+    commands::{output::carried_flags::CarriedFlags, shown},
     engine::Stop,
     error::Error,
     model::{exit_code::ExitCode, next_step::NextStep},
@@ -17,15 +25,6 @@ use crate::{
         Screen,
         document::{Document, UpgradeResult},
     },
-};
-
-use super::{
-    calls,
-    command_line::{in_life, with_faults},
-    event_tap::Told,
-    play::{Performance, Rehearsed, play},
-    repeat::repeat,
-    seeds::{amount, clusters, with_chance},
 };
 
 /// Runs it.
@@ -109,7 +108,7 @@ fn present(result: &mut UpgradeResult, rehearsed: &Rehearsed, scenario: &Scenari
 mod tests {
     use crate::{
         cli::output::Format,
-        commands::{rehearse::variation::Variation, screen::machine},
+        commands::{output::screen::machine, rehearse::variation::Variation},
         engine::StopReason,
     };
 

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 use crate::{
     cli::{Cli, Command, change::OrderArg, target::TargetArgs},
-    commands::{first_reads::FirstReads, reach::Side},
+    commands::connect::{first_reads::FirstReads, session::Side},
     decide::facts::leadership,
     engine,
     error::Error,

@@ -8,10 +8,14 @@ use serde_json::json;
 
 use self::archive::{Archive, Contents};
 use super::{
-    first_reads::FirstReads,
+    connect::{
+        first_reads::FirstReads,
+        session::{Reach, Side},
+    },
+    output::recording,
     preflight,
-    reach::{Reach, Side},
-    recording, shown, signals, status, version,
+    process::signals,
+    shown, status, version,
 };
 use crate::{
     bao::Transport,

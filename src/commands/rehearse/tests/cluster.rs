@@ -12,6 +12,7 @@ use crate::{
     bao::UnrevokedToken,
     cli::{Cli, output::Format},
     commands::{
+        output::screen::machine,
         rehearse::{
             AFTERMATH,
             command_line::{Purpose, command_line},
@@ -19,7 +20,6 @@ use crate::{
             play::pause,
             process::{invoke, reach, request},
         },
-        screen::machine,
         status,
     },
     engine::{Stop, StopReason},

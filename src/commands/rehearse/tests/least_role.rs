@@ -12,13 +12,13 @@ use serde_json::json;
 use crate::{
     cli::{Cli, output::Format},
     commands::{
+        output::screen::machine,
         rehearse::{
             command_line,
             event_tap::Told,
             process::{USER, process, reach, request},
             snapshot_file::SnapshotFile,
         },
-        screen::machine,
     },
     engine::{self, Stop},
     model::{

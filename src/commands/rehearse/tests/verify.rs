@@ -13,15 +13,13 @@ use super::{blue_green::on_a_thread, leaderless::leaderless};
 use crate::{
     cli::{Cli, output::Format},
     commands::{
-        carried_flags::CarriedFlags,
+        output::{carried_flags::CarriedFlags, screen::machine, show::Show},
         rehearse::{
             AFTERMATH,
             parallel::STACK,
             process::{reach, request},
         },
-        run::{Invocation, carry_out},
-        screen::machine,
-        show::Show,
+        upgrade::{Invocation, carry_out},
     },
     engine::{Events, Stop, StopReason, Stopper, Verifier},
     event::{Event, EventKind},

@@ -1,0 +1,164 @@
+//! The API server as messages name it, and what to do where it cannot be used.
+
+use std::{fmt, time::Duration};
+
+use crate::{
+    cli::target::TargetArgs,
+    error::Error,
+    k8s::{self, ConnectError, Connection, LoginError, RequestDeadline},
+    model::{command::Command, exit_code::ExitCode, nearest::nearest},
+    ports::PortError,
+};
+
+/// Which API server was asked.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct ApiServer {
+    /// Its address; empty for the embedded one.
+    address: String,
+    /// The context of the kubeconfig that leads there.
+    context: Option<String>,
+}
+
+impl ApiServer {
+    /// That of a connection.
+    pub(crate) fn of(connection: &Connection) -> Self {
+        Self {
+            address: connection.server(),
+            context: connection.context().map(str::to_owned),
+        }
+    }
+
+    /// Why a read without which nothing begins came to nothing.
+    pub(crate) fn unread(&self, error: PortError) -> Error {
+        match error {
+            PortError::NoAnswer(why) => Error::new(
+                ExitCode::Unreachable,
+                format!("no response from the API server {self}: {why}"),
+            )
+            .hint("Nothing was changed. When the API server responds, run the same command again"),
+            PortError::Unauthenticated(why) => Error::new(
+                ExitCode::Unreachable,
+                format!("the API server {self} rejected the credentials: {why}"),
+            )
+            .hint("Log in again, as you would for kubectl")
+            .run(
+                "To check your identity",
+                Command::new(Command::KUBECTL, "auth whoami"),
+            ),
+            error if error.is_transient() => Error::from(error).hint(
+                "Nothing was changed. When the API server responds, run the same command again",
+            ),
+            error => Error::from(error),
+        }
+    }
+}
+
+impl fmt::Display for ApiServer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.address)?;
+        match &self.context {
+            Some(context) => write!(f, " (context {context})"),
+            None => Ok(()),
+        }
+    }
+}
+
+/// The way to the API server that was meant; nothing is asked of it yet.
+pub(crate) async fn connection(target: &TargetArgs) -> Result<Connection, Error> {
+    let deadline = RequestDeadline::new(target.request_timeout, |limit| {
+        Box::pin(tokio::time::sleep(limit))
+    });
+    let target = k8s::Target {
+        kubeconfig: target.kubeconfig.clone(),
+        context: target.context.clone(),
+        user: target.as_user.clone(),
+        groups: target.as_group.clone(),
+    };
+    let opened = Connection::open(&target, deadline).await;
+    opened.map_err(unconfigured)
+}
+
+/// Opens the connection and logs in. `timeout` is the command's `--timeout`.
+pub(crate) async fn logged_in(
+    target: &TargetArgs,
+    timeout: Option<Duration>,
+) -> Result<Connection, Error> {
+    let connection = connection(target).await?;
+    let limit = timeout.unwrap_or(Duration::MAX);
+    let (code, error) = match tokio::time::timeout(limit, connection.log_in()).await {
+        Ok(Ok(())) => return Ok(connection),
+        Ok(Err(error)) => (ExitCode::Unreachable, error),
+        Err(_) => (ExitCode::TimedOut, LoginError::still_running(limit)),
+    };
+    Err(Error::new(code, error.to_string())
+        .hint("Nothing was changed")
+        .run(
+            "To check your login",
+            Command::new(Command::KUBECTL, "auth whoami"),
+        ))
+}
+
+/// Nothing could be asked of Kubernetes: what was typed or configured leads nowhere.
+pub(crate) fn unconfigured(error: ConnectError) -> Error {
+    let message = error.to_string();
+    let hints = match error {
+        ConnectError::Configuration(_) => {
+            vec!["Pass --kubeconfig FILE or set KUBECONFIG".to_owned()]
+        }
+        ConnectError::NoContext { known, .. } if known.is_empty() => Vec::new(),
+        ConnectError::NoContext { wanted, known } => {
+            let meant = nearest(&wanted, known.iter().map(String::as_str));
+            let meant = meant.map(|name| format!("Did you mean --context {name}?"));
+            let all = format!("Available contexts: {}", known.join(", "));
+            meant.into_iter().chain([all]).collect()
+        }
+        ConnectError::Insecure(_)
+        | ConnectError::Plain(_)
+        | ConnectError::GroupsWithoutUser
+        | ConnectError::Client(_) => Vec::new(),
+    };
+    hints
+        .into_iter()
+        .fold(Error::new(ExitCode::Unreachable, message), Error::hint)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_server_is_named_with_the_context_that_leads_there() {
+        let server = ApiServer {
+            address: "https://10.0.0.1:6443".to_owned(),
+            context: Some("eu".to_owned()),
+        };
+        let refused = PortError::NoAnswer("connection refused".to_owned());
+        assert_eq!(
+            server.unread(refused).body().message,
+            "no response from the API server https://10.0.0.1:6443 (context eu): connection refused"
+        );
+        let expired = PortError::Unauthenticated("Unauthorized".to_owned());
+        let error = server.unread(expired);
+        assert_eq!(error.exit_code(), ExitCode::Unreachable);
+        assert!(
+            error
+                .body()
+                .hint
+                .is_some_and(|hint| hint.contains("kubectl auth whoami"))
+        );
+    }
+
+    #[test]
+    fn a_mistyped_context_is_answered_with_those_there_are() {
+        let error = unconfigured(ConnectError::NoContext {
+            wanted: "prod-ue".to_owned(),
+            known: vec!["prod-eu".to_owned(), "dev".to_owned()],
+        });
+        let body = error.body();
+        assert_eq!(body.message, "the kubeconfig has no context \"prod-ue\"");
+        assert_eq!(
+            body.hint.as_deref(),
+            Some("Did you mean --context prod-eu?\nAvailable contexts: prod-eu, dev")
+        );
+    }
+}

@@ -1,0 +1,113 @@
+//! Who is at work on a cluster, by its lease.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+
+use crate::{model::fact::Fact, ports::Lease, ui::document::SilentDriver};
+
+/// What two clocks may differ by before preflight warns.
+const CLOCKS: Duration = Duration::from_secs(5);
+
+/// Who is at work, and who no longer is. For reading alone, so clocks may be
+/// compared here: they agree within a few seconds, or preflight says so.
+pub(crate) fn driver(
+    lease: Fact<Option<Lease>>,
+    now: Timestamp,
+) -> (Fact<Option<String>>, Option<SilentDriver>) {
+    let lease = match lease {
+        Fact::Known(lease) => lease,
+        Fact::Unknown(why) => return (Fact::Unknown(why), None),
+    };
+    let held = lease.and_then(|lease| Some((lease.holder?, lease.renewed_at, lease.duration)));
+    let Some((holder, renewed_at, duration)) = held else {
+        return (Fact::Known(None), None);
+    };
+    let Some(renewed_at) = renewed_at else {
+        return (Fact::Known(Some(holder)), None);
+    };
+    let ago = Duration::try_from(now.duration_since(renewed_at)).unwrap_or_default();
+    if ago <= duration + CLOCKS {
+        return (Fact::Known(Some(holder)), None);
+    }
+    let silent = SilentDriver {
+        holder,
+        renewed_at,
+        ago_s: ago.as_secs(),
+    };
+    (Fact::Known(None), Some(silent))
+}
+
+/// Tells a run that has died from one whose clock differs from ours, by watching: one
+/// that is alive renews its lease every few seconds.
+#[derive(Debug, Default)]
+pub(crate) struct Silence(Option<(Timestamp, Duration)>);
+
+/// Longer than any baoctl leaves its lease without renewal.
+const RENEWED_WITHIN: Duration = Duration::from_secs(15);
+
+impl Silence {
+    /// Whether nobody is at work for certain: there is no lease, or it was not renewed
+    /// for its whole duration while we looked. `now` is our monotonic time.
+    pub(crate) fn is_certain(&mut self, silent: Option<&SilentDriver>, now: Duration) -> bool {
+        let Some(silent) = silent else {
+            self.0 = None;
+            return true;
+        };
+        match self.0 {
+            Some((renewed_at, since)) if renewed_at == silent.renewed_at => {
+                now.saturating_sub(since) > RENEWED_WITHIN
+            }
+            _ => {
+                self.0 = Some((silent.renewed_at, now));
+                false
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::model::names::ResourceVersion;
+
+    use super::*;
+
+    fn renewed(ago: i64, holder: Option<&str>) -> (Fact<Option<String>>, Option<SilentDriver>) {
+        let now: Timestamp = "2026-11-28T12:00:00Z".parse().expect("a time");
+        let lease = Lease {
+            holder: holder.map(str::to_owned),
+            renewed_at: Some(now - jiff::SignedDuration::from_secs(ago)),
+            duration: Duration::from_secs(15),
+            annotations: std::collections::BTreeMap::new(),
+            resource_version: ResourceVersion("1".to_owned()),
+        };
+        driver(Fact::Known(Some(lease)), now)
+    }
+
+    #[test]
+    fn a_driver_is_at_work_for_as_long_as_its_lease_and_two_clocks_allow() {
+        for ago in [-60, 0, 15, 20] {
+            let (holder, silent) = renewed(ago, Some("alice/x"));
+            assert_eq!(holder, Fact::Known(Some("alice/x".to_owned())), "{ago}");
+            assert_eq!(silent, None, "{ago}");
+        }
+        let (holder, silent) = renewed(40, Some("alice/x"));
+        assert_eq!(holder, Fact::Known(None));
+        assert_eq!(silent.map(|silent| silent.ago_s), Some(40));
+        assert_eq!(renewed(40, None), (Fact::Known(None), None));
+    }
+
+    #[test]
+    fn a_clock_that_differs_makes_nobody_dead() {
+        let mut silence = Silence::default();
+        let second = Duration::from_secs;
+        let silent = |ago| renewed(ago, Some("alice/x")).1;
+        assert!(silence.is_certain(None, second(0)), "there is no lease");
+        // One that renews is alive, however old its lease looks from here.
+        for (ago, now) in [(60, 0), (55, 5), (50, 10), (45, 30)] {
+            assert!(!silence.is_certain(silent(ago).as_ref(), second(now)));
+        }
+        assert!(!silence.is_certain(silent(45).as_ref(), second(40)));
+        assert!(silence.is_certain(silent(45).as_ref(), second(46)));
+    }
+}

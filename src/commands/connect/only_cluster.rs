@@ -1,0 +1,83 @@
+//! The cluster that is meant where none was named.
+
+use super::{api_server::ApiServer, first_reads::FirstReads, session::not_served};
+use crate::{
+    commands::process::clock::SystemClock,
+    error::Error,
+    k8s,
+    model::{command::Command, exit_code::ExitCode, platform::ApiGroup, rights::ClusterKind},
+    ports::PortError,
+};
+
+/// The name of the only one in the namespace: of an `OpenBaoCluster`, or where there is
+/// none, of a StatefulSet of the plain Helm chart.
+pub(super) async fn only_cluster(
+    client: &k8s::Client,
+    (namespace, kind, group): (&str, Option<ClusterKind>, Option<ApiGroup>),
+    (clock, first_reads): (SystemClock, FirstReads),
+    server: &ApiServer,
+) -> Result<String, Error> {
+    const CHART: &str = "Helm chart cluster";
+    let found = if kind == Some(ClusterKind::StatefulSet) {
+        Ok(Vec::new())
+    } else {
+        let found = first_reads.read(&clock, || k8s::clusters_in(client, namespace, group));
+        found.await
+    };
+    if let Ok(found) = &found
+        && !found.is_empty()
+    {
+        return one_of(found, namespace, "OpenBaoCluster");
+    }
+    let is_unanswered = !matches!(
+        found,
+        Ok(_) | Err(PortError::NotFound(_) | PortError::Forbidden(_))
+    );
+    if !is_unanswered && group.is_none() {
+        let sets = first_reads.read(&clock, || k8s::by_statefulset(client, namespace));
+        let sets = sets.await.unwrap_or_default();
+        // An operator's cluster that could not be listed still owns its StatefulSet.
+        if kind != Some(ClusterKind::StatefulSet) && !sets.operator.is_empty() {
+            return one_of(&Vec::from_iter(sets.operator), namespace, "OpenBaoCluster");
+        }
+        if kind != Some(ClusterKind::OpenBaoCluster) && !sets.chart.is_empty() {
+            return one_of(&sets.chart, namespace, CHART);
+        }
+    }
+    let missing = match kind {
+        Some(ClusterKind::StatefulSet) => CHART,
+        _ => "OpenBaoCluster",
+    };
+    match found {
+        Ok(_) => Err(Error::new(
+            ExitCode::Usage,
+            format!("namespace {namespace} has no {missing}"),
+        )
+        .hint("Specify the namespace with -n NAMESPACE")
+        .run(
+            "To list the clusters in all namespaces",
+            Command::new(Command::BAOCTL, "status -A"),
+        )),
+        Err(error) => {
+            let unserved = match error {
+                PortError::NotFound(_) => not_served(client, &clock, first_reads).await,
+                _ => None,
+            };
+            Err(unserved.unwrap_or_else(|| server.unread(error)))
+        }
+    }
+}
+
+fn one_of(found: &[String], namespace: &str, what: &str) -> Result<String, Error> {
+    match found {
+        [one] => Ok(one.clone()),
+        _ => Err(Error::new(
+            ExitCode::Usage,
+            format!("namespace {namespace} has more than one {what}"),
+        )
+        .hint(format!(
+            "Specify one of these clusters: {}",
+            found.join(", ")
+        ))),
+    }
+}

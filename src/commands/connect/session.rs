@@ -1,0 +1,386 @@
+//! The ports of one cluster, wherever it is, with what every command asks of
+//! them first.
+
+use std::{env, future::Future, path::PathBuf, rc::Rc, time::Duration};
+
+use secrecy::SecretString;
+
+use super::{api_server::ApiServer, first_reads::FirstReads};
+use crate::{
+    bao::{BaoClient, Jwt, TokenSource, Transport, UnrevokedToken},
+    decide::{operator::migration, planning::permissions::Access},
+    engine::{self, WithDeadlines},
+    error::Error,
+    input,
+    k8s::{self, Kube, OperatorAccount, RequestCounts},
+    model::{
+        cluster::Cluster, command::Command, exit_code::ExitCode, intent::StepDownVia, names::Pool,
+        platform::ApiGroup, rights::ClusterKind,
+    },
+    ports::{
+        BaoNodes as _, Checkpoints, Clock, Freshness, PortError, Workloads as _, of_requests,
+        within,
+    },
+    ui::Screen,
+};
+
+/// The JWTs that a login presents.
+pub(crate) struct AccountJwt<C> {
+    pub(crate) kube: Rc<Kube<C>>,
+    pub(crate) origin: JwtOrigin,
+    /// `None` is the audience of the API server.
+    pub(crate) audience: Option<String>,
+}
+
+pub(crate) enum JwtOrigin {
+    /// The operator's ServiceAccount for upgrades, which a run creates if necessary.
+    UpgradeAccount,
+    /// A ServiceAccount in the cluster's namespace.
+    Account(String),
+    /// A file, which is read for each login.
+    File(PathBuf),
+}
+
+impl<C: Clock + 'static> Jwt for AccountJwt<C> {
+    async fn jwt(&self) -> Result<SecretString, PortError> {
+        let audience = self.audience.as_deref();
+        match &self.origin {
+            JwtOrigin::UpgradeAccount => self.kube.login_token(audience.unwrap_or_default()).await,
+            JwtOrigin::Account(name) => self.kube.account_token(name, audience).await,
+            JwtOrigin::File(file) => input::read_token(file).map_err(|error| {
+                PortError::Invalid(format!("cannot read {}: {error}", file.display()))
+            }),
+        }
+    }
+
+    fn source(&self) -> String {
+        match &self.origin {
+            JwtOrigin::UpgradeAccount => {
+                format!(
+                    "TokenRequest for {}-upgrade-serviceaccount",
+                    self.kube.reference().name
+                )
+            }
+            JwtOrigin::Account(name) => format!("TokenRequest for {name}"),
+            JwtOrigin::File(file) => format!("the JWT in {}", file.display()),
+        }
+    }
+}
+
+/// The Kubernetes side of one cluster.
+pub(crate) struct Side<C> {
+    pub(crate) kube: Rc<Kube<C>>,
+    /// What goes by the cluster's name, where that was said.
+    pub(crate) kind: Option<ClusterKind>,
+    /// `--api-group`.
+    pub(crate) api_group: Option<ApiGroup>,
+    pub(crate) server: ApiServer,
+    pub(crate) clock: C,
+    pub(crate) counts: RequestCounts,
+    /// The configuration is that of the pod this runs in.
+    pub(crate) in_cluster: bool,
+    /// The own identity.
+    pub(crate) own: k8s::Client,
+    pub(crate) operator: Option<OperatorAccount>,
+    pub(crate) maintenance: bool,
+    /// How long one request to the API server may take.
+    pub(crate) request_timeout: Duration,
+    pub(crate) first_reads: FirstReads,
+}
+
+/// Everything on one cluster.
+pub(crate) struct Reach<T, C> {
+    pub(crate) side: Side<C>,
+    pub(crate) nodes: BaoClient<T, AccountJwt<C>, C>,
+    pub(crate) access: Access,
+    /// The resource when it was first read.
+    pub(crate) cluster: Cluster,
+    /// Where the CA certificates came from.
+    pub(crate) ca_source: Option<String>,
+    /// Which servers receive a token that the user did not give for this command.
+    pub(crate) token_conditions: Option<String>,
+    /// Why the nodes cannot be verified.
+    pub(crate) no_trust: Option<Error>,
+    /// The flags that are needed to reach the nodes, or to send them a token.
+    pub(crate) missing_flags: Vec<&'static str>,
+}
+
+/// What a way to the nodes has to be told apart by.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Way {
+    /// Through the API server's port-forward.
+    pub(crate) forward: bool,
+    /// The CA was read from the cluster's Secret.
+    pub(crate) ca_from_secret: bool,
+    /// A snapshot's file is kept, on this machine's disk.
+    pub(crate) keeps_files: bool,
+    pub(crate) step_down: StepDownVia,
+}
+
+impl<C: Clock + Clone + 'static> Side<C> {
+    /// The ports of Kubernetes, each call with its deadline.
+    pub(crate) fn with_deadlines(&self) -> WithDeadlines<'_, Kube<C>, C> {
+        WithDeadlines::new(&self.kube, &self.clock, self.request_timeout)
+    }
+
+    /// Reads the resource, or the StatefulSet of the plain Helm chart in its place.
+    pub(crate) async fn cluster(&self) -> Result<Cluster, Error> {
+        if self.kind == Some(ClusterKind::StatefulSet) {
+            return self.statefulset().await;
+        }
+        let kube = &self.kube;
+        let read = self.first_reads.read(&self.clock, || async {
+            kube.discover_operator(self.api_group).await?;
+            kube.cluster(Freshness::Fresh).await
+        });
+        let error = match Box::pin(read).await {
+            Ok(cluster) => return Ok(cluster),
+            Err(error) => error,
+        };
+        // A user of the Helm chart needs no permission on OpenBaoClusters.
+        let may_be_chart = matches!(error, PortError::NotFound(_) | PortError::Forbidden(_));
+        if may_be_chart
+            && (self.kind, self.api_group) == (None, None)
+            && let Some(cluster) = self.by_chart().await
+        {
+            return Ok(cluster);
+        }
+        Err(match error {
+            PortError::NotFound(_) => self.unread(error).await,
+            _ => self.server.unread(error),
+        })
+    }
+
+    /// The same for a command that changes the cluster.
+    pub(crate) async fn cluster_to_change(&self) -> Result<Cluster, Error> {
+        let cluster = self.cluster().await?;
+        refuse_migration(&cluster)?;
+        Ok(cluster)
+    }
+
+    /// The cluster by its StatefulSet alone.
+    async fn statefulset(&self) -> Result<Cluster, Error> {
+        let read = self
+            .first_reads
+            .read(&self.clock, || self.kube.go_by_chart());
+        let reference = self.kube.reference();
+        match read.await {
+            Ok(Some(cluster)) => Ok(cluster),
+            Ok(None) => {
+                let what = format!("Helm chart StatefulSet {reference}");
+                Err(Error::from(PortError::NotFound(what)).run(
+                    "To list the StatefulSets",
+                    Command::kubectl(&reference.namespace, "get statefulsets"),
+                ))
+            }
+            Err(error) => Err(self.server.unread(error)),
+        }
+    }
+
+    /// The cluster by its StatefulSet, where it is one of the plain Helm chart's.
+    pub(crate) async fn by_chart(&self) -> Option<Cluster> {
+        let chart = self.kube.go_by_chart();
+        within(&self.clock, of_requests(self.request_timeout), chart)
+            .await
+            .ok()?
+    }
+
+    /// The cluster by its name alone, where there is a StatefulSet of that name.
+    pub(crate) async fn by_name(&self) -> Option<Cluster> {
+        let cluster = self.kube.go_by_name().ok()?;
+        let kube = self.with_deadlines();
+        let voters = kube.workload(&cluster, Pool::Voters, Freshness::Fresh);
+        voters.await.ok().flatten().map(|_| cluster)
+    }
+
+    /// Why there is no such cluster, and what to do.
+    async fn unread(&self, error: PortError) -> Error {
+        let reference = self.kube.reference();
+        let namespace = &reference.namespace;
+        let charts = self
+            .first_reads
+            .read(&self.clock, || k8s::chart_clusters(&self.own, namespace));
+        let mut charts = charts.await.unwrap_or_default();
+        charts.retain(|name| *name != reference.name);
+        if !charts.is_empty() {
+            let message = format!("cluster {reference} was not found");
+            return Error::new(ExitCode::Unreachable, message).hint(format!(
+                "A Helm chart cluster is named after its StatefulSet, not its release. \
+                 Namespace {namespace} has: {}",
+                charts.join(", ")
+            ));
+        }
+        if let Some(error) = not_served(&self.own, &self.clock, self.first_reads).await {
+            return error;
+        }
+        Error::from(error)
+            .hint(match self.api_group {
+                Some(_) => "Check the cluster name, the namespace (-n NAMESPACE) and --api-group",
+                None => "Check the cluster name and the namespace (-n NAMESPACE)",
+            })
+            .run(
+                "To list all OpenBaoClusters",
+                Command::new(Command::BAOCTL, "status -A"),
+            )
+    }
+
+    /// The name of whoever runs this, as the API server knows them.
+    pub(crate) async fn user(&self) -> Result<String, Error> {
+        let user = self.first_reads.read(&self.clock, || k8s::user(&self.own));
+        match user.await {
+            Ok(user) => Ok(user),
+            // Before Kubernetes 1.28 there is no such review.
+            Err(error @ (PortError::NoAnswer(_) | PortError::Other(_))) => {
+                Err(self.server.unread(error))
+            }
+            Err(_) => Ok(env::var("USER").unwrap_or_else(|_| "unknown".to_owned())),
+        }
+    }
+
+    /// With a way to the nodes beside it.
+    pub(crate) fn with_nodes<T: Transport>(
+        self,
+        cluster: Cluster,
+        transport: T,
+        source: TokenSource<AccountJwt<C>>,
+        way: Way,
+    ) -> Reach<T, C> {
+        let jwt = matches!(&source, TokenSource::Jwt { jwt, .. } if matches!(jwt.origin, JwtOrigin::UpgradeAccount));
+        Reach {
+            nodes: BaoClient::new(transport, self.clock.clone(), source),
+            access: Access {
+                as_operator: self
+                    .operator
+                    .as_ref()
+                    .map(|account| (account.namespace.clone(), account.name.clone())),
+                port_forward: way.forward,
+                jwt,
+                ca_from_secret: way.ca_from_secret,
+                step_down_job: way.step_down == StepDownVia::Job,
+                keeps_files: way.keeps_files,
+                no_trust: None,
+                has_spare_token: false,
+            },
+            cluster,
+            side: self,
+            ca_source: None,
+            token_conditions: None,
+            no_trust: None,
+            missing_flags: Vec::new(),
+        }
+    }
+
+    /// A login with the cluster's own upgrade account.
+    pub(crate) fn login(
+        &self,
+        audience: &str,
+        mount: &str,
+        role: &str,
+    ) -> TokenSource<AccountJwt<C>> {
+        TokenSource::Jwt {
+            jwt: AccountJwt {
+                kube: Rc::clone(&self.kube),
+                origin: JwtOrigin::UpgradeAccount,
+                audience: Some(audience.to_owned()),
+            },
+            mount: mount.to_owned(),
+            role: role.to_owned(),
+        }
+    }
+}
+
+impl<T: Transport, C: Clock + 'static> Reach<T, C> {
+    /// Says which token and CA are used.
+    pub(crate) fn announce_credentials(&self, screen: Screen) {
+        let token = self
+            .nodes
+            .token_source()
+            .map(|source| format!("token: {source}"));
+        let ca = self
+            .ca_source
+            .as_ref()
+            .map(|source| format!("CA: {source}"));
+        let parts: Vec<String> = token.into_iter().chain(ca).collect();
+        if !parts.is_empty() && self.no_trust.is_none() {
+            // Where stderr is gone there is nobody to tell.
+            let _ = screen.note(&parts.join("; "));
+            if let Some(conditions) = &self.token_conditions {
+                let _ = screen.note(conditions);
+            }
+        }
+    }
+
+    /// Revokes the tokens of its logins, if they may revoke themselves. Later work logs in again.
+    pub(crate) async fn forget_token(&self) {
+        self.ports().nodes.revoke().await;
+    }
+
+    /// Does some work, and revokes the tokens of its logins, whatever it came to:
+    /// a look, a check that refused and a plan alone log in as well.
+    pub(crate) async fn leaving_no_token<A>(&self, work: impl Future<Output = A>) -> A {
+        let ended = work.await;
+        self.forget_token().await;
+        ended
+    }
+
+    /// The same for work that is repeated on one cluster. If a token cannot be revoked, it is left
+    /// in `token`, and replaces the login of the next repetition.
+    pub(crate) async fn reusing_token<A>(
+        &self,
+        token: &mut Option<UnrevokedToken>,
+        work: impl Future<Output = A>,
+    ) -> A {
+        if let Some(token) = token.take() {
+            self.nodes.reuse_token(token);
+        }
+        let ended = self.leaving_no_token(work).await;
+        *token = self.nodes.take_unrevoked_token();
+        ended
+    }
+}
+
+impl<T, C> Reach<T, C> {
+    /// The three ports.
+    pub(crate) fn ports(&self) -> engine::Ports<'_, Kube<C>, BaoClient<T, AccountJwt<C>, C>, C> {
+        let Side {
+            kube,
+            clock,
+            request_timeout,
+            ..
+        } = &self.side;
+        engine::Ports::new(kube.as_ref(), &self.nodes, clock, *request_timeout)
+    }
+
+    /// The identity for locked writes is in use.
+    pub(crate) const fn as_operator(&self) -> bool {
+        self.side.operator.is_some()
+    }
+
+    /// The maintenance annotation is in use.
+    pub(crate) const fn maintenance(&self) -> bool {
+        self.side.maintenance
+    }
+}
+
+pub(crate) fn refuse_migration(cluster: &Cluster) -> Result<(), Error> {
+    migration::obstacle(cluster).map_or(Ok(()), |(message, steps)| {
+        let error = Error::new(ExitCode::PreflightFailed, message).steps(steps);
+        Err(error.hint("This command changed nothing"))
+    })
+}
+
+/// That the API server knows no such kind of object, which is no wrong name.
+pub(crate) async fn not_served<C: Clock>(
+    client: &k8s::Client,
+    clock: &C,
+    first_reads: FirstReads,
+) -> Option<Error> {
+    let served = first_reads
+        .read(clock, || k8s::serves_clusters(client))
+        .await;
+    (served == Ok(false)).then(|| {
+        let message = "the OpenBaoCluster CRD is not installed in this Kubernetes cluster";
+        Error::new(ExitCode::Unreachable, message)
+            .hint("Check that --context selects the intended Kubernetes cluster")
+    })
+}

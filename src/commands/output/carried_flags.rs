@@ -1,0 +1,326 @@
+//! Adds the user's flags to every printed command. Pasted without them, a command could reach
+//! another cluster or run as another user.
+
+use std::{fmt::Display, time::Duration};
+
+use super::access_flags::of_access;
+use crate::{
+    cli::{
+        self, Cli,
+        access::AccessArgs,
+        change::{ChangeArgs, LockArgs, OperatorAccount, StepDownArg},
+        kind::KindArg,
+        target::TargetArgs,
+        verify,
+    },
+    decide::facts::{
+        limits::{START_TIMEOUT, STEP_DOWN_TIMEOUT},
+        unseal,
+    },
+    event::{Event, EventKind},
+    k8s::OperatorAccount as OperatorUser,
+    model::{
+        blocker::Blocker,
+        command::Command,
+        finding::Finding,
+        halt::Halt,
+        next_step::{self, NextStep},
+        platform::Platform,
+    },
+    ui::document::{Document, ErrorBody},
+};
+
+/// Subcommands that take the flags of locked writes.
+const LOCKED: [&str; 3] = ["upgrade", "resume", "preflight"];
+
+/// Subcommands that run an upgrade.
+const RUNS: [&str; 2] = ["upgrade", "resume"];
+
+/// Subcommands that connect to OpenBao.
+const ASKS_SERVERS: [&str; 5] = ["upgrade", "resume", "preflight", "status", "support-bundle"];
+
+/// One flag, with its value if it has one.
+pub(crate) type Flag = Vec<String>;
+
+/// The flags that the user gave.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct CarriedFlags {
+    /// Which Kubernetes cluster, and as which user. kubectl takes these too.
+    target: Vec<Flag>,
+    /// Which kind of object, in which API group, the cluster's name refers to.
+    kind: Vec<Flag>,
+    /// Which identity locked writes use.
+    lock: Vec<Flag>,
+    /// How OpenBao is reached.
+    access: Vec<Flag>,
+    /// Timeouts and the step-down method of a run.
+    run: Vec<Flag>,
+    /// The operator's account, without which the lock denies kubectl's writes.
+    operator: Option<String>,
+    /// The namespace of the run's cluster.
+    namespace: Option<String>,
+    /// What manages the cluster, once that is known.
+    platform: Option<Platform>,
+    /// The words that start baoctl as a kubectl plugin.
+    plugin: Option<String>,
+}
+
+/// A flag with a value.
+pub(crate) fn flag(name: &str, value: impl Display) -> Flag {
+    vec![name.to_owned(), format!("{value}")]
+}
+
+impl CarriedFlags {
+    /// Of a command line.
+    pub(crate) fn typed(cli: &Cli) -> Self {
+        let target = &cli.target;
+        match &cli.command {
+            cli::Command::Preflight(typed) => {
+                Self::of(target, Some(&typed.lock), Some(&typed.access))
+            }
+            cli::Command::Status(typed) => Self::of(target, None, Some(&typed.access)),
+            cli::Command::Upgrade(typed) => Self::of_change(target, typed.change()),
+            cli::Command::Resume(typed) => Self::of_change(target, &typed.change),
+            _ => Self::of(target, None, None),
+        }
+    }
+
+    /// Of a command that changes a cluster.
+    pub(crate) fn of_change(target: &TargetArgs, change: &ChangeArgs) -> Self {
+        let timeout = |name: &str, given: Duration, default: Duration| {
+            (given != default).then(|| flag(name, format!("{}s", given.as_secs_f64().ceil())))
+        };
+        let run = &change.run;
+        let flags = [
+            (run.step_down_via == StepDownArg::Job).then(|| flag("--step-down-via", "job")),
+            timeout(
+                "--step-down-timeout",
+                run.step_down_timeout,
+                STEP_DOWN_TIMEOUT,
+            ),
+            timeout(
+                "--verify-timeout",
+                change.verify.verify_timeout,
+                verify::DEFAULT_TIMEOUT,
+            ),
+            timeout("--start-timeout", run.start_timeout, START_TIMEOUT),
+        ];
+        Self {
+            run: flags.into_iter().flatten().collect(),
+            ..Self::of(target, Some(&change.lock), Some(&change.access))
+        }
+    }
+
+    /// Of these flags.
+    pub(crate) fn of(
+        target: &TargetArgs,
+        lock: Option<&LockArgs>,
+        access: Option<&AccessArgs>,
+    ) -> Self {
+        let kubeconfig = target.kubeconfig.iter();
+        let flags = (kubeconfig.map(|file| flag("--kubeconfig", file.display())))
+            .chain(target.context.iter().map(|it| flag("--context", it)))
+            .chain(target.as_user.iter().map(|it| flag("--as", it)))
+            .chain(target.as_group.iter().map(|it| flag("--as-group", it)));
+        let lock = lock.and_then(|lock| match &lock.as_operator {
+            Some(OperatorAccount::Find) => Some("--as-operator".to_owned()),
+            Some(OperatorAccount::Named { namespace, name }) => {
+                Some(format!("--as-operator={namespace}/{name}"))
+            }
+            None => lock
+                .maintenance_override
+                .then(|| "--maintenance-override".to_owned()),
+        });
+        // An OpenBaoCluster is looked for first anyway.
+        let kind =
+            (target.kind == Some(KindArg::StatefulSet)).then(|| flag("--kind", "statefulset"));
+        Self {
+            target: flags.collect(),
+            kind: kind
+                .into_iter()
+                .chain(target.api_group.map(|it| flag("--api-group", it)))
+                .collect(),
+            lock: lock.into_iter().map(|flag| vec![flag]).collect(),
+            access: access.map(of_access).unwrap_or_default(),
+            plugin: target.plugin.clone(),
+            ..Self::default()
+        }
+    }
+
+    /// The same for a run in this namespace, whose writes may use the operator's account.
+    pub(crate) fn running(mut self, namespace: &str, account: Option<&OperatorUser>) -> Self {
+        self.namespace = Some(namespace.to_owned());
+        self.operator = account.map(OperatorUser::user);
+        self
+    }
+
+    /// The same for a cluster on this platform.
+    pub(crate) const fn on(mut self, platform: Platform) -> Self {
+        self.platform = Some(platform);
+        self
+    }
+
+    /// The command with the flags that its program takes.
+    pub(crate) fn command(&self, mut command: Command) -> Command {
+        // The bare kind is ambiguous if both API groups are served.
+        if let (Command::KUBECTL, Some(Platform::Operator(profile))) =
+            (command.program.as_str(), self.platform)
+            && let Some(kind) = command.args.iter_mut().find(|it| *it == "openbaocluster")
+        {
+            *kind = profile.group.resource();
+        }
+        let args = &command.args;
+        let after_namespace = args
+            .iter()
+            .position(|it| it == "-n")
+            .map(|at| (at + 2).min(args.len()));
+        let (at, mut flags) = match command.program.as_str() {
+            Command::KUBECTL => {
+                let at = after_namespace.unwrap_or(0);
+                (at, self.for_kubectl(args.get(at)))
+            }
+            Command::BAOCTL => (
+                after_namespace.unwrap_or(args.len()),
+                self.for_baoctl(args.first()),
+            ),
+            _ => return command,
+        };
+        // A value that the advice itself sets replaces the user's.
+        flags.retain(|flag| !args.contains(&flag[0]));
+        command.args.splice(at..at, flags.into_iter().flatten());
+        #[cfg(test)]
+        tests::assert_parses(&command);
+        match self
+            .plugin
+            .as_deref()
+            .filter(|_| command.program == Command::BAOCTL)
+        {
+            Some(plugin) => Command::new(Command::KUBECTL, "")
+                .args(plugin.split(' ').skip(1))
+                .args(command.args),
+            None => command,
+        }
+    }
+
+    fn for_kubectl(&self, verb: Option<&String>) -> Vec<Flag> {
+        let is_write = verb.is_some_and(|verb| ["delete", "patch"].contains(&verb.as_str()));
+        let Some(operator) = self.operator.as_ref().filter(|_| is_write) else {
+            return self.target.clone();
+        };
+        // kubectl impersonates only one user.
+        let target = self
+            .target
+            .iter()
+            .filter(|flag| !flag[0].starts_with("--as"));
+        target.cloned().chain([flag("--as", operator)]).collect()
+    }
+
+    fn for_baoctl(&self, subcommand: Option<&String>) -> Vec<Flag> {
+        let is_in = |list: &[&str]| subcommand.is_some_and(|it| list.contains(&it.as_str()));
+        let groups = [
+            (true, &self.target),
+            (true, &self.kind),
+            (is_in(&LOCKED), &self.lock),
+            (is_in(&ASKS_SERVERS), &self.access),
+            (is_in(&RUNS), &self.run),
+        ];
+        let taken = groups.into_iter().filter(|(is_taken, _)| *is_taken);
+        taken.flat_map(|(_, flags)| flags.clone()).collect()
+    }
+
+    /// An event whose commands carry the flags.
+    pub(crate) fn event(&self, mut event: Event) -> Event {
+        match &mut event.event {
+            EventKind::PreflightDone { findings } => self.findings(findings),
+            EventKind::Halted { halt, .. } => self.halt(halt),
+            EventKind::Waiting { blockers }
+            | EventKind::WaitGoesOn { blockers, .. }
+            | EventKind::Heartbeat { blockers, .. }
+            | EventKind::Stopping { blockers, .. } => self.blockers(blockers),
+            _ => {}
+        }
+        event
+    }
+
+    /// A document whose commands carry the flags.
+    pub(crate) fn document(&self, mut document: Document) -> Document {
+        if let Some(platform) = self.platform {
+            document.set_resource(platform.resource());
+        }
+        match &mut document {
+            Document::PreflightReport(report) => {
+                self.findings(&mut report.findings);
+                self.error(report.error.as_mut());
+            }
+            Document::UpgradePlan(plan) => {
+                self.findings(&mut plan.findings);
+                plan.advise(self.steps(&plan.next_steps));
+                self.error(plan.error.as_mut());
+            }
+            Document::UpgradeStatus(status) => {
+                status.advise(self.steps(&status.next_steps));
+                self.error(status.error.as_mut());
+            }
+            Document::UpgradeResult(result) => {
+                self.findings(&mut result.findings);
+                result.advise(self.steps(&result.next_steps));
+                if let Some(halt) = &mut result.halt {
+                    self.halt(halt);
+                }
+                self.error(result.error.as_mut());
+            }
+            _ => {} // Tables and lists have no commands to paste.
+        }
+        document
+    }
+
+    /// An error whose commands carry the flags.
+    pub(crate) fn error(&self, error: Option<&mut ErrorBody>) {
+        if let Some(error) = error {
+            error.next_steps = self.steps(&error.next_steps);
+            error.hint = next_step::paragraph(&error.next_steps);
+        }
+    }
+
+    fn findings(&self, findings: &mut [Finding]) {
+        for finding in findings {
+            finding.next_steps = self.steps(&finding.next_steps);
+            finding.remedy = next_step::paragraph(&finding.next_steps);
+        }
+    }
+
+    fn halt(&self, halt: &mut Halt) {
+        let steps = std::mem::take(&mut halt.next_steps);
+        halt.advise(self.steps(&steps));
+    }
+
+    /// A key that is entered in another cluster's pod is exposed there.
+    fn blockers(&self, blockers: &mut [Blocker]) {
+        for blocker in blockers {
+            if let (
+                Blocker::NodeSealed {
+                    pod,
+                    unseal: Some(line),
+                    ..
+                },
+                Some(namespace),
+            ) = (blocker, &self.namespace)
+            {
+                *line = self
+                    .command(unseal::command(pod, Some(namespace)))
+                    .to_string();
+            }
+        }
+    }
+
+    fn steps(&self, steps: &[NextStep]) -> Vec<NextStep> {
+        let step = |step: &NextStep| NextStep {
+            description: step.description.clone(),
+            command: step.command.clone().map(|command| self.command(command)),
+        };
+        steps.iter().map(step).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests;

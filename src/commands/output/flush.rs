@@ -1,0 +1,77 @@
+//! The end of a command that has said everything: once it was read.
+
+use std::{io, pin::pin, sync::mpsc::Receiver, time::Duration};
+
+use futures::future::{Either, select};
+
+use crate::{engine::Stop, ports::Clock};
+
+/// What a reader is given who stands still, once somebody has asked the command to end.
+const PATIENCE: Duration = Duration::from_secs(5);
+
+/// How the showing ended; `None` where it was given up, since nobody reads.
+pub(crate) async fn read_out<C: Clock>(
+    shown: Receiver<io::Result<()>>,
+    stop: &Stop,
+    clock: &C,
+) -> Option<io::Result<()>> {
+    // A thread that ended by a panic has told of it.
+    let ended = clock.beside(move || {
+        let ended = shown.recv();
+        ended.unwrap_or_else(|_| Err(io::ErrorKind::BrokenPipe.into()))
+    });
+    let given_up = async {
+        stop.asked().await;
+        clock.sleep(PATIENCE).await;
+    };
+    match select(pin!(ended), pin!(given_up)).await {
+        Either::Left((ended, _)) => Some(ended.and_then(|ended| ended)),
+        Either::Right(((), _)) => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::mpsc::sync_channel;
+
+    use jiff::Timestamp;
+
+    use super::*;
+    use crate::engine::StopReason;
+
+    /// Time that passes at once.
+    struct Hasty;
+
+    impl Clock for Hasty {
+        fn wall(&self) -> Timestamp {
+            Timestamp::UNIX_EPOCH
+        }
+
+        fn monotonic(&self) -> Duration {
+            Duration::ZERO
+        }
+
+        async fn sleep(&self, _: Duration) {}
+    }
+
+    #[tokio::test]
+    async fn a_reader_that_stands_still_keeps_nobody_who_wants_it_to_end() {
+        let (stopper, stop) = Stop::new();
+        let (_screen, shown) = sync_channel(1);
+        stopper.ask(StopReason::Terminated);
+        assert!(read_out(shown, &stop, &Hasty).await.is_none());
+    }
+
+    #[tokio::test]
+    async fn one_that_only_reads_slowly_is_waited_for() {
+        let (_stopper, stop) = Stop::new();
+        let (screen, shown) = sync_channel(1);
+        screen.send(Ok(())).expect("room");
+        let ended = read_out(shown, &stop, &Hasty).await;
+        assert!(ended.is_some_and(|ended| ended.is_ok()));
+        let (screen, shown) = sync_channel::<io::Result<()>>(1);
+        drop(screen);
+        let ended = read_out(shown, &stop, &Hasty).await;
+        assert!(ended.is_some_and(|ended| ended.is_err()));
+    }
+}

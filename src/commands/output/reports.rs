@@ -1,0 +1,188 @@
+//! The files of `--junit`, `--summary` and `--record`: whether they can be written is known
+//! before anything is done, what stands in them once it is over.
+
+use std::{
+    ffi::OsString,
+    fs::{self, File, OpenOptions},
+    io::{self, Write},
+    path::{Path, PathBuf},
+};
+
+use super::recording::{self, Recording};
+use crate::{
+    cli::{
+        Command, fleet::FleetReportArgs, output::OutputArgs, rehearse::RehearseCommand,
+        reports::ReportArgs,
+    },
+    commands::process::run_id::nonce,
+    error::Error,
+    event::Event,
+    model::exit_code::ExitCode,
+    ui::{
+        Renderer, Screen, document::Document, junit, outcome, report::Report, style::Look, summary,
+    },
+};
+
+/// The files a command was asked for.
+pub(crate) fn of(command: &Command) -> Option<ReportArgs> {
+    match command {
+        Command::Preflight(typed) => Some(typed.reports.clone()),
+        Command::Upgrade(typed) => Some(typed.change().reports.clone()),
+        Command::Resume(typed) => Some(typed.change.reports.clone()),
+        Command::Fleet(typed) => typed.reports().map(FleetReportArgs::files),
+        Command::Rehearse(RehearseCommand::Fleet(typed)) => Some(typed.reports.files()),
+        Command::Status(_)
+        | Command::Pause(_)
+        | Command::Rehearse(_)
+        | Command::SupportBundle(_)
+        | Command::Rbac(_)
+        | Command::Replay(_)
+        | Command::Report(_)
+        | Command::Completions(_)
+        | Command::Version => None,
+    }
+}
+
+/// The file of `--log-file`.
+pub(crate) fn log(arguments: &OutputArgs) -> Result<Option<File>, Error> {
+    let file = arguments.log_file.as_deref();
+    let opened = file.map(|file| {
+        appending(file).map_err(|error| {
+            let message = format!("cannot write --log-file {}", file.display());
+            Error::new(ExitCode::Usage, message).because(error)
+        })
+    });
+    opened.transpose()
+}
+
+/// Tries each file, so that one which cannot be written ends the command while
+/// nothing is changed yet.
+pub(crate) fn check(files: &ReportArgs) -> Result<(), Error> {
+    let junit = files.junit.as_deref();
+    let junit = junit.map(|file| ("--junit", file, try_replacing(file)));
+    let summary = files.summary.as_deref();
+    let summary = summary.map(|file| ("--summary", file, appending(file).map(drop)));
+    let record = files.record.as_deref();
+    let record = record.map(|file| ("--record", file, recording::open(file).map(drop)));
+    for (flag, file, tried) in junit.into_iter().chain(summary).chain(record) {
+        tried.map_err(|error| {
+            let message = format!("cannot write {flag} {}", file.display());
+            Error::new(ExitCode::Usage, message)
+                .because(error)
+                .hint("Nothing was changed")
+        })?;
+    }
+    Ok(())
+}
+
+/// The screen, and behind it the files.
+pub(crate) fn beside(screen: Screen, files: &ReportArgs) -> Box<dyn Renderer + Send> {
+    Box::new(Reported {
+        screen: screen.renderer(),
+        look: screen.err,
+        files: files.clone(),
+        report: Report::default(),
+        recording: Recording::new(files.record.clone()),
+    })
+}
+
+/// Writes them for a command that ended with this document. What fails here takes
+/// nothing from how it ended.
+pub(crate) fn write(files: &ReportArgs, report: &Report, document: &Document, look: Look) {
+    let cases = report.cases(document);
+    let junit = files.junit.as_deref().map(|file| {
+        let written = junit::text(&cases).and_then(|text| replace(file, &text));
+        (file, written)
+    });
+    let summary = files.summary.as_deref().map(|file| {
+        let text = summary::text(&cases, document);
+        let written = appending(file).and_then(|mut open| open.write_all(text.as_bytes()));
+        (file, written)
+    });
+    for (file, written) in junit.into_iter().chain(summary) {
+        if let Err(error) = written {
+            let message = format!("cannot write {}", file.display());
+            let error = Error::new(ExitCode::Unexpected, message).because(error);
+            // Where stderr is gone there is nobody left to tell.
+            let _ = outcome::error(&mut io::stderr().lock(), look, &error.body());
+        }
+    }
+}
+
+struct Reported {
+    screen: Box<dyn Renderer + Send>,
+    look: Look,
+    files: ReportArgs,
+    report: Report,
+    recording: Recording,
+}
+
+impl Renderer for Reported {
+    fn event(&mut self, event: &Event) -> io::Result<()> {
+        self.report.record(event);
+        self.recording.event(event);
+        self.screen.event(event)
+    }
+
+    fn close(&mut self, result: &Document) -> io::Result<()> {
+        let shown = self.screen.close(result);
+        self.recording.close(result);
+        // Any other error ends the command, and is what the files tell of then.
+        if !matches!(&shown, Err(error) if error.kind() != io::ErrorKind::BrokenPipe) {
+            write(&self.files, &self.report, result, self.look);
+        }
+        shown
+    }
+}
+
+/// Puts the text there at once: who reads the file sees the old one or the whole.
+fn replace(file: &Path, text: &str) -> io::Result<()> {
+    let part = part(file);
+    let written = begun(&part)
+        .and_then(|mut begun| begun.write_all(text.as_bytes()))
+        .and_then(|()| fs::rename(&part, file));
+    if written.is_err() {
+        let _ = fs::remove_file(&part);
+    }
+    written
+}
+
+fn try_replacing(file: &Path) -> io::Result<()> {
+    if file.file_name().is_none() || file.is_dir() {
+        return Err(io::ErrorKind::IsADirectory.into());
+    }
+    let part = part(file);
+    begun(&part)?;
+    fs::remove_file(&part)
+}
+
+fn appending(file: &Path) -> io::Result<File> {
+    OpenOptions::new().append(true).create(true).open(file)
+}
+
+/// A file of its own: a link that somebody has put there is not followed.
+fn begun(part: &Path) -> io::Result<File> {
+    let file = OpenOptions::new().write(true).create_new(true).open(part)?;
+    readable(&file)?;
+    Ok(file)
+}
+
+/// Beside the file, so that it can take its place, under a name that nobody can guess.
+fn part(file: &Path) -> PathBuf {
+    let mut name = OsString::from(".");
+    name.push(file.file_name().unwrap_or_default());
+    name.push(format!(".{}", nonce()));
+    file.with_file_name(name)
+}
+
+/// Whoever publishes the file is often another user than whoever ran this.
+#[cfg(unix)]
+fn readable(file: &File) -> io::Result<()> {
+    use std::os::unix::fs::PermissionsExt as _;
+    file.set_permissions(fs::Permissions::from_mode(0o644))
+}
+
+#[cfg(not(unix))]
+fn readable(_: &File) -> io::Result<()> {
+    Ok(())
+}

@@ -1,0 +1,152 @@
+//! Events on their way to the screen and into the result.
+
+use std::{fs, future::Future, io, pin::pin};
+
+use futures::future::{Either, select};
+use tokio::sync::mpsc::Receiver;
+
+use super::carried_flags::CarriedFlags;
+use crate::{
+    bao::Transport,
+    commands::{connect::session::Reach, shown},
+    error::Error,
+    event::Event,
+    model::exit_code::ExitCode,
+    ports::Clock,
+    ui::{
+        Renderer,
+        document::{Document, Requests, UpgradeResult},
+    },
+};
+
+/// The listening end of one command's events.
+pub(crate) struct Show {
+    renderer: Box<dyn Renderer>,
+    receiver: Option<Receiver<Event>>,
+    carried_flags: CarriedFlags,
+    /// What the command has come to so far.
+    pub(crate) result: UpgradeResult,
+}
+
+impl Show {
+    pub(crate) fn new(
+        renderer: Box<dyn Renderer>,
+        receiver: Receiver<Event>,
+        carried_flags: CarriedFlags,
+    ) -> Self {
+        Self {
+            renderer,
+            receiver: Some(receiver),
+            carried_flags,
+            result: UpgradeResult::new(ExitCode::Ok),
+        }
+    }
+
+    /// Returns when what has come in is shown: somebody is about to be asked.
+    pub(crate) fn settle(&mut self) {
+        self.drain();
+        self.renderer.settle();
+    }
+
+    /// Shows what has come in, without waiting.
+    fn drain(&mut self) {
+        while let Some(event) = self
+            .receiver
+            .as_mut()
+            .and_then(|receiver| receiver.try_recv().ok())
+        {
+            self.take(event);
+        }
+    }
+
+    fn take(&mut self, event: Event) {
+        self.result.record(&event);
+        if let Err(error) = self.renderer.event(&self.carried_flags.event(event)) {
+            // The run learns that nobody listens, and stops at its next safe
+            // point.
+            tracing::debug!(%error, "the screen is gone");
+            self.receiver = None;
+        }
+    }
+
+    /// Shows events until the work is done, then what is left of them.
+    pub(crate) async fn during<T>(&mut self, work: impl Future<Output = T>) -> T {
+        let mut work = pin!(work);
+        loop {
+            let Some(receiver) = self.receiver.as_mut() else {
+                return work.await;
+            };
+            let step = match select(pin!(receiver.recv()), &mut work).await {
+                Either::Left((event, _)) => Ok(event),
+                Either::Right((outcome, _)) => Err(outcome),
+            };
+            match step {
+                Ok(Some(event)) => self.take(event),
+                Ok(None) => return work.await,
+                Err(outcome) => {
+                    self.drain();
+                    return outcome;
+                }
+            }
+        }
+    }
+
+    /// Presents the result.
+    pub(crate) fn close<T: Transport, C: Clock + 'static>(
+        mut self,
+        reach: Option<&Reach<T, C>>,
+        code: ExitCode,
+    ) -> Result<ExitCode, Error> {
+        self.drain();
+        self.result.ended(code);
+        if let Some(reach) = reach {
+            self.result
+                .cluster
+                .get_or_insert_with(|| reach.side.kube.reference().clone());
+            self.result.requests = requests(reach);
+        }
+        self.result.peak_rss_kib = peak_rss_kib();
+        let document = Document::UpgradeResult(Box::new(self.result));
+        let document = self.carried_flags.document(document);
+        shown(self.renderer.close(&document), code)
+    }
+
+    /// Presents another document instead.
+    pub(crate) fn close_with(
+        mut self,
+        document: Document,
+        code: ExitCode,
+    ) -> Result<ExitCode, Error> {
+        self.drain();
+        let document = self.carried_flags.document(document);
+        shown(self.renderer.close(&document), code)
+    }
+}
+
+/// What was sent so far.
+pub(crate) fn requests<T: Transport, C: Clock + 'static>(reach: &Reach<T, C>) -> Requests {
+    use crate::ports::BaoNodes as _;
+    Requests {
+        api: reach
+            .side
+            .counts
+            .snapshot()
+            .into_iter()
+            .map(|(verb, count)| (verb.to_owned(), count))
+            .collect(),
+        bao: reach.nodes.requests(),
+    }
+}
+
+/// The process's largest resident set, where the system tells.
+pub(crate) fn peak_rss_kib() -> Option<u64> {
+    let status: io::Result<String> = fs::read_to_string("/proc/self/status");
+    status
+        .ok()?
+        .lines()
+        .find_map(|line| line.strip_prefix("VmHWM:"))?
+        .split_whitespace()
+        .next()?
+        .parse()
+        .ok()
+}

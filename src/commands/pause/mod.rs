@@ -1,0 +1,237 @@
+//! `baoctl pause`: stops the operator, and a running upgrade at its next safe
+//! point. And the end of such a pause.
+
+mod wait;
+
+use std::pin::pin;
+
+use futures::future::{Either, select};
+
+use super::{
+    connect::{
+        first_reads::{FirstReads, PAUSE},
+        session::Side,
+    },
+    output::{carried_flags::CarriedFlags, reports},
+    process::{clock::SystemClock, signals},
+    request::Request,
+    shown,
+};
+use crate::{
+    cli::{PauseArgs, target::TargetArgs},
+    decide::run_choice::{Goal, pause_to_end},
+    error::Error,
+    model::{
+        cluster::Cluster, command::Command, exit_code::ExitCode, fact::Fact, intent::DriverChange,
+        next_step::NextStep, pause::PauseRequest,
+    },
+    ports::{Checkpoints as _, Clock, PortError},
+    ui::{
+        Screen,
+        document::{Document, UpgradeResult},
+    },
+};
+
+/// Attempts against writers that change the resource at the same moment, and against a
+/// server that is busy or away.
+const TRIES: usize = 5;
+
+/// Runs it.
+pub(super) async fn run(
+    target: &TargetArgs,
+    screen: Screen,
+    arguments: &PauseArgs,
+) -> Result<ExitCode, Error> {
+    let side = Side::open(
+        target,
+        arguments.cluster.as_deref(),
+        None,
+        FirstReads::patient(target.request_timeout).with_login_timeout(arguments.timeout),
+    )
+    .await?;
+    let mut result = UpgradeResult::new(ExitCode::Ok);
+    let by = side.user().await?;
+    let mut tries = 0;
+    let mut asked = None;
+    let mut is_own_pause = true;
+    let cluster = loop {
+        let cluster = side.cluster_to_change().await?;
+        if asked.is_some() && cluster.pause_requested == asked {
+            // Only the answer was lost.
+            result.message = Some(paused(&cluster).to_owned());
+            break cluster;
+        }
+        if let Some(request) = &cluster.pause_requested
+            && (cluster.chart.is_some() || cluster.spec.paused == Some(true))
+        {
+            result.message = Some(format!("the cluster was already paused by {request}"));
+            is_own_pause = request.by == by;
+            break cluster;
+        }
+        let request = PauseRequest {
+            by: by.clone(),
+            at: side.clock.wall(),
+            reason: arguments.reason.clone(),
+            // A run has set spec.paused itself and knows what it was before.
+            paused_before: match &cluster.run {
+                Fact::Known(Some(run)) => run.paused_before,
+                _ => cluster.spec.paused,
+            },
+        };
+        tries += 1;
+        match side
+            .with_deadlines()
+            .request_pause(&cluster, &request)
+            .await
+        {
+            Ok(()) => {
+                result.message = Some(paused(&cluster).to_owned());
+                break cluster;
+            }
+            Err(error) if error.is_transient() && tries < TRIES => {
+                asked = Some(request);
+                before_next_try(&side.clock, &error).await;
+            }
+            Err(error) => return Err(error.into()),
+        }
+    };
+    if is_own_pause {
+        let resume = Command::baoctl("resume", &cluster.reference);
+        result.advise(vec![NextStep::run("To end the pause", resume)]);
+    }
+    result.cluster = Some(cluster.reference);
+    let mut code = ExitCode::Ok;
+    if arguments.wait {
+        let stop = signals::listen(arguments.timeout)?;
+        let (rest, asked) = (pin!(wait::at_rest(&side)), pin!(stop.asked()));
+        let waited = match select(rest, asked).await {
+            Either::Left((Ok(seen), _)) => seen.to_owned(),
+            // The pause itself was written: not the error of a command that did nothing.
+            Either::Left((Err(error), _)) => {
+                code = ExitCode::Unexpected;
+                let why = error.body().message;
+                format!(
+                    "the pause remains in effect, but baoctl cannot determine whether an \
+                     upgrade or the operator is still active: {why}"
+                )
+            }
+            Either::Right((why, _)) => {
+                code = why.exit_code();
+                format!(
+                    "{}: the pause remains in effect, but an upgrade or the operator may still \
+                     be active",
+                    why.text()
+                )
+            }
+        };
+        result.message = Some(waited);
+    }
+    result.ended(code);
+    let document = Document::UpgradeResult(Box::new(result));
+    let document = CarriedFlags::of(target, None, None)
+        .on(side.kube.platform())
+        .document(document);
+    shown(screen.present(&document), code)
+}
+
+/// What a pause does that was just asked for.
+const fn paused(cluster: &Cluster) -> &'static str {
+    let running = matches!(&cluster.run, Fact::Known(Some(_)));
+    match (running, cluster.chart.is_some()) {
+        (true, false) => {
+            "paused: a running upgrade stops at its next safe point, and the operator stays \
+             paused until you resume. Do not edit spec.paused to end the pause"
+        }
+        (false, false) => {
+            "paused: the operator does not reconcile the cluster until you end the pause"
+        }
+        (true, true) => {
+            "paused: a running upgrade stops at its next safe point until you resume it"
+        }
+        (false, true) => "paused: other users cannot start an upgrade until you end the pause",
+    }
+}
+
+/// What is said of a pause that was ended.
+pub(super) const fn pause_ended(cluster: &Cluster) -> &'static str {
+    match cluster.chart {
+        Some(_) => "the pause has ended",
+        None => "the pause has ended, and the operator resumes reconciling the cluster",
+    }
+}
+
+/// Ends a pause that is all there is to resume, before any server is asked: whoever may
+/// pause alone has no right to more. `None` where there is more to do.
+pub(super) async fn end_lone_pause(
+    side: &Side<SystemClock>,
+    request: &Request<'_>,
+) -> Result<Option<ExitCode>, Error> {
+    let Goal::Resume {
+        driver_change: DriverChange::None,
+        end_pause: by_name,
+    } = request.goal
+    else {
+        return Ok(None);
+    };
+    let cluster = side.cluster_to_change().await?;
+    if !matches!(cluster.run, Fact::Known(None)) || cluster.status.upgrade.is_some() {
+        return Ok(None);
+    }
+    let Some(pause) = pause_to_end(&cluster, &side.user().await?, by_name)? else {
+        return Ok(None);
+    };
+    end_pause(side, &pause).await?;
+    let mut result = UpgradeResult::new(ExitCode::Ok);
+    result.message = Some(pause_ended(&cluster).to_owned());
+    result.cluster = Some(cluster.reference);
+    let document = Document::UpgradeResult(Box::new(result));
+    let mut shows = reports::beside(request.screen.quiet(), &request.change.reports);
+    shown(shows.close(&document), ExitCode::Ok).map(Some)
+}
+
+/// Puts `spec.paused` back as it was before exactly this request, against
+/// writers that change the resource at the same moment.
+pub(super) async fn end_pause<C: Clock + Clone + 'static>(
+    side: &Side<C>,
+    request: &PauseRequest,
+) -> Result<(), Error> {
+    let mut tries = 0;
+    loop {
+        tries += 1;
+        let cluster = side.cluster_to_change().await?;
+        if !matches!(&cluster.run, Fact::Known(None)) {
+            return Err(Error::new(
+                ExitCode::Locked,
+                "cannot end the pause because an upgrade has started and now controls it",
+            ));
+        }
+        match &cluster.pause_requested {
+            None => return Ok(()),
+            Some(now) if now != request => {
+                return Err(Error::new(
+                    ExitCode::Locked,
+                    format!("cannot end the pause because the cluster was paused again by {now}"),
+                ));
+            }
+            Some(_) => {}
+        }
+        let before = request.paused_before;
+        match side
+            .with_deadlines()
+            .clear_pause(&cluster, Some(before))
+            .await
+        {
+            Err(error) if error.is_transient() && tries < TRIES => {
+                before_next_try(&side.clock, &error).await;
+            }
+            ended => return ended.map_err(Error::from),
+        }
+    }
+}
+
+/// A server that was busy or away is given time; who was only overtaken tries at once.
+async fn before_next_try<C: Clock>(clock: &C, error: &PortError) {
+    if !matches!(error, PortError::Conflict { .. }) {
+        clock.sleep(PAUSE).await;
+    }
+}

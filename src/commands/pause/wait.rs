@@ -1,0 +1,60 @@
+//! `baoctl pause --wait`: until nobody changes the cluster any more.
+
+use std::time::Duration;
+
+use crate::{
+    commands::connect::{
+        lease_holder::{Silence, driver},
+        session::Side,
+    },
+    decide::observed::operator_idle::acknowledged,
+    error::Error,
+    model::fact::Fact,
+    ports::{Checkpoints as _, Clock, Freshness, Leases as _},
+};
+
+/// How long the operator is given to say that it has seen the pause; it looks at each
+/// cluster every few seconds (`docs/facts/operator.md` P23).
+const PATIENCE: Duration = Duration::from_secs(60);
+/// Between two looks.
+const PAUSE: Duration = Duration::from_secs(1);
+
+/// Waits until no run is at work and the operator has acknowledged the pause; says
+/// what was seen.
+pub(super) async fn at_rest<C: Clock + Clone + 'static>(
+    side: &Side<C>,
+) -> Result<&'static str, Error> {
+    let (kube, clock) = (side.with_deadlines(), &side.clock);
+    let (mut idle_since, mut silence) = (None, Silence::default());
+    loop {
+        let (cluster, lease) = futures::join!(kube.cluster(Freshness::Fresh), kube.lease());
+        if let Some(error) = cluster.as_ref().err().or(lease.as_ref().err())
+            && !error.is_transient()
+        {
+            return Err(Error::from(error.clone()));
+        }
+        let (holder, silent) = driver(lease.into(), clock.wall());
+        let idle = silence.is_certain(silent.as_ref(), clock.monotonic());
+        match (cluster, idle && holder == Fact::Known(None)) {
+            (Ok(cluster), true) if cluster.chart.is_some() => {
+                return Ok("paused: no upgrade is running");
+            }
+            (Ok(cluster), true) if acknowledged(&cluster) => {
+                return Ok(
+                    "paused: no upgrade is running, and the operator has acknowledged the pause",
+                );
+            }
+            (Ok(_), true) => {
+                let since = *idle_since.get_or_insert(clock.monotonic());
+                if clock.monotonic().saturating_sub(since) >= PATIENCE {
+                    return Ok(
+                        "paused: no upgrade is running, but the operator did not acknowledge \
+                         the pause within 60 s, so it is either not running or stuck",
+                    );
+                }
+            }
+            _ => idle_since = None,
+        }
+        clock.sleep(PAUSE).await;
+    }
+}

@@ -1,0 +1,148 @@
+//! The ids of preflight's checks, as they are typed and as they are listed.
+
+use crate::{
+    cli::{Command, change::WaiverArgs},
+    commands::shown,
+    decide::preflight,
+    error::Error,
+    model::{command, exit_code::ExitCode, finding::Finding, nearest::nearest},
+    ui::{
+        Screen,
+        document::{Check, CheckList, Document},
+    },
+};
+
+/// Every check with what it asks, in the order of a report.
+fn all() -> impl Iterator<Item = &'static (&'static str, &'static str)> {
+    preflight::CHECKS
+        .iter()
+        .chain(preflight::colours::CHECKS)
+        .chain(preflight::chart::CHECKS)
+}
+
+/// Refuses an id that no check has before anything is asked of a cluster: a waiver
+/// with a typing error would waive nothing, and a report without findings would pass.
+pub(crate) fn typed(command: &Command) -> Result<(), Error> {
+    let is_id = |id: &str| all().any(|(check, _)| *check == id);
+    let (waivers, only): (Option<&WaiverArgs>, &[String]) = match command {
+        Command::Preflight(typed) => (Some(&typed.waivers), &typed.only),
+        Command::Upgrade(typed) => (Some(&typed.change().waivers), &[]),
+        Command::Resume(typed) => (Some(&typed.change.waivers), &[]),
+        Command::Rehearse(typed) => (Some(&typed.arguments().waivers), &[]),
+        Command::Status(_)
+        | Command::Fleet(_)
+        | Command::Pause(_)
+        | Command::SupportBundle(_)
+        | Command::Rbac(_)
+        | Command::Replay(_)
+        | Command::Report(_)
+        | Command::Completions(_)
+        | Command::Version => (None, &[]),
+    };
+    let ignored = waivers.map_or(&[][..], |waivers| &waivers.ignore_check);
+    if let Some(id) = ignored.iter().find(|id| !is_id(id)) {
+        return Err(unknown("--ignore-check", id));
+    }
+    let is_category = |id: &str| all().any(|(check, _)| category(check) == id);
+    let wrong = only.iter().find(|id| !is_id(id) && !is_category(id));
+    wrong.map_or(Ok(()), |id| Err(unknown("--only", id)))
+}
+
+/// What is wrong with a check id in a file, if anything.
+pub(crate) fn why_unknown(id: &str) -> Option<String> {
+    let ids = || all().map(|(check, _)| *check);
+    let guess = nearest(id, ids()).map(|check| format!("; did you mean {check}?"));
+    let why = format!("there is no check {id:?}{}", guess.unwrap_or_default());
+    ids().all(|check| check != id).then_some(why)
+}
+
+/// Whether a report shows this check, where only some were asked for.
+pub(crate) fn is_asked_for(check: &str, only: &[String]) -> bool {
+    only.is_empty() || only.iter().any(|id| id == check || id == category(check))
+}
+
+/// Refuses a report that would lack a check it was asked for: an empty one would pass.
+pub(crate) fn all_found(findings: &[Finding], only: &[String]) -> Result<(), Error> {
+    let is_there = |id: &String| {
+        let id = std::slice::from_ref(id);
+        findings.iter().any(|one| is_asked_for(&one.id, id))
+    };
+    only.iter().find(|id| !is_there(id)).map_or(Ok(()), |id| {
+        let message = format!("--only: check {id} does not apply to this kind of upgrade");
+        Err(Error::new(ExitCode::Usage, message).hint("Select the kind of upgrade with --strategy"))
+    })
+}
+
+/// `baoctl preflight --list-checks`.
+pub(crate) fn list(screen: Screen) -> Result<ExitCode, Error> {
+    let checks = all().map(|(id, asks)| Check {
+        id: (*id).to_owned(),
+        asks: (*asks).to_owned(),
+    });
+    let document = Document::CheckList(Box::new(CheckList::new(checks.collect())));
+    shown(screen.present(&document), ExitCode::Ok)
+}
+
+fn category(check: &str) -> &str {
+    check.split('.').next().unwrap_or_default()
+}
+
+fn unknown(flag: &str, id: &str) -> Error {
+    let error = Error::new(ExitCode::Usage, format!("{flag}: there is no check {id:?}"));
+    let error = match nearest(id, all().map(|(check, _)| *check)) {
+        Some(check) => error.hint(format!("Did you mean {check}?")),
+        None => error,
+    };
+    let list = command::Command::new(command::Command::BAOCTL, "preflight --list-checks");
+    error.run("To list the checks", list)
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser as _;
+
+    use crate::cli::Cli;
+
+    use super::*;
+
+    fn refused(line: &str) -> Option<String> {
+        let cli = Cli::try_parse_from(line.split(' ')).expect(line);
+        typed(&cli.command).err().map(|error| {
+            assert_eq!(error.exit_code(), ExitCode::Usage);
+            let body = error.body();
+            format!("{}; {}", body.message, body.hint.unwrap_or_default())
+        })
+    }
+
+    #[test]
+    fn an_id_that_no_check_has_is_refused_by_every_command_that_takes_one() {
+        for line in [
+            "baoctl preflight prod --to 2.7.2",
+            "baoctl upgrade rolling prod --to 2.7.2",
+            "baoctl upgrade promote prod",
+            "baoctl resume prod",
+            "baoctl rehearse rolling --to 2.7.2",
+        ] {
+            assert_eq!(
+                refused(&format!("{line} --ignore-check raft.in-sync")),
+                None
+            );
+            let wrong = refused(&format!("{line} --ignore-check raft.insync")).expect(line);
+            assert!(wrong.contains("Did you mean raft.in-sync?"), "{wrong}");
+            // A waiver of a whole category would waive more than anybody has read.
+            assert!(refused(&format!("{line} --ignore-check raft")).is_some());
+        }
+    }
+
+    #[test]
+    fn a_category_may_be_asked_for_as_a_whole() {
+        let line = "baoctl preflight prod --to 2.7.2 --only";
+        assert_eq!(refused(&format!("{line} raft")), None);
+        assert_eq!(refused(&format!("{line} raft.in-sync")), None);
+        assert!(refused(&format!("{line} rafts")).is_some());
+        let only = ["raft".to_owned(), "bao.tls".to_owned()];
+        assert!(is_asked_for("raft.in-sync", &only));
+        assert!(is_asked_for("bao.tls", &only));
+        assert!(!is_asked_for("bao.unsealed", &only));
+    }
+}

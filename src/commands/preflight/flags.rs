@@ -1,0 +1,160 @@
+//! What the flags of one invocation add to a run.
+
+use std::path::{Path, PathBuf};
+
+use jiff::{SignedDuration, Timestamp};
+
+use crate::{
+    decide::safety::irreversible,
+    model::{intent::Intent, observation::Observation, record::RunRecord, waiver::Waiver},
+};
+
+/// What the flags of this invocation add to the run.
+pub(crate) fn with_flags(
+    run: &mut RunRecord,
+    intent: &Intent,
+    (resumed, overwrites): (bool, bool),
+    observed: &Observation,
+    now: Timestamp,
+) {
+    for waiver in &intent.waivers {
+        if !run.waivers.contains(waiver) {
+            run.waivers.push(waiver.clone());
+        }
+    }
+    let stored = observed.recorded_run();
+    let starts_rollback = run.abandoned.is_some() && stored.is_none_or(|it| it.abandoned.is_none());
+    if starts_rollback && intent.snapshot.is_some() && !intent.waives(&Waiver::AllowNoSnapshot) {
+        run.waivers.retain(|it| *it != Waiver::AllowNoSnapshot);
+    }
+    if let Some(taken) = &run.snapshot {
+        // A repeated command keeps a recent snapshot, even if its file name contains the time.
+        // After a longer pause, the user wants the writes made since. The replacement gets another
+        // file, even with --force.
+        let is_old = now.duration_since(taken.at) > SignedDuration::from_hours(1);
+        let is_due = is_old || starts_rollback || run.pending_snapshot().is_some();
+        let file = intent.snapshot.as_ref().filter(|_| is_due);
+        run.snapshot_wanted = match file {
+            Some(file) if !irreversible::is_too_late_for_snapshot(run, observed) => {
+                Some(unused(file, Some(&taken.file)).display().to_string())
+            }
+            _ => run.snapshot_wanted.as_ref().map(|_| taken.file.clone()),
+        };
+        return;
+    }
+    match &intent.snapshot {
+        // A run that was killed between naming the file and recording it left
+        // one that nobody vouches for: it stays, and the next has another name.
+        Some(file) => {
+            // The file may be the only snapshot from before the point of no return.
+            let is_protected = !irreversible::is_known_reversible(run, observed);
+            let file = if is_protected || resumed && !overwrites {
+                unused(file, None)
+            } else {
+                file.clone()
+            };
+            run.snapshot_wanted = Some(file.display().to_string());
+        }
+        // Where a file lies on this machine is not for the resource to say:
+        // without a word of whoever resumes there is none.
+        None if starts_rollback || run.waivers.contains(&Waiver::AllowNoSnapshot) => {
+            run.snapshot_wanted = None;
+        }
+        None => {}
+    }
+}
+
+/// The file, or the first of `file.2`, `file.3`, ... that does not exist. The `recorded` name is
+/// in use even if its file is on another machine.
+fn unused(file: &Path, recorded: Option<&str>) -> PathBuf {
+    let numbered = |number: u32| {
+        let mut name = file.as_os_str().to_owned();
+        name.push(format!(".{number}"));
+        PathBuf::from(name)
+    };
+    std::iter::once(file.to_owned())
+        .chain((2..1000).map(numbered))
+        .find(|file| !file.exists() && file.to_str() != recorded)
+        .unwrap_or_else(|| file.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        decide::example::Example,
+        model::{
+            intent::{OrderChoice, StepDownVia},
+            record::SnapshotRecord,
+        },
+    };
+
+    #[test]
+    fn a_snapshot_of_days_ago_is_taken_anew_before_the_door() {
+        let at = |text: &str| text.parse::<Timestamp>().expect("a time");
+        let kept = |now: &str, snapshot: Option<&str>| {
+            let mut world = Example::three("2.6.2");
+            let run = &mut world.run;
+            run.snapshot = Some(SnapshotRecord {
+                file: "monday.snap".to_owned(),
+                index: 7,
+                bytes: 1,
+                sha256: String::new(),
+                at: at("2026-11-16T08:00:00Z"),
+            });
+            let intent = Intent {
+                cluster: world
+                    .observed
+                    .cluster
+                    .known()
+                    .expect("it")
+                    .reference
+                    .clone(),
+                version: run.target.version.clone(),
+                image: None,
+                order: OrderChoice::Auto,
+                waivers: Vec::new(),
+                snapshot: snapshot.map(PathBuf::from),
+                step_down: StepDownVia::Direct,
+                take_over: false,
+                end_pause: false,
+            };
+            with_flags(run, &intent, (true, true), &world.observed, at(now));
+            assert!(run.snapshot.is_some());
+            run.pending_snapshot().is_none()
+        };
+        let friday = "2026-11-20T08:00:00Z";
+        assert!(!kept(friday, Some("friday.snap")));
+        assert!(kept(friday, None), "nobody asked for one");
+        assert!(!kept(friday, Some("monday.snap")), "its file is elsewhere");
+        let typed_again = kept("2026-11-16T08:20:00Z", Some("monday.snap"));
+        assert!(typed_again);
+        assert!(kept("2026-11-16T08:20:00Z", Some("monday-0820.snap")));
+    }
+
+    #[test]
+    fn a_reversible_step_does_not_prevent_a_snapshot_before_an_irreversible_one() {
+        let mut world = Example::three("2.6.2");
+        world.run.from = "2.6.1".parse().expect("a version");
+        assert!(irreversible::can_refresh_snapshot(
+            &world.run,
+            &world.observed
+        ));
+        world.run.target.version = "2.6.2".parse().expect("a version");
+        assert!(!irreversible::can_refresh_snapshot(
+            &world.run,
+            &world.observed
+        ));
+    }
+
+    #[test]
+    fn a_file_that_is_there_is_passed_over() {
+        let folder = std::env::temp_dir().join(format!("baoctl-flags-{}", std::process::id()));
+        std::fs::create_dir_all(&folder).expect("a folder");
+        let file = folder.join("prod.snap");
+        assert_eq!(unused(&file, None), file);
+        std::fs::write(&file, "").expect("a file");
+        assert_eq!(unused(&file, None), folder.join("prod.snap.2"));
+        std::fs::remove_dir_all(&folder).expect("removed");
+    }
+}

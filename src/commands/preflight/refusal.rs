@@ -1,0 +1,117 @@
+//! What a preflight that does not pass ends with.
+
+use crate::{
+    error::Error,
+    model::{
+        command::Command,
+        exit_code::ExitCode,
+        finding::{Finding, Verdict, reported},
+        next_step::NextStep,
+    },
+};
+
+/// The error of a preflight that stops the upgrade: each cause once, with its remedy.
+///
+/// It is complete on its own, because a dry run and `--quiet` print no findings.
+pub(crate) fn refusal(findings: &[Finding]) -> Option<Error> {
+    refusal_with(findings, Vec::new())
+}
+
+/// The same, with steps to take after the remedies.
+pub(crate) fn refusal_with(findings: &[Finding], last: Vec<NextStep>) -> Option<Error> {
+    let causes = causes(findings);
+    let ((first, blocked), others) = causes.split_first()?;
+    let message = first.message_blocking(*blocked);
+    let message = format!("preflight failed: {}: {message}", first.id);
+    let error = Error::new(ExitCode::PreflightFailed, message).steps(first.next_steps.clone());
+    Some(with_causes(error, others, last))
+}
+
+/// Adds what else preflight found to the error about a missing CA.
+pub(crate) fn without_trust(error: Error, findings: &[Finding], last: Vec<NextStep>) -> Error {
+    let mut others = causes(findings);
+    others.retain(|(finding, _)| finding.verdict == Verdict::Fail && finding.id != "bao.tls");
+    with_causes(error, &others, last)
+}
+
+fn causes(findings: &[Finding]) -> Vec<(&Finding, usize)> {
+    let mut causes = reported(findings);
+    causes.retain(|(finding, _)| finding.verdict.stops());
+    // A failure says more than a check that could not be evaluated.
+    causes.sort_by_key(|(finding, _)| finding.verdict != Verdict::Fail);
+    causes
+}
+
+fn with_causes(mut error: Error, causes: &[(&Finding, usize)], last: Vec<NextStep>) -> Error {
+    for (finding, blocked) in causes {
+        let message = finding.message_blocking(*blocked);
+        error = error
+            .hint(format!("Also fix {}: {message}", finding.id))
+            .steps(finding.next_steps.clone());
+    }
+    error.steps(last).hint("This command changed nothing")
+}
+
+/// The command with every flag that it lacks, if it lacks any.
+pub(crate) fn completed(
+    command: Command,
+    for_access: &[&str],
+    findings: &[Finding],
+) -> Vec<NextStep> {
+    let stopping = findings.iter().filter(|it| it.verdict.stops());
+    let mut flags = for_access.to_vec();
+    for flag in stopping.flat_map(|it| &it.missing_flags) {
+        if !flags.contains(&flag.as_str()) {
+            flags.push(flag);
+        }
+    }
+    if flags.is_empty() {
+        return Vec::new();
+    }
+    let names: Vec<&str> = flags.iter().filter_map(|it| it.split(' ').next()).collect();
+    let command = command.args(flags.iter().flat_map(|it| it.split(' ')));
+    vec![NextStep::run(
+        format!("The complete command, with {}", names.join(", ")),
+        command,
+    )]
+}
+
+/// Whether any check warns.
+pub(crate) fn warns(findings: &[Finding]) -> bool {
+    findings
+        .iter()
+        .any(|finding| finding.verdict == Verdict::Warn)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// As recorded of servers that demand a client's certificate.
+    #[test]
+    fn servers_that_do_not_answer_are_the_reason_not_the_login_they_hinder() {
+        let hindered = Finding {
+            blocked_by: Some("bao.unsealed".to_owned()),
+            ..Finding::unknown("auth.login", "no leader")
+        };
+        let cause = Finding::unknown("bao.unsealed", "prod-0: pass --client-cert FILE");
+        let body = refusal(&[hindered, cause]).expect("unknown stops").body();
+        assert_eq!(
+            body.message,
+            "preflight failed: bao.unsealed: prod-0: pass --client-cert FILE (blocks 1 other check)"
+        );
+        assert!(!body.hint.unwrap_or_default().contains("auth.login"));
+    }
+
+    #[test]
+    fn a_failure_comes_first_and_every_other_cause_follows_with_its_remedy() {
+        let unknown = Finding::unknown("auth.login", "denied").remedy("Use another token");
+        let failed = Finding::fail("cluster.paused-by", "paused").remedy("Pass --end-pause");
+        let body = refusal(&[unknown, failed]).expect("both stop").body();
+        assert!(body.message.contains("cluster.paused-by"), "{body:?}");
+        let hint = body.hint.unwrap_or_default();
+        let positions = ["--end-pause", "auth.login: denied", "another token"]
+            .map(|text| hint.find(text).expect(text));
+        assert!(positions.is_sorted(), "{hint}");
+    }
+}

@@ -1,0 +1,93 @@
+//! Signals and the overall time limit as requests to stop.
+
+use std::{pin::pin, sync::Arc, time::Duration};
+
+use futures::future::{Either, select};
+use tokio::{
+    signal::unix::{SignalKind, signal},
+    sync::Notify,
+};
+
+use crate::{
+    engine::{Stop, StopReason, Stopper},
+    error::Error,
+    model::exit_code::ExitCode,
+};
+
+/// Listens for SIGINT, SIGTERM and SIGHUP, and for `--timeout` to pass. A second
+/// SIGINT or SIGTERM means: leave now. Under `nohup` a SIGHUP means nothing.
+pub(crate) fn listen(timeout: Option<Duration>) -> std::io::Result<Stop> {
+    let begun = Arc::new(Notify::new());
+    begun.notify_one();
+    listen_from(begun, timeout)
+}
+
+/// The same, where the time counts from when something has begun.
+pub(crate) fn listen_from(begun: Arc<Notify>, timeout: Option<Duration>) -> std::io::Result<Stop> {
+    let (stopper, stop) = Stop::new();
+    let stopper = Arc::new(stopper);
+    for (kind, reason) in heeded() {
+        on(kind, reason, &stopper)?;
+    }
+    tokio::spawn(async move {
+        match timeout {
+            Some(timeout) => {
+                begun.notified().await;
+                tokio::time::sleep(timeout).await;
+                stopper.ask(StopReason::TimedOut);
+            }
+            // The last end must not be dropped: that would look like a request.
+            None => std::future::pending::<()>().await,
+        }
+        drop(stopper);
+    });
+    Ok(stop)
+}
+
+/// Does what changes nothing, unless a signal comes first: then it is given up where it
+/// stands, and whoever called cleans up.
+pub(crate) async fn unless_stopped(
+    work: impl Future<Output = Result<ExitCode, Error>>,
+) -> Result<ExitCode, Error> {
+    let stop = listen(None)?;
+    match select(pin!(work), pin!(stop.asked())).await {
+        Either::Left((ended, _)) => ended,
+        Either::Right((why, _)) => {
+            let told = format!("{} before the command finished", why.text());
+            Err(Error::new(why.exit_code(), told))
+        }
+    }
+}
+
+/// The signals that are requests to stop.
+pub(crate) fn heeded() -> impl Iterator<Item = (SignalKind, StopReason)> {
+    [
+        (SignalKind::interrupt(), StopReason::Interrupted),
+        (SignalKind::terminate(), StopReason::Terminated),
+        (SignalKind::hangup(), StopReason::HungUp),
+    ]
+    .into_iter()
+    .filter(|(kind, _)| *kind != SignalKind::hangup() || !ignored(*kind))
+}
+
+fn on(kind: SignalKind, reason: StopReason, stopper: &Arc<Stopper>) -> std::io::Result<()> {
+    let mut signals = signal(kind)?;
+    let stopper = Arc::clone(stopper);
+    tokio::spawn(async move {
+        while signals.recv().await.is_some() {
+            stopper.ask(reason);
+        }
+    });
+    Ok(())
+}
+
+/// Whether whoever started this process had the signal ignored: listening would
+/// undo that. Where the kernel does not say so in a file, it is taken for not.
+fn ignored(kind: SignalKind) -> bool {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let mask = status
+        .lines()
+        .find_map(|line| line.strip_prefix("SigIgn:"))
+        .and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok());
+    mask.is_some_and(|mask| mask >> (kind.as_raw_value() - 1) & 1 == 1)
+}

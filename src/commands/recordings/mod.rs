@@ -1,0 +1,63 @@
+//! `baoctl replay` and `baoctl report`: a run that is over, told again.
+
+mod reader;
+
+use std::path::{Path, PathBuf};
+
+use self::reader::read;
+use super::{
+    output::recording::{folder, kept},
+    shown,
+};
+use crate::{
+    cli::replay::ReplayArgs,
+    error::Error,
+    model::exit_code::ExitCode,
+    ui::{Progress, Screen},
+};
+
+/// Tells the whole run, line by line.
+pub(super) fn replay(screen: Screen, arguments: &ReplayArgs) -> Result<ExitCode, Error> {
+    let (events, result) = read(&found(arguments)?)?;
+    let progress = match screen.progress {
+        Progress::None => Progress::None,
+        Progress::Auto | Progress::Plain => Progress::Plain,
+    };
+    let mut renderer = Screen { progress, ..screen }.renderer();
+    for event in &events {
+        if let Err(error) = renderer.event(event) {
+            return shown(Err(error), ExitCode::Ok);
+        }
+    }
+    shown(renderer.close(&result), ExitCode::Ok)
+}
+
+/// Tells what it came to.
+pub(super) fn report(screen: Screen, arguments: &ReplayArgs) -> Result<ExitCode, Error> {
+    let (_, result) = read(&found(arguments)?)?;
+    shown(screen.present(&result), ExitCode::Ok)
+}
+
+/// The file that is meant.
+fn found(arguments: &ReplayArgs) -> Result<PathBuf, Error> {
+    let wanted = arguments.run.as_deref();
+    if let Some(file) = wanted.map(Path::new).filter(|file| file.is_file()) {
+        return Ok(file.to_owned());
+    }
+    let folder = folder().unwrap_or_default();
+    let mut files = kept(&folder).unwrap_or_default();
+    let found = match wanted {
+        None => files.pop(),
+        Some(run) => files
+            .into_iter()
+            .find(|file| file.file_stem().is_some_and(|stem| stem == run)),
+    };
+    found.ok_or_else(|| {
+        let what = wanted.map_or_else(
+            || "no recorded run".to_owned(),
+            |run| format!("no recording of run {run:?}"),
+        );
+        let message = format!("{what} was found in {}", folder.display());
+        Error::new(ExitCode::Usage, message).hint("Pass a file written by --record or -o ndjson")
+    })
+}

@@ -1,0 +1,240 @@
+//! `baoctl status`: how the cluster stands, by every node's own word.
+
+pub(super) mod all_namespaces;
+mod watch;
+
+use std::time::Duration;
+
+use super::{
+    connect::{
+        first_reads::FirstReads,
+        lease_holder::driver,
+        report_unused,
+        session::{Reach, Side},
+    },
+    output::carried_flags::CarriedFlags,
+    preflight::outdated_config::OutdatedConfig,
+    process::signals,
+    shown,
+};
+use crate::{
+    bao::Transport,
+    cli::{kind::KindArg, status::StatusArgs, target::TargetArgs},
+    decide::{
+        diagnosis::login_advice,
+        facts::{absence::nobody_answers, image_version, leadership, storage_type, versions},
+        operator::{migration, safe_to_unpause::replaced_by_unpausing},
+        recovery::{self, Recovery},
+        safety::cluster_health::cluster_health,
+    },
+    engine,
+    error::Error,
+    model::{
+        exit_code::ExitCode,
+        fact::Fact,
+        intent::StepDownVia,
+        login_failure::{LoginFailure, NoJwt},
+        observation::Observation,
+    },
+    ports::{Checkpoints as _, Clock, Freshness, Leases as _},
+    ui::{
+        Screen,
+        document::{Document, UpgradeStatus},
+    },
+};
+
+/// Looks until a node has to have answered. Each lasts 2 s where none does: enough for a
+/// round trip of 800 ms.
+const LOOKS: u32 = 3;
+
+/// Whoever has nobody answering before this is refused a connection, and will be again.
+const REFUSED: Duration = Duration::from_secs(1);
+
+/// Runs it.
+pub(super) async fn run(
+    target: &TargetArgs,
+    screen: Screen,
+    arguments: &StatusArgs,
+) -> Result<ExitCode, Error> {
+    if arguments.all_namespaces {
+        report_unused(
+            arguments.access.server_flags(),
+            "--all-namespaces contacts no server",
+        );
+        return all_namespaces::run(target, screen, arguments).await;
+    }
+    if arguments.watch && screen.format.is_one_document() {
+        let message =
+            "--watch prints more than one status, but this output format holds only one document";
+        return Err(Error::new(ExitCode::Usage, message).hint("Pass -o ndjson"));
+    }
+    let side = Side::open(
+        target,
+        arguments.cluster.as_deref(),
+        None,
+        FirstReads::once(target.request_timeout).with_login_timeout(arguments.timeout),
+    )
+    .await?;
+    let has_resource = target.kind != Some(KindArg::StatefulSet);
+    let (cluster, unread) = match side.cluster().await {
+        Ok(cluster) => (cluster, None),
+        // Where the resource or its kind is gone, the servers may be all that is left.
+        Err(error) => match side.by_name().await {
+            // Whether an upgrade is unfinished stands on the resource alone.
+            Some(cluster) if !arguments.wait && has_resource => {
+                (cluster, Some(error.body().message))
+            }
+            _ => return Err(error),
+        },
+    };
+    let reach = side
+        .reach(cluster, (&arguments.access, None), StepDownVia::Direct)
+        .await?;
+    reach.announce_credentials(screen);
+    let carried_flags =
+        CarriedFlags::of(target, None, Some(&arguments.access)).on(reach.cluster.platform());
+    let look = || Box::pin(look(&reach, unread.as_deref()));
+    if arguments.goes_on() {
+        let stop = signals::listen(arguments.timeout)?;
+        let refusal = || async {
+            let kube = reach.side.with_deadlines();
+            let error = kube.cluster(Freshness::Fresh).await.err()?;
+            (!error.is_transient()).then(|| Error::from(error))
+        };
+        let watched = watch::run(
+            look,
+            refusal,
+            &reach.side.clock,
+            (screen, arguments),
+            &carried_flags,
+            &stop,
+        );
+        return reach.leaving_no_token(watched).await;
+    }
+    let once = async {
+        let (mut status, _) = look().await;
+        status.require_a_response();
+        let code = status.exit_code;
+        let document = Document::UpgradeStatus(Box::new(status));
+        shown(screen.present(&carried_flags.document(document)), code)
+    };
+    reach.leaving_no_token(signals::unless_stopped(once)).await
+}
+
+/// One look at the cluster, and who is at work on it.
+pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
+    reach: &Reach<T, C>,
+    unread: Option<&str>,
+) -> (UpgradeStatus, Fact<Option<String>>) {
+    let kube = reach.side.with_deadlines();
+    let (observed, lease) = futures::join!(observed(reach), kube.lease());
+    let (holder, silent_driver) = driver(lease.into(), reach.side.clock.wall());
+    let mut status = UpgradeStatus::of(&observed, &holder, cluster_health(&observed, None));
+    status.silent_driver = silent_driver;
+    // During an upgrade, the field names the version that the cluster is leaving.
+    let named = status.current_version.as_deref().unwrap_or_default();
+    let mut reported = image_version::of_responding_voters(&observed);
+    if let Some(running) = reported.clone().min()
+        && status.run.is_none()
+        && status.operator_upgrade.is_none()
+        && !reported.any(|version| versions::is(named, version))
+    {
+        status.current_version = Some(running.to_string());
+    }
+    if let Some(why) = unread {
+        status.refuse(format!(
+            "the OpenBaoCluster could not be read, so its pods were found by name: {why}"
+        ));
+    }
+    if let Some(why) = &reach.access.no_trust {
+        let why = format!("no server was contacted: {why}; pass their CA with --ca-cert FILE");
+        status.refuse(why);
+    }
+    if let (Some(cluster), Some(voters)) = (observed.cluster.known(), observed.voters.known())
+        && status
+            .run
+            .as_ref()
+            .is_some_and(|run| run.blue_green.is_none())
+    {
+        status.replaced_by_unpausing = replaced_by_unpausing(cluster, voters);
+    }
+    let live = holder.known().is_some_and(Option::is_some);
+    if let Some(cluster) = observed.cluster.known().filter(|_| !live) {
+        let Recovery { problems, mut next } = recovery::of(cluster, &observed);
+        let is_cr_only = status.run.as_ref().is_some_and(|run| run.cr_only);
+        let writes_pods = cluster.chart.is_none() && !next.is_empty() && !is_cr_only;
+        if writes_pods && Box::pin(engine::is_locked_by_admission(reach.ports(), &observed)).await {
+            for command in next.iter_mut().filter_map(|step| step.command.as_mut()) {
+                command.args.push("--as-operator".to_owned());
+            }
+        }
+        // Every other command is refused until the migration has ended.
+        let (problems, next) = migration::obstacle(cluster)
+            .map_or((problems, next), |(why, steps)| (vec![why], steps));
+        status.problems = problems;
+        status.advise(next);
+    }
+    if let Some(storage) = storage_type::other_than_raft(&observed) {
+        status.without_raft(storage);
+    } else if let Some(template) = status.template.as_mut().filter(|_| status.run.is_none()) {
+        template.downgrades_from = image_version::downgraded_from(&observed);
+        if let Some(outdated) = OutdatedConfig::find(&reach.side, &observed).await {
+            template.outdated_config = outdated.pods;
+            status.advise(vec![outdated.restart]);
+        }
+    }
+    report_login(&mut status, reach, &observed);
+    (status, holder)
+}
+
+/// Reports a failed login, or another reason why the token gave no Raft configuration.
+fn report_login<T: Transport, C: Clock + 'static>(
+    status: &mut UpgradeStatus,
+    reach: &Reach<T, C>,
+    observed: &Observation,
+) {
+    match reach.nodes.login_failure() {
+        // The first upgrade creates the operator's ServiceAccount.
+        Some(LoginFailure::NoJwt {
+            cause: NoJwt::NoAccount,
+            ..
+        }) if reach.access.jwt => {}
+        Some(failure) => {
+            let message = format!("baoctl cannot log in to OpenBao: {failure}");
+            status.unknown.push(message);
+            // Scripts read next steps as a sign that an upgrade is unfinished.
+            if !status.next_steps.is_empty() {
+                let mut steps = std::mem::take(&mut status.next_steps);
+                steps.extend(login_advice::steps(&failure));
+                status.advise(steps);
+            }
+        }
+        None => {
+            let was_requested = reach.nodes.token_source().is_some()
+                && status.storage.is_none()
+                && leadership::leader(observed).is_ok();
+            if let Some(why) = observed.membership.unknown().filter(|_| was_requested) {
+                let message = format!("the Raft configuration: {why}");
+                status.unknown.push(message);
+            }
+        }
+    }
+}
+
+/// Looks, and again where nobody has answered in time: over a long line a look is over before
+/// any node is connected to, and the next one goes on with what it dialled.
+pub(super) async fn observed<T: Transport, C: Clock + Clone + 'static>(
+    reach: &Reach<T, C>,
+) -> Observation {
+    let clock = &reach.side.clock;
+    let mut looks = 0;
+    loop {
+        let began = clock.monotonic();
+        let observed = engine::observe(reach.ports(), Freshness::Fresh).await;
+        looks += 1;
+        let was_refused = clock.monotonic().saturating_sub(began) < REFUSED;
+        if looks == LOOKS || was_refused || !nobody_answers(&observed) {
+            return observed;
+        }
+    }
+}

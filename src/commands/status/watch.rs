@@ -1,0 +1,143 @@
+//! `baoctl status --watch` and `--wait`: looks until something ends it.
+
+use std::{future::Future, pin::pin, time::Duration};
+
+use futures::future::{Either, select};
+
+use crate::{
+    cli::status::StatusArgs,
+    commands::{connect::lease_holder::Silence, output::carried_flags::CarriedFlags, shown},
+    engine::Stop,
+    error::Error,
+    model::{cluster_health::ClusterHealth, exit_code::ExitCode, fact::Fact},
+    ports::Clock,
+    ui::{
+        Screen,
+        document::{Document, UpgradeStatus},
+        watched::Watched,
+    },
+};
+
+/// Between two looks.
+const PAUSE: Duration = Duration::from_secs(2);
+
+/// Looks in a row at which the resource was refused or not there, after which it stays so:
+/// an API server that has just started forbids everything for a moment.
+const REFUSED: u32 = 3;
+
+/// Runs it. `look` gives the status, and who is at work; `refusal` says why the resource
+/// cannot be read, where that will not pass.
+pub(super) async fn run<F, G>(
+    look: impl Fn() -> F,
+    refusal: impl Fn() -> G,
+    clock: &impl Clock,
+    (screen, arguments): (Screen, &StatusArgs),
+    carried_flags: &CarriedFlags,
+    stop: &Stop,
+) -> Result<ExitCode, Error>
+where
+    F: Future<Output = (UpgradeStatus, Fact<Option<String>>)>,
+    G: Future<Output = Option<Error>>,
+{
+    let mut watched = Watched::new(screen, arguments.watch);
+    let mut last = UpgradeStatus::new(ExitCode::Ok);
+    let told = |status: &UpgradeStatus| {
+        carried_flags.document(Document::UpgradeStatus(Box::new(status.clone())))
+    };
+    let (mut silence, mut refused) = (Silence::default(), 0);
+    let code = loop {
+        let (status, driver) = match select(pin!(look()), pin!(stop.asked())).await {
+            Either::Left((seen, _)) => seen,
+            Either::Right((why, _)) => break why.exit_code(),
+        };
+        last = status;
+        if arguments.wait && last.cluster.is_none() {
+            match select(pin!(refusal()), pin!(stop.asked())).await {
+                Either::Left((Some(error), _)) if refused + 1 == REFUSED => return Err(error),
+                Either::Left((Some(_), _)) => refused += 1,
+                Either::Left((None, _)) => refused = 0,
+                Either::Right((why, _)) => break why.exit_code(),
+            }
+        } else {
+            refused = 0;
+        }
+        let silent = silence.is_certain(last.silent_driver.as_ref(), clock.monotonic());
+        let idle = silent && driver == Fact::Known(None);
+        if let Some(code) = ended(&last, idle).filter(|_| arguments.wait) {
+            break code;
+        }
+        if let Err(error) = watched.show(&told(&last)) {
+            return shown(Err(error), ExitCode::Ok);
+        }
+        if let Either::Right((why, _)) = select(pin!(clock.sleep(PAUSE)), pin!(stop.asked())).await
+        {
+            break why.exit_code();
+        }
+    };
+    last.ended(code);
+    shown(watched.close(&told(&last)), code)
+}
+
+/// How the wait for the end of an upgrade ends, if it does. What could not be seen
+/// ends nothing. `idle` where no baoctl is at work for certain.
+fn ended(status: &UpgradeStatus, idle: bool) -> Option<ExitCode> {
+    status.cluster.as_ref()?;
+    let ours = status.run.is_some() || status.run_unreadable.is_some();
+    if !ours && status.operator_upgrade.is_none() {
+        return Some(ExitCode::Ok);
+    }
+    let idle = if ours {
+        idle
+    } else {
+        status.paused == Some(true)
+    };
+    if !idle {
+        return None;
+    }
+    let run = status.run.as_ref().filter(|run| run.abandoned.is_none());
+    let phase = status.colours.as_ref().and_then(|it| it.phase.as_ref());
+    let at_gate = run
+        .and_then(|run| run.blue_green.as_ref())
+        .is_some_and(|colours| colours.may_have_arrived(phase));
+    if status.health.as_ref().is_some_and(ClusterHealth::at_risk) {
+        Some(ExitCode::HaltedAtRisk)
+    } else if status.pause_requested.is_some() || at_gate || !ours {
+        Some(ExitCode::Paused)
+    } else {
+        Some(ExitCode::Halted)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::model::{names::ClusterRef, pause::PauseRequest};
+
+    use super::*;
+
+    #[test]
+    fn a_wait_ends_when_nothing_is_unfinished_or_nobody_finishes_it() {
+        let mut status = UpgradeStatus::new(ExitCode::Ok);
+        let (nobody, jane) = (true, false);
+        assert_eq!(ended(&status, nobody), None, "nothing was seen");
+        status.cluster = Some(ClusterRef {
+            namespace: "vault".to_owned(),
+            name: "prod".to_owned(),
+        });
+        assert_eq!(ended(&status, nobody), Some(ExitCode::Ok));
+        status.operator_upgrade = Some("2.7.2".to_owned());
+        assert_eq!(ended(&status, nobody), None, "the operator is at work");
+        status.paused = Some(true);
+        assert_eq!(ended(&status, nobody), Some(ExitCode::Paused));
+        status.operator_upgrade = None;
+        status.run_unreadable = Some("no JSON".to_owned());
+        assert_eq!(ended(&status, jane), None);
+        assert_eq!(ended(&status, nobody), Some(ExitCode::Halted));
+        status.pause_requested = Some(PauseRequest {
+            by: "jane".to_owned(),
+            at: "2026-11-28T12:00:00Z".parse().expect("a time"),
+            reason: None,
+            paused_before: None,
+        });
+        assert_eq!(ended(&status, nobody), Some(ExitCode::Paused));
+    }
+}

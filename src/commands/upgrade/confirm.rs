@@ -1,0 +1,291 @@
+//! What a person is asked before a run, and told when they ended it.
+
+use std::{
+    io::{self, Write as _},
+    path::Path,
+    thread,
+};
+
+use tokio::sync::oneshot;
+
+use crate::{
+    bao::Transport,
+    commands::{connect::session::Reach, request::Request},
+    decide::{
+        run_choice::{ColourGoal, Goal},
+        safety::irreversible,
+    },
+    engine::StopReason,
+    error::Error,
+    model::{
+        command::Command,
+        intent::OrderChoice,
+        names::ClusterRef,
+        observation::Observation,
+        plan::Plan,
+        record::RunRecord,
+        upgrade_line::{Opening, UpgradeLine},
+        waiver::Waiver,
+    },
+    ports::Clock,
+    ui::{
+        prompt::{self, Consent, PromptError},
+        style::Look,
+    },
+};
+
+/// Asks, and remembers what was accepted by typing it. No token is kept meanwhile: people
+/// may think for long, or leave with Ctrl-C. The next request logs in again.
+pub(super) async fn consent<T: Transport, C: Clock + 'static>(
+    request: &Request<'_>,
+    reach: &Reach<T, C>,
+    record: &mut RunRecord,
+    resumed: bool,
+    observed: &Observation,
+) -> Result<Consent, Error> {
+    let irreversible = irreversible::is_ahead(record, observed);
+    let cluster = &reach.cluster.reference;
+    let question = question(
+        cluster,
+        &reach.side.server.to_string(),
+        record,
+        resumed,
+        irreversible,
+    );
+    let word = word(record, irreversible);
+    let (yes, look) = (request.change.run.yes, request.screen.err);
+    if !(yes && word.is_none()) && prompt::can_ask() {
+        reach.forget_token().await;
+    }
+    let given = answered(question, word.clone(), yes, look).await?;
+    if given == Consent::Given && word.is_some() {
+        record.waivers.push(Waiver::AcceptOneWay);
+    }
+    Ok(given)
+}
+
+/// Asks on a thread of its own: a signal ends the command while a person thinks.
+async fn answered(
+    question: String,
+    word: Option<String>,
+    yes: bool,
+    look: Look,
+) -> Result<Consent, PromptError> {
+    let at_once = yes && word.is_none();
+    let ask = move || prompt::consent(&question, word.as_deref(), yes, look);
+    if !prompt::can_ask() || at_once {
+        return ask();
+    }
+    let mut line = OpenLine(true);
+    let (sender, answer) = oneshot::channel();
+    thread::spawn(move || {
+        // Nobody waits for it any more where a signal came first.
+        let _ = sender.send(ask());
+    });
+    let answer = answer.await;
+    line.0 = false;
+    answer.unwrap_or(Ok(Consent::Declined))
+}
+
+/// A question stands on the last line, and nobody has answered it.
+struct OpenLine(bool);
+
+impl Drop for OpenLine {
+    fn drop(&mut self) {
+        if self.0 {
+            let _ = writeln!(io::stderr());
+        }
+    }
+}
+
+/// The question before anything is changed.
+fn question(
+    cluster: &ClusterRef,
+    server: &str,
+    run: &RunRecord,
+    resumed: bool,
+    irreversible: bool,
+) -> String {
+    let verb = if resumed {
+        "Continue"
+    } else if run.took_over {
+        "Take over"
+    } else {
+        "Start"
+    };
+    let to = &run.target.version;
+    let way = if irreversible {
+        ", which cannot be undone once a server of the new version becomes leader"
+    } else {
+        ""
+    };
+    // The embedded one has no address.
+    let at = if server.is_empty() {
+        String::new()
+    } else {
+        format!(" at {server}")
+    };
+    // Its template may have changed since it was begun.
+    if run.is_restart() && run.from == *to {
+        return format!("{verb} the restart of {cluster}{at} on {to}, one pod at a time?");
+    }
+    let from = run.leaves();
+    if run.abandoned.is_some() {
+        return format!("Roll back {cluster}{at} from {from} to {to}{way}?");
+    }
+    format!("{verb} the upgrade of {cluster}{at} from {from} to {to}{way}?")
+}
+
+/// The word that has to be typed instead of a yes, where the door that opens
+/// one way was not accepted by its flag.
+fn word(run: &RunRecord, irreversible: bool) -> Option<String> {
+    (irreversible && !run.waivers.contains(&Waiver::AcceptOneWay))
+        .then(|| run.target.version.to_string())
+}
+
+/// What to type for what was planned, with the same words on safety.
+pub(super) fn again(plan: &Plan, request: &Request<'_>) -> Command {
+    let image = match &request.goal {
+        Goal::To { image, .. }
+        | Goal::SetImage { image, .. }
+        | Goal::Colours(ColourGoal::To { image, .. } | ColourGoal::Declared { image, .. }) => {
+            image.as_deref()
+        }
+        _ => None,
+    };
+    let snapshot = request.change.run.snapshot.as_deref();
+    let snapshot = snapshot.map(Path::to_string_lossy);
+    let options = options(request);
+    let line = UpgradeLine {
+        opening: match request.goal {
+            _ if plan.colours.is_some() => Opening::BlueGreen,
+            Goal::Restart => Opening::Restart,
+            Goal::SetImage { .. } => Opening::SetImage,
+            _ => Opening::Rolling,
+        },
+        cluster: &plan.cluster,
+        to: &plan.to,
+        order: match request.order {
+            OrderChoice::Auto => None,
+            OrderChoice::ReverseOrdinal => Some("reverse-ordinal"),
+            OrderChoice::LeaderLast => Some("leader-last"),
+        },
+        options: &options,
+        image,
+        waivers: &plan.waivers,
+        snapshot: snapshot.as_deref(),
+    };
+    match request.change.verify.verify {
+        Some(_) => line.command().words("--verify COMMAND"),
+        None => line.command(),
+    }
+}
+
+/// The flags that one kind of upgrade takes.
+fn options(request: &Request<'_>) -> String {
+    let mut flags: Vec<String> = Vec::new();
+    if request.driver_change.takes_over() {
+        flags.push("--take-over".to_owned());
+    }
+    if request.until_no_return == Some(true) {
+        flags.push("--until-point-of-no-return".to_owned());
+    }
+    if let Goal::Colours(ColourGoal::To { options, .. } | ColourGoal::Declared { options, .. }) =
+        &request.goal
+    {
+        flags.extend(options.until.map(|until| until.flag().to_owned()));
+        if !options.soak.is_zero() {
+            flags.push(format!("--soak {}s", options.soak.as_secs_f64().ceil()));
+        }
+        for (given, flag) in [
+            (options.delete_blue_volumes, "--delete-blue-volumes"),
+            (options.delete_leftover_volumes, "--delete-leftover-volumes"),
+        ] {
+            flags.extend(given.then(|| flag.to_owned()));
+        }
+    }
+    flags.join(" ")
+}
+
+/// What to say of a run that was asked to stop.
+pub(super) fn stopped(why: StopReason, safe: bool, run: &RunRecord) -> String {
+    let stop = why.text();
+    // A cluster that follows its template has no operator.
+    let has_operator = !run.follows_template();
+    let paused = if has_operator {
+        ". The operator stays paused"
+    } else {
+        ""
+    };
+    match why {
+        StopReason::Reached(_) => format!("{stop}{paused}"),
+        StopReason::HandedOver => {
+            format!("{stop}: the operator continues the upgrade, and baoctl has nothing to resume")
+        }
+        StopReason::AtTheDoor => format!(
+            "{stop}: the next step makes the new version the leader. Continue or roll back soon, \
+             because a leader failure has the same effect{paused}"
+        ),
+        _ if safe && has_operator => format!(
+            "{stop}: stopped at a safe point. Progress is stored in the cluster{paused}; unpausing \
+             it does not replace any pod"
+        ),
+        _ if safe => format!("{stop}: stopped at a safe point. Progress is stored in the cluster"),
+        _ if has_operator => format!(
+            "{stop}: exited immediately. Kubernetes recreates a pod that was being replaced{paused}. \
+             Before you unpause it, check in the status which pods that would replace"
+        ),
+        _ => format!(
+            "{stop}: exited immediately. Kubernetes recreates a pod that was being replaced. \
+             Progress is stored in the cluster"
+        ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        cli::{self, Cli},
+        commands::{output::screen, request::of_upgrade},
+        decide::example::Example,
+    };
+
+    /// Pasted without, the line would go on to what cannot be undone.
+    #[test]
+    fn the_line_that_a_plan_ends_with_stops_where_it_was_to() {
+        for (command, flags) in [
+            (
+                "bluegreen",
+                "--until ready --soak 30s --delete-blue-volumes",
+            ),
+            ("rolling", "--until-point-of-no-return"),
+            ("rolling", ""),
+        ] {
+            let line = format!("baoctl upgrade {command} prod -n vault --to 2.7.2 {flags}");
+            let words: Vec<_> = line.split_whitespace().map(Into::into).collect();
+            let cli = Cli::of(&words).expect("a command line");
+            let cli::Command::Upgrade(typed) = &cli.command else {
+                panic!("an upgrade")
+            };
+            let request = of_upgrade(&cli.target, screen::of(&cli.output), typed);
+            assert_eq!(options(&request), flags);
+        }
+    }
+
+    #[test]
+    fn where_there_is_no_operator_nobody_is_told_of_one() {
+        let mut run = Example::three("2.6.2").run;
+        let told = |run: &RunRecord| {
+            let whys = [StopReason::Interrupted, StopReason::AtTheDoor];
+            let ends = whys
+                .iter()
+                .flat_map(|why| [true, false].map(|safe| stopped(*why, safe, run)));
+            ends.collect::<Vec<String>>()
+        };
+        assert!(told(&run).iter().all(|end| end.contains("operator")));
+        run.target.revision = Some("prod-2".to_owned());
+        assert!(run.follows_template());
+        assert!(!told(&run).iter().any(|end| end.contains("operator")));
+    }
+}

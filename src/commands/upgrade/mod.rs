@@ -1,0 +1,238 @@
+//! A rolling upgrade from the first look to the result: prepare, run, tell.
+
+mod after_stop;
+mod confirm;
+mod prepare;
+
+use std::{pin::pin, sync::Arc};
+
+use futures::future::{Either, select};
+use tokio::sync::Notify;
+
+use self::{
+    after_stop::{next_of, unadvised},
+    confirm::stopped,
+    prepare::{Prepared, prepared},
+};
+use super::{
+    connect::{
+        Tls,
+        first_reads::FirstReads,
+        session::{Reach, Side},
+    },
+    output::{carried_flags::CarriedFlags, flush::read_out, reports, show::Show},
+    pause::{end_lone_pause, end_pause, pause_ended},
+    process::{clock::SystemClock, run_id::nonce, signals},
+    request::Request,
+    shown, verify,
+};
+use crate::{
+    bao::Transport,
+    decide::operator::rendering,
+    engine::{End, Engine, Events, Outcome, Stop, Verifier},
+    error::Error,
+    model::exit_code::ExitCode,
+    ports::Clock,
+    ui::{Renderer, background::Background},
+};
+
+/// Carries it out.
+pub(super) async fn run(request: Request<'_>) -> Result<ExitCode, Error> {
+    let side = open(&request).await?;
+    if let Some(code) = end_lone_pause(&side, &request).await? {
+        return Ok(code);
+    }
+    let reach = reach(&request, side).await?;
+    let begun = Arc::new(Notify::new());
+    let screen = reports::beside(request.screen, &request.change.reports);
+    let (screen, read) = Background::new(screen)?;
+    let stop = signals::listen_from(Arc::clone(&begun), request.change.run.timeout)?;
+    let invocation = Invocation::new(&request, &reach, Box::new(screen), stop.clone(), begun);
+    let ended = Box::pin(carry_out(request, &reach, invocation)).await;
+    match read_out(read, &stop, &reach.side.clock).await {
+        Some(written) => ended.and_then(|code| shown(written, code)),
+        // An error would be told to nobody either, and wait for them as well.
+        None => Ok(ended.unwrap_or_else(|error| error.exit_code())),
+    }
+}
+
+/// Connects to the cluster of a request, for a caller that owns the screen and the signals.
+pub(super) async fn connect(request: &Request<'_>) -> Result<Reach<Tls, SystemClock>, Error> {
+    reach(request, open(request).await?).await
+}
+
+async fn open(request: &Request<'_>) -> Result<Side<SystemClock>, Error> {
+    let timeout = request.target.request_timeout;
+    let first_reads = if request.dry_run {
+        FirstReads::once(timeout)
+    } else {
+        FirstReads::patient(timeout)
+    };
+    let first_reads = first_reads.with_login_timeout(request.change.run.timeout);
+    let lock = Some(&request.change.lock);
+    Side::open(request.target, request.cluster, lock, first_reads).await
+}
+
+async fn reach(
+    request: &Request<'_>,
+    side: Side<SystemClock>,
+) -> Result<Reach<Tls, SystemClock>, Error> {
+    let step_down = request.change.run.step_down_via.into();
+    let waivers = Some(&request.change.waivers);
+    let cluster = side.cluster().await?;
+    let reach = side
+        .reach(cluster, (&request.change.access, waivers), step_down)
+        .await?;
+    reach.announce_credentials(request.screen);
+    Ok(reach)
+}
+
+/// What belongs to one process alone.
+pub(super) struct Invocation {
+    pub(super) events: Events,
+    pub(super) show: Show,
+    /// A part of the lease's holder that no other process has.
+    pub(super) nonce: String,
+    /// Requests to stop, from the first check on.
+    pub(super) stop: Stop,
+    /// Told when the run itself begins: the checks and the question take none of its time.
+    pub(super) begun: Arc<Notify>,
+    /// The `--verify` command.
+    pub(super) verifier: Option<Verifier>,
+}
+
+impl Invocation {
+    pub(super) fn new<T, C>(
+        request: &Request<'_>,
+        reach: &Reach<T, C>,
+        renderer: Box<dyn Renderer>,
+        stop: Stop,
+        begun: Arc<Notify>,
+    ) -> Self {
+        let (events, receiver) = Events::channel();
+        let cluster = &reach.cluster;
+        let flags = CarriedFlags::of_change(request.target, request.change)
+            .on(cluster.platform())
+            .running(&cluster.reference.namespace, reach.side.operator.as_ref());
+        Self {
+            events,
+            show: Show::new(renderer, receiver, flags),
+            nonce: nonce(),
+            stop,
+            begun,
+            verifier: verify::verifier(&request.change.verify, &cluster.reference),
+        }
+    }
+}
+
+/// Carries it out on a cluster that is reached, a real one or an embedded one.
+pub(super) async fn carry_out<T: Transport, C: Clock + Clone + 'static>(
+    request: Request<'_>,
+    reach: &Reach<T, C>,
+    invocation: Invocation,
+) -> Result<ExitCode, Error> {
+    let work = Box::pin(decided(request, reach, invocation));
+    reach.leaving_no_token(work).await
+}
+
+async fn decided<T: Transport, C: Clock + Clone + 'static>(
+    request: Request<'_>,
+    reach: &Reach<T, C>,
+    invocation: Invocation,
+) -> Result<ExitCode, Error> {
+    let Invocation {
+        events,
+        mut show,
+        nonce,
+        stop,
+        begun,
+        verifier,
+    } = invocation;
+    let prepared = {
+        let preparing = pin!(prepared(&request, reach, &events, &mut show, &nonce));
+        match select(preparing, pin!(stop.asked())).await {
+            Either::Left((prepared, _)) => prepared?,
+            Either::Right((why, _)) => Prepared::Stopped(why),
+        }
+    };
+    let ready = match prepared {
+        Prepared::Run(ready) => ready,
+        Prepared::EndPause(pause) => {
+            end_pause(&reach.side, &pause).await?;
+            let ended = pause_ended(&reach.cluster);
+            show.result.message = Some(if request.goal.may_begin() {
+                let (name, version) = (&reach.cluster.reference, &reach.cluster.spec.version);
+                format!("{name} already runs {version}; {ended}")
+            } else {
+                ended.to_owned()
+            });
+            return show.close(Some(reach), ExitCode::Ok);
+        }
+        Prepared::Over(code) => return show.close(Some(reach), code),
+        Prepared::Planned(document, code) => return show.close_with(*document, code),
+        Prepared::Stopped(why) => {
+            show.result.message = Some(format!("{}: nothing was changed", why.text()));
+            return show.close(Some(reach), why.exit_code());
+        }
+    };
+    begun.notify_one();
+    let engine = Engine {
+        ports: reach.ports(),
+        events,
+        stop,
+        run: ready.run,
+        record_before: ready.record_before,
+        resumed: ready.resumed,
+        driver_change: request.driver_change,
+        start_timeout: request.change.run.start_timeout,
+        answers: ready.answers,
+        step_down: request.change.run.step_down_via.into(),
+        nonce,
+    };
+    let supplement = reach.side.kube.supplement.clone();
+    let run = engine.run_with(verifier, request.change.run.step_down_timeout, supplement);
+    let outcome = show.during(Box::pin(run)).await;
+    ended(show, reach, outcome)
+}
+
+/// Presents how a run ended.
+fn ended<T: Transport, C: Clock + 'static>(
+    mut show: Show,
+    reach: &Reach<T, C>,
+    outcome: Outcome,
+) -> Result<ExitCode, Error> {
+    let code = outcome.exit_code();
+    let cluster = reach.side.kube.reference();
+    if let End::Stopped { why, safe } = outcome.end {
+        if outcome.begun {
+            show.result.message = Some(if outcome.run.cr_only {
+                format!(
+                    "{}: the operator may be running again; the command below finishes the upgrade",
+                    why.text()
+                )
+            } else {
+                stopped(why, safe, &outcome.run)
+            });
+            show.result.advise(next_of(why, &outcome.run, cluster));
+        } else {
+            show.result.message = Some(format!("{}: nothing was changed", why.text()));
+        }
+    }
+    if let End::Halted(halt) = &outcome.end {
+        show.result.advise(unadvised(halt, &outcome.run, cluster));
+    }
+    if let (ExitCode::Ok, Some(chart)) = (code, &reach.cluster.chart) {
+        let to_change = chart.values_to_change(&outcome.run);
+        show.result.warnings.extend(to_change);
+    }
+    if code == ExitCode::Ok {
+        let policy = reach.side.kube.image_failure_policy();
+        let pending = rendering::pending_rollout(&outcome.run, &reach.cluster, policy);
+        show.result.warnings.extend(pending);
+    }
+    // A resumed run took its snapshot in an earlier invocation.
+    show.result.snapshot = show.result.snapshot.take().or(outcome.run.snapshot);
+    show.result.leader_moves = outcome.leader_moves;
+    show.result.health = Some(outcome.health);
+    show.close(Some(reach), code)
+}

@@ -1,0 +1,391 @@
+//! Everything before the first write: look, judge, plan, ask.
+
+use std::time::Duration;
+
+use super::confirm::{again, consent};
+use crate::{
+    bao::Transport,
+    commands::{
+        connect::{
+            first_observation::first_look,
+            first_reads::PATIENCE,
+            session::{Reach, refuse_migration},
+        },
+        output::show::Show,
+        preflight::{
+            evaluation::{caught_up, evaluated, supplement},
+            flags::with_flags,
+            outdated_config::OutdatedConfig,
+            refusal::{completed, refusal, refusal_with, without_trust},
+        },
+        process::run_id::run_id,
+        request::Request,
+        verify,
+    },
+    decide::{
+        operator::hand_over,
+        planning::outline::outline_with,
+        preflight::{self, Invoker, Preflight},
+        run_choice::{Beginning, RunChoice, choose_with},
+        safety::{services, verification},
+        steps::order_choice,
+    },
+    engine::{Events, StopReason, learn_from_logs},
+    error::Error,
+    event::EventKind,
+    model::{
+        cluster::Cluster,
+        command::Command,
+        exit_code::ExitCode,
+        fact::Fact,
+        finding::{Finding, Verdict},
+        intent::{DriverChange, Intent},
+        next_step::NextStep,
+        pause::PauseRequest,
+        plan::Plan,
+        record::RunRecord,
+        survey::Survey,
+    },
+    ports::Clock,
+    ui::{
+        document::{Document, UpgradePlan},
+        prompt::{self, Consent},
+    },
+};
+
+/// What the checks and the question came to.
+pub(super) enum Prepared {
+    /// A run, which somebody has agreed to.
+    Run(Box<Ready>),
+    /// None: this pause is all there is to resume.
+    EndPause(PauseRequest),
+    /// None; the result says why.
+    Over(ExitCode),
+    /// None, for only the plan was asked for.
+    Planned(Box<Document>, ExitCode),
+    /// None: a signal came first.
+    Stopped(StopReason),
+}
+
+/// A run that may begin.
+pub(super) struct Ready {
+    pub(super) run: RunRecord,
+    /// The record on the resource when that was decided.
+    pub(super) record_before: Fact<Option<RunRecord>>,
+    pub(super) resumed: bool,
+    /// The pause request that its start answers.
+    pub(super) answers: Option<PauseRequest>,
+}
+
+/// Looks, judges, plans and asks. Nothing is written but a token, so that it can be given up
+/// anywhere.
+pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
+    request: &Request<'_>,
+    reach: &Reach<T, C>,
+    events: &Events,
+    show: &mut Show,
+    nonce: &str,
+) -> Result<Prepared, Error> {
+    refuse_migration(&reach.cluster)?;
+    if !request.dry_run {
+        reach.side.kube.start_watches();
+    }
+    let observed = first_look(reach).await;
+    let user = reach.side.user().await?;
+    let cluster = observed.cluster.known().unwrap_or(&reach.cluster).clone();
+    let now = reach.side.clock.wall();
+    // A rehearsal's process has a nonce that is the same each time.
+    let beginning = Beginning {
+        cluster: &cluster,
+        observed: &observed,
+        user: &user,
+        now,
+        id: &run_id(now, nonce),
+    };
+    let (mut record, resumed) = match choice(request, reach, &beginning)? {
+        RunChoice::Run { run, resumed } => (*run, resumed),
+        RunChoice::Nothing(why) => {
+            let outdated = Box::pin(OutdatedConfig::find(&reach.side, &observed)).await;
+            report_no_change(show, why, outdated);
+            return Ok(Prepared::Over(ExitCode::Ok));
+        }
+        RunChoice::EndPause(_) if request.dry_run => {
+            let message = "nothing to upgrade; without --dry-run, this command ends the pause";
+            show.result.message = Some(message.to_owned());
+            return Ok(Prepared::Over(ExitCode::Ok));
+        }
+        RunChoice::EndPause(pause) => return Ok(Prepared::EndPause(pause)),
+    };
+    if let Some(pause) = unapproved_pause(request, &cluster, &user) {
+        report_pause(show, &cluster, pause);
+        return Ok(Prepared::Over(ExitCode::Paused));
+    }
+    Box::pin(learn_from_logs(&reach.ports().kube, &observed, &mut record)).await;
+    verify::record(&request.change.verify, &mut record, &cluster.reference)?;
+    let intent = intent(request, &cluster, &record);
+    let overwrites = request.change.run.force;
+    if overwrites {
+        reach.nodes.allow_overwriting();
+    }
+    with_flags(&mut record, &intent, (resumed, overwrites), &observed, now);
+    if let Some(stops) = request.until_no_return {
+        record.until_no_return = stops;
+    }
+    let invoker = Invoker {
+        user: &user,
+        asked: !request.dry_run && !request.change.run.yes && prompt::can_ask(),
+    };
+    let mut order_reason = "chosen when the run started".to_owned();
+    let evaluation = evaluated(
+        (reach, patience(reach)),
+        observed,
+        &mut record,
+        |record, survey| {
+            if !resumed && record.blue_green.is_none() {
+                (record.order, order_reason) = order_choice::choose(intent.order, record, survey);
+            }
+            if let Some(all) = survey.services.known().filter(|_| !resumed) {
+                record.services = services::to_track(all, &survey.observed);
+            }
+            judge(reach, &intent, (record, resumed), invoker, survey)
+        },
+    );
+    let (mut survey, findings) = Box::pin(evaluation).await;
+    let plan = plan(request, reach, &record, &survey, &order_reason);
+    let refused = refused(request, reach, &plan, &findings)?;
+    if request.dry_run {
+        return Ok(planned(request, plan, findings, refused));
+    }
+    tell(events, reach, &findings, &plan).await;
+    if let Some(error) = refused {
+        show.result.error = Some(error.body());
+        return Ok(Prepared::Over(ExitCode::PreflightFailed));
+    }
+    // The question stands below what was told.
+    show.settle();
+    if consent(request, reach, &mut record, resumed, &survey.observed).await? == Consent::Declined {
+        show.result.message = Some("declined; nothing was changed".to_owned());
+        return Ok(Prepared::Over(ExitCode::Declined));
+    }
+    reach.side.kube.allow_account_creation();
+    if survey.login_deferred {
+        let judge = |survey: &Survey| judge(reach, &intent, (&record, resumed), invoker, survey);
+        let after_login = Box::pin(caught_up(reach, &mut survey, judge)).await;
+        if let Some(error) = refusal(&after_login) {
+            tell(events, reach, &after_login, &plan).await;
+            show.result.error = Some(error.body());
+            return Ok(Prepared::Over(ExitCode::PreflightFailed));
+        }
+        warn(events, reach, show, new_warnings(&findings, after_login)).await;
+    }
+    let answers = cluster.pause_requested;
+    Ok(Prepared::Run(Box::new(Ready {
+        run: record,
+        record_before: cluster.run,
+        resumed,
+        answers: answers.filter(|request| request.is_for(&user, intent.end_pause)),
+    })))
+}
+
+/// A pause of this user that the run may not end. Preflight refuses the pauses of other users.
+fn unapproved_pause<'a>(
+    request: &Request<'_>,
+    cluster: &'a Cluster,
+    user: &str,
+) -> Option<&'a PauseRequest> {
+    let pause = cluster.pause_requested.as_ref();
+    pause.filter(|pause| pause.by == user && !request.ends_pause.allows(pause))
+}
+
+fn report_pause(show: &mut Show, cluster: &Cluster, pause: &PauseRequest) {
+    show.result.message = Some(format!(
+        "the cluster was not changed, because it was paused after this upgrade was approved \
+         (by {pause})"
+    ));
+    let resume = Command::baoctl("resume", &cluster.reference);
+    show.result
+        .advise(vec![NextStep::run("To end the pause", resume)]);
+}
+
+async fn warn<T, C: Clock>(
+    events: &Events,
+    reach: &Reach<T, C>,
+    show: &mut Show,
+    findings: Vec<Finding>,
+) {
+    for finding in findings {
+        let message = format!("{}: {}", finding.id, finding.message);
+        let now = reach.side.clock.wall();
+        events.emit(now, EventKind::Warning { message }).await;
+        show.result.findings.push(finding);
+    }
+}
+
+/// The warnings of checks that did not warn when preflight was shown.
+fn new_warnings(shown: &[Finding], mut findings: Vec<Finding>) -> Vec<Finding> {
+    let warns = |finding: &Finding| finding.verdict == Verdict::Warn;
+    findings.retain(|new| warns(new) && !shown.iter().any(|it| it.id == new.id && warns(it)));
+    findings
+}
+
+/// Without a CA, only a run continues, so that preflight can list what else is missing.
+fn choice<T, C>(
+    request: &Request<'_>,
+    reach: &Reach<T, C>,
+    beginning: &Beginning<'_>,
+) -> Result<RunChoice, Error> {
+    match (
+        choose_with(&request.goal, request.driver_change, beginning),
+        &reach.no_trust,
+    ) {
+        (Ok(run @ RunChoice::Run { .. }), _) => Ok(run),
+        (_, Some(error)) => Err(error.repeated()),
+        (choice, None) => Ok(choice?),
+    }
+}
+
+/// Waiting does not supply a missing flag.
+fn patience<T, C>(reach: &Reach<T, C>) -> Duration {
+    if reach.missing_flags.is_empty() {
+        PATIENCE
+    } else {
+        Duration::ZERO
+    }
+}
+
+fn plan<T, C>(
+    request: &Request<'_>,
+    reach: &Reach<T, C>,
+    record: &RunRecord,
+    survey: &Survey,
+    order_reason: &str,
+) -> Plan {
+    let plan = outline_with(
+        record,
+        survey,
+        order_reason,
+        &reach.side.kube.supplement.borrow(),
+    );
+    let mut plan = hand_over::plan(plan, request.driver_change);
+    if request.driver_change == DriverChange::ToOperator {
+        hand_over::add_rendering(&mut plan, record, &survey.observed);
+    }
+    if request.change.verify.verify.is_some() {
+        verification::add_to_plan(&mut plan, record);
+    }
+    plan
+}
+
+/// The refusal of preflight, if any. A missing CA is an error that no waiver removes.
+fn refused<T, C>(
+    request: &Request<'_>,
+    reach: &Reach<T, C>,
+    plan: &Plan,
+    findings: &[Finding],
+) -> Result<Option<Error>, Error> {
+    let complete = if request.goal.may_begin() && request.driver_change != DriverChange::ToOperator
+    {
+        completed(again(plan, request), &reach.missing_flags, findings)
+    } else {
+        Vec::new()
+    };
+    match &reach.no_trust {
+        Some(error) => Err(without_trust(error.repeated(), findings, complete)),
+        None => Ok(refusal_with(findings, complete)),
+    }
+}
+
+fn report_no_change(show: &mut Show, why: String, outdated: Option<OutdatedConfig>) {
+    show.result.message = Some(match outdated {
+        Some(outdated) => {
+            let message = format!("{why}, but {}", outdated.message());
+            show.result.advise(vec![outdated.restart]);
+            message
+        }
+        None => why,
+    });
+}
+
+/// What the flags and the unfinished run ask for.
+fn intent(request: &Request<'_>, cluster: &Cluster, record: &RunRecord) -> Intent {
+    Intent {
+        cluster: cluster.reference.clone(),
+        version: record.target.version.clone(),
+        image: None,
+        order: request.order,
+        waivers: request.change.waivers.waivers(),
+        snapshot: request.change.run.snapshot.clone(),
+        step_down: request.change.run.step_down_via.into(),
+        take_over: request.driver_change.takes_over(),
+        end_pause: request.change.run.end_pause,
+    }
+}
+
+fn judge<T: Transport, C: Clock + 'static>(
+    reach: &Reach<T, C>,
+    intent: &Intent,
+    (run, resuming): (&RunRecord, bool),
+    invoker: Invoker<'_>,
+    survey: &Survey,
+) -> Vec<Finding> {
+    let preflight = Preflight {
+        intent,
+        run,
+        // An upgrade that is taken over is judged like one that baoctl left unfinished.
+        resuming: resuming || run.took_over,
+        survey,
+        as_operator: reach.as_operator(),
+        maintenance: reach.maintenance(),
+        invoker,
+    };
+    preflight::check_with(&preflight, &supplement(reach))
+}
+
+/// Tells of the checks, and of the plan where they allow it.
+async fn tell<T, C: Clock>(
+    events: &Events,
+    reach: &Reach<T, C>,
+    findings: &[Finding],
+    plan: &Plan,
+) {
+    let now = reach.side.clock.wall();
+    events
+        .emit(
+            now,
+            EventKind::PreflightDone {
+                findings: findings.to_vec(),
+            },
+        )
+        .await;
+    if findings.iter().any(|finding| finding.verdict.stops()) {
+        return;
+    }
+    events
+        .emit(
+            now,
+            EventKind::Planned {
+                plan: Box::new(plan.clone()),
+            },
+        )
+        .await;
+}
+
+fn planned(
+    request: &Request<'_>,
+    plan: Plan,
+    findings: Vec<Finding>,
+    refused: Option<Error>,
+) -> Prepared {
+    let code = refused.as_ref().map_or(ExitCode::Ok, Error::exit_code);
+    let next = again(&plan, request);
+    let plan = Some(plan).filter(|_| refused.is_none());
+    let mut document = UpgradePlan::new(code, plan, findings);
+    if refused.is_none() && request.goal.may_begin() {
+        document.advise(vec![NextStep::run("To run this plan", next)]);
+    }
+    let mut document = Document::UpgradePlan(Box::new(document));
+    if let Some(error) = refused {
+        document = document.with_error(error.body());
+    }
+    Prepared::Planned(Box::new(document), code)
+}
