@@ -12,6 +12,7 @@ pub mod blue_green_run;
 pub mod budget;
 pub mod certificate;
 pub mod chart;
+pub(crate) mod check_id;
 pub(crate) mod ci_commands;
 pub mod claim;
 pub mod cluster;

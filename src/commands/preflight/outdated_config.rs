@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use crate::{
     commands::connect::session::Side,
     model::{
-        command::Command, finding::Finding, names::PodName, next_step::NextStep,
+        check_id, command::Command, finding::Finding, names::PodName, next_step::NextStep,
         observation::Observation,
     },
     ports::{Clock, Inspection, Workloads as _},
@@ -59,7 +59,7 @@ impl OutdatedConfig {
 
     pub(crate) fn finding(&self) -> Finding {
         let message = format!("the cluster matches its template, but {}", self.message());
-        Finding::warn("config.changes", message).steps([self.restart.clone()])
+        Finding::warn(check_id::CONFIG_CHANGES, message).steps([self.restart.clone()])
     }
 
     pub(crate) fn message(&self) -> String {

@@ -3,6 +3,7 @@
 use crate::{
     error::Error,
     model::{
+        check_id,
         command::Command,
         exit_code::ExitCode,
         finding::{Finding, Verdict, reported},
@@ -30,7 +31,8 @@ pub(crate) fn refusal_with(findings: &[Finding], last: Vec<NextStep>) -> Option<
 /// Adds what else preflight found to the error about a missing CA.
 pub(crate) fn without_trust(error: Error, findings: &[Finding], last: Vec<NextStep>) -> Error {
     let mut others = causes(findings);
-    others.retain(|(finding, _)| finding.verdict == Verdict::Fail && finding.id != "bao.tls");
+    others
+        .retain(|(finding, _)| finding.verdict == Verdict::Fail && finding.id != check_id::BAO_TLS);
     with_causes(error, &others, last)
 }
 

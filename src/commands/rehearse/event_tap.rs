@@ -8,6 +8,7 @@ use jiff::Timestamp;
 use crate::{
     event::{Event, EventKind},
     model::{
+        check_id,
         finding::{Finding, Verdict},
         halt::HaltReason,
         names::PodName,
@@ -44,7 +45,7 @@ impl Told {
     /// Whether the last process could not go back, because the new version has led.
     pub(super) fn is_shut(&self) -> bool {
         let refused = |finding: &Finding| {
-            finding.id == "version.no-downgrade" && finding.verdict == Verdict::Fail
+            finding.id == check_id::VERSION_NO_DOWNGRADE && finding.verdict == Verdict::Fail
         };
         let halted = matches!(
             self.halt,

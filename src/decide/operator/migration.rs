@@ -3,6 +3,7 @@
 //! (`docs/facts/operator.md` P44).
 
 use crate::model::{
+    check_id,
     cluster::Cluster,
     command::Command,
     next_step::NextStep,
@@ -10,7 +11,7 @@ use crate::model::{
 };
 
 /// The preflight check.
-pub(crate) const CHECK: &str = "cluster.migration";
+pub(crate) const CHECK: &str = check_id::CLUSTER_MIGRATION;
 
 /// Why the cluster must not be changed, and what to do.
 pub(crate) fn obstacle(cluster: &Cluster) -> Option<(String, Vec<NextStep>)> {

@@ -15,6 +15,7 @@ use crate::{
     model::{
         action::{Action, Hold},
         blocker::Blocker,
+        check_id,
         cluster::{Cluster, ImageFailurePolicy},
         fact::Fact,
         halt::{Halt, HaltReason},
@@ -31,7 +32,7 @@ use crate::{
 };
 
 /// The preflight check. If it is waived, baoctl sets the image itself.
-pub(crate) const CHECK: &str = "operator.template";
+pub(crate) const CHECK: &str = check_id::OPERATOR_TEMPLATE;
 
 /// How often one process unpauses the operator.
 const ATTEMPTS: u32 = 3;

@@ -1,6 +1,7 @@
 //! Checks of what the user may do in Kubernetes.
 
 use crate::model::{
+    check_id,
     fact::Fact,
     finding::Finding,
     intent::Order,
@@ -12,22 +13,22 @@ use super::{Preflight, judge, print_role, services, workload};
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let survey = preflight.survey;
     findings.push(judge(
-        "kube.reachable",
+        check_id::KUBE_REACHABLE,
         "the API server's version",
         &survey.server_version,
-        |version| Finding::pass("kube.reachable", format!("Kubernetes {version}")),
+        |version| Finding::pass(check_id::KUBE_REACHABLE, format!("Kubernetes {version}")),
     ));
     findings.push(match &survey.clock_skew_s {
         Fact::Known(skew) if skew.abs() <= 5 => {
-            Finding::pass("kube.clock-skew", format!("{skew} s"))
+            Finding::pass(check_id::KUBE_CLOCK_SKEW, format!("{skew} s"))
         }
         Fact::Known(skew) => Finding::warn(
-            "kube.clock-skew",
+            check_id::KUBE_CLOCK_SKEW,
             format!("the API server's clock is {skew} s ahead of the local clock"),
         )
         .remedy("Synchronize the local clock. baoctl's timeouts do not depend on it"),
         Fact::Unknown(why) => Finding::warn(
-            "kube.clock-skew",
+            check_id::KUBE_CLOCK_SKEW,
             format!("the clock skew is unknown: {why}"),
         ),
     });
@@ -36,7 +37,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
 }
 
 fn permissions(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "kube.permissions";
+    const ID: &str = check_id::KUBE_PERMISSIONS;
     let list = |wanted: &[&Permission]| {
         wanted
             .iter()
@@ -81,7 +82,7 @@ fn permissions(preflight: &Preflight<'_>) -> Finding {
 
 fn admission(preflight: &Preflight<'_>) -> Finding {
     use crate::model::action::{Action, Hold, ReleaseBy};
-    const ID: &str = "kube.admission";
+    const ID: &str = check_id::KUBE_ADMISSION;
     let mut trouble = Vec::new();
     let mut untried = Vec::new();
     let mut policies = Vec::new();

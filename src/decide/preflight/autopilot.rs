@@ -3,7 +3,7 @@
 use super::{Preflight, deferred};
 use crate::{
     decide::{diagnosis::in_the_way::promotion, safety::quorum},
-    model::{fact::Fact, finding::Finding, names::PodName},
+    model::{check_id, fact::Fact, finding::Finding, names::PodName},
 };
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
@@ -12,7 +12,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
 }
 
 fn health(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "raft.autopilot";
+    const ID: &str = check_id::RAFT_AUTOPILOT;
     if let Some(finding) = deferred(preflight, ID) {
         return finding;
     }
@@ -51,7 +51,7 @@ fn health(preflight: &Preflight<'_>) -> Finding {
 /// permanent non-voters: the next server of that name joins, and never votes
 /// (`docs/facts/openbao.md` O24).
 fn non_voter_list(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "raft.non-voter-list";
+    const ID: &str = check_id::RAFT_NON_VOTER_LIST;
     if let Some(finding) = deferred(preflight, ID) {
         return finding;
     }

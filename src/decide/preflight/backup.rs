@@ -6,6 +6,7 @@ use super::{Preflight, if_applicable, is_door_ahead, judge};
 use crate::{
     decide::safety::irreversible,
     model::{
+        check_id,
         cluster::{Backup, Cluster},
         fact::Fact,
         finding::{Finding, Verdict},
@@ -32,7 +33,7 @@ pub(super) fn check(
         Some(taken) => further_snapshot(preflight, taken, supplement),
         None => snapshot(preflight),
     });
-    findings.push(if_applicable(preflight, "backup.recent", || {
+    findings.push(if_applicable(preflight, check_id::BACKUP_RECENT, || {
         recent(preflight)
     }));
     findings.push(space(preflight));
@@ -42,7 +43,7 @@ pub(super) fn check(
 /// it lasts (`docs/facts/openbao.md` O10). The run waits for the operator's;
 /// nothing shows those of others.
 fn in_progress(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "raft.snapshot-in-progress";
+    const ID: &str = check_id::RAFT_SNAPSHOT_IN_PROGRESS;
     let jobs = &preflight.survey.observed.active_jobs;
     judge(ID, "the operator's Jobs", jobs, |jobs| {
         if jobs.is_empty() {
@@ -59,7 +60,7 @@ fn in_progress(preflight: &Preflight<'_>) -> Finding {
     })
 }
 
-const SNAPSHOT: &str = "backup.snapshot";
+const SNAPSHOT: &str = check_id::BACKUP_SNAPSHOT;
 
 /// The check for a run that already has a snapshot.
 fn further_snapshot(
@@ -166,7 +167,7 @@ fn snapshot(preflight: &Preflight<'_>) -> Finding {
 }
 
 fn recent(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "backup.recent";
+    const ID: &str = check_id::BACKUP_RECENT;
     let taken = preflight.run.snapshot.is_some() || preflight.intent.snapshot.is_some();
     let cluster = &preflight.survey.observed.cluster;
     judge(ID, "the cluster resource", cluster, |cluster| {
@@ -182,7 +183,7 @@ fn recent(preflight: &Preflight<'_>) -> Finding {
 }
 
 fn last_backup(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
-    const ID: &str = "backup.recent";
+    const ID: &str = check_id::BACKUP_RECENT;
     const REMEDY: &str = "Pass --snapshot FILE to take a snapshot before the first change";
     let Some(schedule) = &cluster.spec.backup_schedule else {
         return Finding::skipped(ID, "the operator takes no backups of this cluster");
@@ -210,7 +211,7 @@ fn last_backup(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
 /// A snapshot is as large as the operator's backup of it. One that does not fit
 /// is seen while it is taken, too, before anything is disrupted.
 fn space(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "backup.space";
+    const ID: &str = check_id::BACKUP_SPACE;
     let cluster = preflight.survey.observed.cluster.known();
     let last = cluster.and_then(|cluster| cluster.status.backup.as_ref());
     let needed = last.and_then(|backup: &Backup| backup.bytes);

@@ -4,6 +4,7 @@ use super::{Preflight, nodes};
 use crate::{
     decide::facts::leadership,
     model::{
+        check_id,
         finding::{Finding, Verdict},
         survey::Login,
     },
@@ -13,58 +14,58 @@ use crate::{
 
 /// Checks that do not need the cluster's resource.
 const INDEPENDENT: &[&str] = &[
-    "kube.reachable",
-    "cluster.lease",
+    check_id::KUBE_REACHABLE,
+    check_id::CLUSTER_LEASE,
     "service.",
-    "backup.space",
+    check_id::BACKUP_SPACE,
 ];
 
 /// Checks that need the voters' StatefulSet, in addition to those that need a leader.
 const NEED_VOTERS: &[&str] = &[
-    "workload.replicas-ready",
-    "workload.revisions-clean",
-    "workload.termination-grace",
-    "workload.downtime",
-    "workload.node-drain",
-    "workload.volumes",
-    "workload.storage",
-    "version.removed-seal",
-    "version.removed-storage",
+    check_id::WORKLOAD_REPLICAS_READY,
+    check_id::WORKLOAD_REVISIONS_CLEAN,
+    check_id::WORKLOAD_TERMINATION_GRACE,
+    check_id::WORKLOAD_DOWNTIME,
+    check_id::WORKLOAD_NODE_DRAIN,
+    check_id::WORKLOAD_VOLUMES,
+    check_id::WORKLOAD_STORAGE,
+    check_id::VERSION_REMOVED_SEAL,
+    check_id::VERSION_REMOVED_STORAGE,
     "config.",
     "bao.",
-    "raft.one-leader",
-    "raft.quorum-margin",
-    "raft.node-id",
+    check_id::RAFT_ONE_LEADER,
+    check_id::RAFT_QUORUM_MARGIN,
+    check_id::RAFT_NODE_ID,
     "chart.",
-    "colours.blue",
+    check_id::COLOURS_BLUE,
 ];
 
 /// Checks that need a response from every server.
 const NEED_SERVERS: &[&str] = &[
-    "bao.unsealed",
-    "bao.tls",
-    "bao.versions-uniform",
-    "bao.one-cluster-id",
-    "raft.one-leader",
-    "raft.quorum-margin",
+    check_id::BAO_UNSEALED,
+    check_id::BAO_TLS,
+    check_id::BAO_VERSIONS_UNIFORM,
+    check_id::BAO_ONE_CLUSTER_ID,
+    check_id::RAFT_ONE_LEADER,
+    check_id::RAFT_QUORUM_MARGIN,
 ];
 
 /// Checks that need a leader, in addition to those that need a login.
 const NEED_LEADER: &[&str] = &[
-    "bao.tls",
-    "raft.addresses",
-    "raft.in-sync",
-    "colours.certificate",
+    check_id::BAO_TLS,
+    check_id::RAFT_ADDRESSES,
+    check_id::RAFT_IN_SYNC,
+    check_id::COLOURS_CERTIFICATE,
 ];
 
 /// Checks that need a login.
 const NEED_LOGIN: &[&str] = &[
     "auth.",
-    "bao.standby-forwards",
-    "raft.voters-are-pods",
-    "raft.no-strangers",
-    "raft.autopilot",
-    "raft.non-voter-list",
+    check_id::BAO_STANDBY_FORWARDS,
+    check_id::RAFT_VOTERS_ARE_PODS,
+    check_id::RAFT_NO_STRANGERS,
+    check_id::RAFT_AUTOPILOT,
+    check_id::RAFT_NON_VOTER_LIST,
 ];
 
 /// Sets `blocked_by`, before waivers change any verdict. The most fundamental cause comes
@@ -78,48 +79,55 @@ pub(super) fn link(preflight: &Preflight<'_>, findings: &mut [Finding]) {
     };
     if observed.cluster.unknown().is_some() {
         if survey.server_version.unknown().is_some() {
-            block("kube.reachable", &|id: &str| id != "backup.space");
+            block(check_id::KUBE_REACHABLE, &|id: &str| {
+                id != check_id::BACKUP_SPACE
+            });
         }
-        block("cluster.exists", &|id: &str| !is_in(INDEPENDENT, id));
+        block(check_id::CLUSTER_EXISTS, &|id: &str| {
+            !is_in(INDEPENDENT, id)
+        });
     }
     if observed.voters.unknown().is_some() {
-        block("workload.statefulset", &|id: &str| is_in(NEED_VOTERS, id));
+        block(check_id::WORKLOAD_STATEFULSET, &|id: &str| {
+            is_in(NEED_VOTERS, id)
+        });
     }
     if let Some(cause) = servers {
         block(cause, &|id: &str| is_in(NEED_SERVERS, id));
     }
     if leadership::leader(observed).is_err() {
-        block("raft.one-leader", &|id: &str| {
+        block(check_id::RAFT_ONE_LEADER, &|id: &str| {
             is_in(NEED_LEADER, id) || is_in(NEED_LOGIN, id)
         });
     }
     if survey.login.unknown().is_some() {
-        block("auth.login", &|id: &str| is_in(NEED_LOGIN, id));
+        block(check_id::AUTH_LOGIN, &|id: &str| is_in(NEED_LOGIN, id));
     }
     if survey.login.known().is_some_and(Login::is_root) {
-        block("auth.not-root", &|id: &str| is_in(NEED_LOGIN, id));
+        block(check_id::AUTH_NOT_ROOT, &|id: &str| is_in(NEED_LOGIN, id));
     }
     // With a leader and a login, these two still need the standbys.
     if let Some(cause) = servers.filter(|_| survey.idle_entry.known().is_some()) {
-        block(cause, &|id: &str| id == "bao.standby-forwards");
+        block(cause, &|id: &str| id == check_id::BAO_STANDBY_FORWARDS);
     }
     if let Some(cause) = servers {
-        block(cause, &|id: &str| id == "raft.in-sync");
+        block(cause, &|id: &str| id == check_id::RAFT_IN_SYNC);
     }
 }
 
 /// The check that reports why servers were not reached, if any were not.
 fn unreachable_servers(preflight: &Preflight<'_>, findings: &[Finding]) -> Option<&'static str> {
     if preflight.survey.no_trust.is_some() {
-        return Some("bao.tls");
+        return Some(check_id::BAO_TLS);
     }
     nodes::silent(preflight)?;
     // If a server is also sealed, `bao.unsealed` reports only that.
-    let reports_it = |it: &Finding| it.id == "bao.unsealed" && it.verdict == Verdict::Unknown;
+    let reports_it =
+        |it: &Finding| it.id == check_id::BAO_UNSEALED && it.verdict == Verdict::Unknown;
     Some(if findings.iter().any(reports_it) {
-        "bao.unsealed"
+        check_id::BAO_UNSEALED
     } else {
-        "bao.tls"
+        check_id::BAO_TLS
     })
 }
 
@@ -156,7 +164,7 @@ fn link_to(
 /// `raft.autopilot` never stops an upgrade, so it only warns if it cannot be evaluated.
 fn is_unevaluated(preflight: &Preflight<'_>, finding: &Finding) -> bool {
     finding.verdict == Verdict::Unknown
-        || (finding.id == "raft.autopilot"
+        || (finding.id == check_id::RAFT_AUTOPILOT
             && finding.verdict == Verdict::Warn
             && preflight.survey.autopilot.unknown().is_some())
 }

@@ -2,6 +2,7 @@
 
 use crate::model::{
     chart::{Chart, TemplateOwner},
+    check_id,
     finding::Finding,
     node::NodeView,
     record::TemplateImage,
@@ -13,15 +14,15 @@ use super::{Preflight, judge};
 /// Every check's id with one line of what it asks.
 pub const CHECKS: &[(&str, &str)] = &[
     (
-        "chart.strategy",
+        check_id::CHART_STRATEGY,
         "the StatefulSet uses the OnDelete update strategy",
     ),
     (
-        "chart.owner",
+        check_id::CHART_OWNER,
         "the tool that manages the pod template is known",
     ),
     (
-        "chart.behind",
+        check_id::CHART_BEHIND,
         "no pod has been created from the new template yet",
     ),
 ];
@@ -36,18 +37,18 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
             question(preflight, set)
         })
     };
-    findings.push(of_set("chart.strategy", strategy));
+    findings.push(of_set(check_id::CHART_STRATEGY, strategy));
     findings.push(owner(
         preflight,
         observed.cluster.known().and_then(|it| it.chart.as_ref()),
     ));
-    findings.push(of_set("chart.behind", behind));
+    findings.push(of_set(check_id::CHART_BEHIND, behind));
 }
 
 /// Under `RollingUpdate` Kubernetes replaces the pods itself, as soon as each is Ready, and
 /// below a partition every pod comes back as it was.
 fn strategy(_: &Preflight<'_>, set: &Workload) -> Finding {
-    const ID: &str = "chart.strategy";
+    const ID: &str = check_id::CHART_STRATEGY;
     match set.strategy {
         UpdateStrategy::OnDelete => Finding::pass(ID, "OnDelete"),
         other @ UpdateStrategy::RollingUpdate { .. } => {
@@ -58,7 +59,7 @@ fn strategy(_: &Preflight<'_>, set: &Workload) -> Finding {
 }
 
 fn owner(preflight: &Preflight<'_>, chart: Option<&Chart>) -> Finding {
-    const ID: &str = "chart.owner";
+    const ID: &str = check_id::CHART_OWNER;
     let owner = chart.and_then(|chart| chart.owner.as_ref());
     if preflight.run.template_image == Some(TemplateImage::Pending) {
         return not_overruled(preflight, owner);
@@ -76,7 +77,7 @@ fn owner(preflight: &Preflight<'_>, chart: Option<&Chart>) -> Finding {
 /// Whoever writes the template has another image for it than `--set-image`. Those that would
 /// put it back meanwhile are refused before this.
 fn not_overruled(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Finding {
-    const ID: &str = "chart.owner";
+    const ID: &str = check_id::CHART_OWNER;
     let Some(owner) = owner else {
         return Finding::pass(ID, "no other tool manages the pod template");
     };
@@ -95,7 +96,7 @@ fn not_overruled(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Fi
 /// From the moment the template changes each pod that is lost comes back new: one may
 /// lead by now (`docs/facts/chart.md` H2).
 fn behind(preflight: &Preflight<'_>, set: &Workload) -> Finding {
-    const ID: &str = "chart.behind";
+    const ID: &str = check_id::CHART_BEHIND;
     if preflight.run.template_image == Some(TemplateImage::Pending) {
         return Finding::pass(
             ID,

@@ -4,8 +4,8 @@ use super::{Preflight, judge, of_cluster};
 use crate::{
     decide::operator::{at_rest::asks_for_target, pinned_target},
     model::{
-        cluster::Cluster, command::Command, fact::Fact, finding::Finding, next_step::NextStep,
-        node::NodeView,
+        check_id, cluster::Cluster, command::Command, fact::Fact, finding::Finding,
+        next_step::NextStep, node::NodeView,
     },
 };
 
@@ -26,80 +26,89 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     let mut ask = |id: &str, question: fn(&Preflight<'_>, &Cluster) -> Finding| {
         findings.push(of_cluster(preflight, id, question));
     };
-    ask("cluster.exists", |_, cluster| {
+    ask(check_id::CLUSTER_EXISTS, |_, cluster| {
         if cluster.deleting {
-            Finding::fail("cluster.exists", "the cluster is being deleted")
+            Finding::fail(check_id::CLUSTER_EXISTS, "the cluster is being deleted")
         } else {
-            Finding::pass("cluster.exists", cluster.reference.to_string())
+            Finding::pass(check_id::CLUSTER_EXISTS, cluster.reference.to_string())
         }
     });
-    ask("cluster.initialized", |preflight, cluster| {
+    ask(check_id::CLUSTER_INITIALIZED, |preflight, cluster| {
         let mut nodes = preflight.survey.observed.nodes.values();
         let is_initialized = |node: &NodeView| {
             let health = node.health.known();
             health.is_some_and(|health| health.initialized)
         };
         if cluster.status.initialized {
-            Finding::pass("cluster.initialized", "status.initialized")
+            Finding::pass(check_id::CLUSTER_INITIALIZED, "status.initialized")
         } else if preflight.resuming && nodes.any(is_initialized) {
             // Somebody has cleared the status, and a paused operator writes none.
             Finding::warn(
-                "cluster.initialized",
+                check_id::CLUSTER_INITIALIZED,
                 "status.initialized is not true, but the servers report that they are initialized",
             )
         } else {
-            Finding::fail("cluster.initialized", "status.initialized is not true")
-                .remedy("Wait for the operator to initialize the cluster")
+            Finding::fail(
+                check_id::CLUSTER_INITIALIZED,
+                "status.initialized is not true",
+            )
+            .remedy("Wait for the operator to initialize the cluster")
         }
     });
-    ask("cluster.profile-set", |_, cluster| {
+    ask(check_id::CLUSTER_PROFILE_SET, |_, cluster| {
         match &cluster.spec.profile {
-            Some(profile) => Finding::pass("cluster.profile-set", profile),
+            Some(profile) => Finding::pass(check_id::CLUSTER_PROFILE_SET, profile),
             None => Finding::fail(
-                "cluster.profile-set",
+                check_id::CLUSTER_PROFILE_SET,
                 "spec.profile is empty, so the operator does not reconcile the cluster",
             )
             .remedy("Set spec.profile to Hardened or Development"),
         }
     });
-    ask("cluster.strategy", strategy);
-    ask("cluster.operation-lock", operation_lock);
-    ask("cluster.unfinished-upgrade", unfinished);
-    ask("cluster.break-glass", |preflight, cluster| {
+    ask(check_id::CLUSTER_STRATEGY, strategy);
+    ask(check_id::CLUSTER_OPERATION_LOCK, operation_lock);
+    ask(check_id::CLUSTER_UNFINISHED_UPGRADE, unfinished);
+    ask(check_id::CLUSTER_BREAK_GLASS, |preflight, cluster| {
         if cluster.status.break_glass && preflight.run.took_over {
             Finding::warn(
-                "cluster.break-glass",
+                check_id::CLUSTER_BREAK_GLASS,
                 "the operator is in break-glass mode, and stays in it after this run",
             )
             .remedy("After the run has finished, set spec.breakGlassAck")
         } else if cluster.status.break_glass {
             Finding::fail(
-                "cluster.break-glass",
+                check_id::CLUSTER_BREAK_GLASS,
                 "the operator is in break-glass mode and requires manual recovery",
             )
             .remedy("Follow status.breakGlass.steps, then set spec.breakGlassAck")
         } else {
-            Finding::pass("cluster.break-glass", "not active")
+            Finding::pass(check_id::CLUSTER_BREAK_GLASS, "not active")
         }
     });
-    ask("cluster.paused-by", paused_by);
-    ask("cluster.not-paused-by-other", |preflight, cluster| {
-        let told = cluster.pause_requested.is_some();
-        if cluster.spec.paused == Some(true) && !preflight.resuming && !told {
-            Finding::warn(
-                "cluster.not-paused-by-other",
-                "spec.paused is already true, and stays true after the run",
-            )
-        } else {
-            Finding::pass("cluster.not-paused-by-other", "not paused outside baoctl")
-        }
-    });
-    ask("cluster.gitops-owner", gitops_owner);
+    ask(check_id::CLUSTER_PAUSED_BY, paused_by);
+    ask(
+        check_id::CLUSTER_NOT_PAUSED_BY_OTHER,
+        |preflight, cluster| {
+            let told = cluster.pause_requested.is_some();
+            if cluster.spec.paused == Some(true) && !preflight.resuming && !told {
+                Finding::warn(
+                    check_id::CLUSTER_NOT_PAUSED_BY_OTHER,
+                    "spec.paused is already true, and stays true after the run",
+                )
+            } else {
+                Finding::pass(
+                    check_id::CLUSTER_NOT_PAUSED_BY_OTHER,
+                    "not paused outside baoctl",
+                )
+            }
+        },
+    );
+    ask(check_id::CLUSTER_GITOPS_OWNER, gitops_owner);
     findings.push(lease(preflight));
 }
 
 fn gitops_owner(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
-    const ID: &str = "cluster.gitops-owner";
+    const ID: &str = check_id::CLUSTER_GITOPS_OWNER;
     let is_gitops = |owner: &&str| {
         owner.starts_with("argocd")
             || owner.contains("flux")
@@ -147,7 +156,7 @@ fn gitops_owner(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
 }
 
 fn paused_by(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
-    const ID: &str = "cluster.paused-by";
+    const ID: &str = check_id::CLUSTER_PAUSED_BY;
     match &cluster.pause_requested {
         None => Finding::pass(ID, "no pause was requested"),
         Some(request) if request.is_for(preflight.invoker.user, preflight.intent.end_pause) => {
@@ -161,7 +170,7 @@ fn paused_by(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
 }
 
 fn strategy(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
-    const ID: &str = "cluster.strategy";
+    const ID: &str = check_id::CLUSTER_STRATEGY;
     let coloured = preflight.run.blue_green.is_some();
     let restarts = preflight.run.is_restart();
     if cluster.spec.blue_green && !coloured && !restarts {
@@ -193,7 +202,7 @@ fn strategy(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
 }
 
 fn operation_lock(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
-    const ID: &str = "cluster.operation-lock";
+    const ID: &str = check_id::CLUSTER_OPERATION_LOCK;
     match &cluster.status.operation_lock {
         None => Finding::pass(ID, "free"),
         Some(lock) if lock.holder == preflight.run.holder() || lock.is_baoctl() => {
@@ -232,7 +241,7 @@ fn operation_lock(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
 }
 
 fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
-    const ID: &str = "cluster.unfinished-upgrade";
+    const ID: &str = check_id::CLUSTER_UNFINISHED_UPGRADE;
     if let Fact::Unknown(why) = &cluster.run {
         return Finding::unknown(ID, format!("the run record cannot be read: {why}"));
     }
@@ -286,15 +295,15 @@ fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
 
 fn lease(preflight: &Preflight<'_>) -> Finding {
     judge(
-        "cluster.lease",
+        check_id::CLUSTER_LEASE,
         "the Lease",
         &preflight.survey.lease_holder,
         |holder| match holder {
-            None => Finding::pass("cluster.lease", "free"),
+            None => Finding::pass(check_id::CLUSTER_LEASE, "free"),
             // Whether its holder is alive is decided by watching it, when the run
             // starts.
             Some(holder) => Finding::warn(
-                "cluster.lease",
+                check_id::CLUSTER_LEASE,
                 format!("the Lease was last held by {holder}"),
             ),
         },

@@ -1,8 +1,8 @@
 //! Checks of what a blue/green run needs beside the rest.
 
 use crate::model::{
-    blue_green_run::BlueGreenRun, command::Command, fact::Fact, finding::Finding, names::PodName,
-    record_supplement::RecordSupplement, revision::Revision,
+    blue_green_run::BlueGreenRun, check_id, command::Command, fact::Fact, finding::Finding,
+    names::PodName, record_supplement::RecordSupplement, revision::Revision,
 };
 
 use super::{Preflight, judge, room};
@@ -10,22 +10,22 @@ use super::{Preflight, judge, room};
 /// Every check's id with one line of what it asks.
 pub const CHECKS: &[(&str, &str)] = &[
     (
-        "colours.blue",
+        check_id::COLOURS_BLUE,
         "the voters belong to the blue or green StatefulSet of this run",
     ),
     (
-        "colours.volumes",
+        check_id::COLOURS_VOLUMES,
         "no green volumes are left over from an earlier attempt",
     ),
     (
-        "colours.room",
+        check_id::COLOURS_ROOM,
         "the namespace's quotas allow the green pods",
     ),
     (
-        "colours.certificate",
+        check_id::COLOURS_CERTIFICATE,
         "the server certificate covers the names of the green pods",
     ),
-    ("colours.hook", "the pre-promotion hook can run"),
+    (check_id::COLOURS_HOOK, "the pre-promotion hook can run"),
 ];
 
 pub(super) fn check(
@@ -48,7 +48,7 @@ pub(super) fn check(
 }
 
 fn blue(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
-    const ID: &str = "colours.blue";
+    const ID: &str = check_id::COLOURS_BLUE;
     let observed = &preflight.survey.observed;
     let name = observed
         .cluster
@@ -86,7 +86,7 @@ fn blue(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
 }
 
 fn hook(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
-    const ID: &str = "colours.hook";
+    const ID: &str = check_id::COLOURS_HOOK;
     let observed = &preflight.survey.observed;
     if preflight.run.abandoned.is_some() {
         return Finding::skipped(ID, "the hook does not run during an abort or rollback");
@@ -128,7 +128,7 @@ fn hook(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
 
 /// Green's pods present the certificate that blue's present.
 fn certificate(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "colours.certificate";
+    const ID: &str = check_id::COLOURS_CERTIFICATE;
     if preflight.run.abandoned.is_some() {
         return Finding::skipped(ID, "an abort or rollback creates no green pods");
     }
@@ -159,7 +159,7 @@ fn certificate(preflight: &Preflight<'_>) -> Finding {
 }
 
 fn volumes(preflight: &Preflight<'_>, run: &BlueGreenRun, kept_claims: &[String]) -> Finding {
-    const ID: &str = "colours.volumes";
+    const ID: &str = check_id::COLOURS_VOLUMES;
     let observed = &preflight.survey.observed;
     let volumes = match &observed.colour_parts {
         Fact::Known(Some(parts)) => &parts.green_volumes[..],

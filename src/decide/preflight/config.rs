@@ -4,6 +4,7 @@ use super::Preflight;
 use crate::{
     decide::{facts::downtime, safety::gates},
     model::{
+        check_id,
         fact::Fact,
         finding::Finding,
         observation::Observation,
@@ -64,7 +65,7 @@ pub(super) fn unverified(preflight: &Preflight<'_>, id: &str, what: &str, gap: &
 
 /// Shows what the new pods do differently. The other checks refuse the dangerous changes.
 pub(super) fn differences(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "config.changes";
+    const ID: &str = check_id::CONFIG_CHANGES;
     judge_replaced(preflight, ID, |servers| {
         let changes = changes(servers.iter().copied());
         if !changes.is_empty() {

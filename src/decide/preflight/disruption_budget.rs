@@ -4,12 +4,12 @@ use super::Preflight;
 use crate::{
     decide::facts::downtime,
     model::{
-        budget::DisruptionBudget, command::Command, fact::Fact, finding::Finding, intent::Order,
-        next_step::NextStep,
+        budget::DisruptionBudget, check_id, command::Command, fact::Fact, finding::Finding,
+        intent::Order, next_step::NextStep,
     },
 };
 
-const ID: &str = "workload.disruption-budget";
+const ID: &str = check_id::WORKLOAD_DISRUPTION_BUDGET;
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     match &preflight.survey.observed.disruptions_allowed {

@@ -32,6 +32,7 @@ pub use catalog::CHECKS;
 
 use super::safety::irreversible;
 use crate::model::{
+    check_id,
     cluster::{Cluster, ImageFailurePolicy},
     command::Command,
     fact::Fact,
@@ -154,14 +155,14 @@ fn is_waited_for(finding: &Finding) -> bool {
             finding.id.starts_with("bao.")
                 || finding.id.starts_with("raft.")
                 || finding.id.starts_with("auth.")
-                || finding.id == "colours.certificate"
+                || finding.id == check_id::COLOURS_CERTIFICATE
         }
         Verdict::Fail => waits(&[
-            "auth.login",
-            "raft.one-leader",
-            "raft.in-sync",
-            "raft.voters-are-pods",
-            "bao.unsealed",
+            check_id::AUTH_LOGIN,
+            check_id::RAFT_ONE_LEADER,
+            check_id::RAFT_IN_SYNC,
+            check_id::RAFT_VOTERS_ARE_PODS,
+            check_id::BAO_UNSEALED,
         ]),
         Verdict::Pass | Verdict::Warn | Verdict::Ignored | Verdict::Skipped => false,
     }

@@ -3,19 +3,19 @@
 use super::Preflight;
 use crate::{
     decide::safety::idle,
-    model::{finding::Finding, waiver::Waiver},
+    model::{check_id, finding::Finding, waiver::Waiver},
 };
 
 /// Checks that ask what only a token may.
 const NEEDS_ONE: [&str; 8] = [
-    "auth.not-root",
-    "auth.lifetime",
-    "auth.capabilities",
-    "bao.standby-forwards",
-    "raft.voters-are-pods",
-    "raft.no-strangers",
-    "raft.autopilot",
-    "raft.non-voter-list",
+    check_id::AUTH_NOT_ROOT,
+    check_id::AUTH_LIFETIME,
+    check_id::AUTH_CAPABILITIES,
+    check_id::BAO_STANDBY_FORWARDS,
+    check_id::RAFT_VOTERS_ARE_PODS,
+    check_id::RAFT_NO_STRANGERS,
+    check_id::RAFT_AUTOPILOT,
+    check_id::RAFT_NON_VOTER_LIST,
 ];
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut [Finding]) {
@@ -28,18 +28,18 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut [Finding]) {
     for finding in findings {
         let id = finding.id.clone();
         *finding = match id.as_str() {
-            "auth.login" => Finding::warn(
+            check_id::AUTH_LOGIN => Finding::warn(
                 &id,
                 "without a token, baoctl assumes that every pod is a voter and does not ask the \
                  leader to step down",
             ),
-            "auth.idle-entry" => Finding::warn(
+            check_id::AUTH_IDLE_ENTRY => Finding::warn(
                 &id,
                 "only client writes show that a restarted server replicates; on an idle cluster, \
                  the run waits at each pod",
             )
             .steps([idle::remedy()]),
-            "auth.capabilities" if wants_snapshot => {
+            check_id::AUTH_CAPABILITIES if wants_snapshot => {
                 Finding::fail(&id, "the requested snapshot requires a token")
                     .remedy("Pass a token with --token-file, or omit --snapshot")
             }

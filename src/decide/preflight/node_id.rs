@@ -1,13 +1,13 @@
 //! Whether each new pod gets the node ID that Raft lists for it.
 
-use crate::model::{finding::Finding, server_config::Server};
+use crate::model::{check_id, finding::Finding, server_config::Server};
 
 use super::{
     Preflight,
     config::{judge_replaced, unverified},
 };
 
-const ID: &str = "raft.node-id";
+const ID: &str = check_id::RAFT_NODE_ID;
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     if preflight.run.blue_green.is_some() {

@@ -6,6 +6,7 @@ use super::{Preflight, deferred, per_pod};
 use crate::{
     decide::{facts::versions::is, safety::leader_candidates::STANDBY_READS_CHECK},
     model::{
+        check_id,
         fact::Fact,
         finding::Finding,
         names::{PodName, Pool},
@@ -69,7 +70,7 @@ fn no_response(preflight: &Preflight<'_>, id: &str, why: &str) -> Finding {
 }
 
 fn unsealed(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "bao.unsealed";
+    const ID: &str = check_id::BAO_UNSEALED;
     let all = nodes(preflight);
     let pods_with = |is_wanted: fn(&Health) -> bool| -> Vec<String> {
         let found = all.iter().filter(|(_, node)| {
@@ -108,7 +109,7 @@ fn unsealed(preflight: &Preflight<'_>) -> Finding {
 }
 
 fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "bao.auto-unseal";
+    const ID: &str = check_id::BAO_AUTO_UNSEAL;
     let servers = match &preflight.survey.servers {
         Fact::Known(servers) if servers.is_empty() => {
             return Finding::skipped(ID, "no servers were found");
@@ -144,7 +145,7 @@ fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
 
 /// Where people unseal each new pod, it has to be left running until they have.
 fn by_people(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "bao.auto-unseal";
+    const ID: &str = check_id::BAO_AUTO_UNSEAL;
     let voters = preflight.survey.observed.workload(Pool::Voters);
     match voters.map(|workload| &workload.spares_sealed) {
         Some(Fact::Known(true)) => Finding::warn(
@@ -171,7 +172,7 @@ fn by_people(preflight: &Preflight<'_>) -> Finding {
 }
 
 fn tls(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "bao.tls";
+    const ID: &str = check_id::BAO_TLS;
     if let Some(why) = &preflight.survey.no_trust {
         return Finding::fail(
             ID,
@@ -212,7 +213,7 @@ fn tls(preflight: &Preflight<'_>) -> Finding {
 }
 
 fn versions_uniform(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "bao.versions-uniform";
+    const ID: &str = check_id::BAO_VERSIONS_UNIFORM;
     let versions: BTreeSet<String> = nodes(preflight)
         .into_iter()
         .filter_map(|(_, node)| Some(node?.version()?.to_string()))
@@ -253,7 +254,7 @@ fn versions_uniform(preflight: &Preflight<'_>) -> Finding {
 }
 
 fn one_cluster_id(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "bao.one-cluster-id";
+    const ID: &str = check_id::BAO_ONE_CLUSTER_ID;
     let ids: BTreeSet<&str> = nodes(preflight)
         .into_iter()
         .filter_map(|(_, node)| node?.health.known()?.cluster_id.as_deref())
@@ -311,7 +312,7 @@ fn standby_reads(preflight: &Preflight<'_>) -> Finding {
 /// A standby that cannot reach its leader answers every question as a healthy
 /// one does, and clients' writes through it fail (openbao#3676, openbao#3899).
 fn standby_forwards(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "bao.standby-forwards";
+    const ID: &str = check_id::BAO_STANDBY_FORWARDS;
     if let Some(finding) = deferred(preflight, ID) {
         return finding;
     }

@@ -8,6 +8,7 @@ use crate::{
         rendering::{self, CHECK},
     },
     model::{
+        check_id,
         cluster::{Cluster, ImageFailurePolicy},
         finding::{Finding, Verdict},
         intent::DriverChange,
@@ -15,8 +16,8 @@ use crate::{
     },
 };
 
-pub(super) const VERIFICATION: &str = "image.verification";
-const PINNED: &str = "image.pinned";
+const VERIFICATION: &str = check_id::IMAGE_VERIFICATION;
+const PINNED: &str = check_id::IMAGE_PINNED;
 
 pub(super) fn check(
     preflight: &Preflight<'_>,

@@ -1,19 +1,19 @@
 //! Checks of who else decides about the resource.
 
-use crate::model::{cluster::Cluster, command::Command, finding::Finding};
+use crate::model::{check_id, cluster::Cluster, command::Command, finding::Finding};
 
 use super::{Preflight, of_cluster};
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     findings.extend([
-        of_cluster(preflight, "cluster.restore", |_, it| restore(it)),
-        of_cluster(preflight, "cluster.claim", |_, it| claim(it)),
-        of_cluster(preflight, "cluster.policies", |_, it| policies(it)),
+        of_cluster(preflight, check_id::CLUSTER_RESTORE, |_, it| restore(it)),
+        of_cluster(preflight, check_id::CLUSTER_CLAIM, |_, it| claim(it)),
+        of_cluster(preflight, check_id::CLUSTER_POLICIES, |_, it| policies(it)),
     ]);
 }
 
 fn restore(cluster: &Cluster) -> Finding {
-    const ID: &str = "cluster.restore";
+    const ID: &str = check_id::CLUSTER_RESTORE;
     if let Some(hold) = &cluster.ownership_marks.restore_hold {
         let message = format!("the cluster is locked by a restore: {hold}");
         return Finding::fail(ID, message).run(
@@ -39,7 +39,7 @@ fn restore(cluster: &Cluster) -> Finding {
 }
 
 fn claim(cluster: &Cluster) -> Finding {
-    const ID: &str = "cluster.claim";
+    const ID: &str = check_id::CLUSTER_CLAIM;
     if cluster.ownership_marks.claimed {
         Finding::fail(
             ID,
@@ -55,7 +55,7 @@ fn claim(cluster: &Cluster) -> Finding {
 /// The operator starts no upgrade of its own while one of its policies differs;
 /// baoctl's rights stand in a policy of their own.
 fn policies(cluster: &Cluster) -> Finding {
-    const ID: &str = "cluster.policies";
+    const ID: &str = check_id::CLUSTER_POLICIES;
     const CONDITION: &str = "PolicyReconciliationReady";
     if !cluster.ownership_marks.reconciles_policies {
         return Finding::skipped(ID, "the operator does not reconcile its policies");

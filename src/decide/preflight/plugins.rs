@@ -8,6 +8,7 @@ use crate::{
     },
     model::{
         backends::{Backend, Backends},
+        check_id,
         command::Command,
         fact::Fact,
         finding::Finding,
@@ -17,7 +18,7 @@ use crate::{
     },
 };
 
-const ID: &str = "version.removed-plugins";
+const ID: &str = check_id::VERSION_REMOVED_PLUGINS;
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     let (from, to) = (&preflight.run.from, &preflight.run.target.version);

@@ -9,6 +9,7 @@ use crate::{
     },
     model::{
         blocker::Blocker,
+        check_id,
         command::Command,
         finding::Finding,
         names::PodName,
@@ -34,7 +35,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
 }
 
 fn one_leader(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "raft.one-leader";
+    const ID: &str = check_id::RAFT_ONE_LEADER;
     match leadership::leader(&preflight.survey.observed) {
         Ok(leader) => Finding::pass(ID, leader.pod.pod.name.to_string()),
         Err(blocker @ Blocker::Unseen { .. }) => Finding::unknown(ID, blocker.to_string()),
@@ -68,7 +69,7 @@ fn no_response(observed: &Observation) -> String {
 }
 
 fn addresses(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "raft.addresses";
+    const ID: &str = check_id::RAFT_ADDRESSES;
     let observed = &preflight.survey.observed;
     judge(ID, "the StatefulSet", &observed.voters, |workload| {
         let foreign: Vec<&str> = workload
@@ -129,7 +130,7 @@ fn addresses(preflight: &Preflight<'_>) -> Finding {
 }
 
 fn voters_are_pods(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "raft.voters-are-pods";
+    const ID: &str = check_id::RAFT_VOTERS_ARE_PODS;
     if let Some(finding) = deferred(preflight, ID) {
         return finding;
     }
@@ -192,7 +193,7 @@ fn compare(id: &str, membership: &Membership, workload: &Workload) -> Finding {
 /// A voter that is no pod counts for the quorum and never answers again: no run
 /// waits for it.
 fn no_strangers(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "raft.no-strangers";
+    const ID: &str = check_id::RAFT_NO_STRANGERS;
     if let Some(finding) = deferred(preflight, ID) {
         return finding;
     }
@@ -214,7 +215,7 @@ fn no_strangers(preflight: &Preflight<'_>) -> Finding {
 }
 
 fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "raft.quorum-margin";
+    const ID: &str = check_id::RAFT_QUORUM_MARGIN;
     let observed = &preflight.survey.observed;
     judge(ID, "the StatefulSet", &observed.voters, |workload| {
         // Of the leader's list, where it could be read: a voter that is no pod
@@ -276,7 +277,7 @@ fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
 }
 
 fn in_sync(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "raft.in-sync";
+    const ID: &str = check_id::RAFT_IN_SYNC;
     let observed = &preflight.survey.observed;
     let Ok(leader) = leadership::leader(observed) else {
         return Finding::unknown(ID, "there is no agreed leader to compare with");

@@ -1,7 +1,7 @@
 //! The refusal of a run that needs a pod template which the operator will not render
 //! (`docs/facts/operator.md` P47), and the commands that reach the target without it.
 
-use super::{Preflight, operator::VERIFICATION};
+use super::Preflight;
 use crate::{
     decide::{
         operator::rendering::{CHECK, Reason},
@@ -9,7 +9,7 @@ use crate::{
         safety::irreversible,
     },
     model::{
-        cluster::Cluster, command::Command, finding::Finding, image::repository,
+        check_id, cluster::Cluster, command::Command, finding::Finding, image::repository,
         next_step::NextStep, record::RunRecord, version::Version, waiver::Waiver,
     },
 };
@@ -77,7 +77,7 @@ fn without_operator(mut run: RunRecord, cluster: &Cluster, description: &str) ->
         )
     };
     if cluster.spec.verifies_images {
-        run = waiving(waiving(run, CHECK), VERIFICATION);
+        run = waiving(waiving(run, CHECK), check_id::IMAGE_VERIFICATION);
     }
     NextStep::run(description, run.begin_command(&cluster.reference, None))
 }

@@ -5,13 +5,14 @@
 //! that finds none is told as such and has cost nobody anything.
 
 use crate::model::{
+    check_id,
     finding::Finding,
     room::{Limit, Room},
 };
 
 use super::{Preflight, judge};
 
-const ID: &str = "colours.room";
+const ID: &str = check_id::COLOURS_ROOM;
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     judge(

@@ -7,6 +7,7 @@ use super::{
 use crate::{
     decide::facts::versions::removed_seals,
     model::{
+        check_id,
         finding::Finding,
         server_config::{Gap, Plugin, SHAMIR, Server},
     },
@@ -14,7 +15,7 @@ use crate::{
 
 /// A seal that the target no longer includes must be declared as a KMS plugin.
 pub(super) fn removed(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "version.removed-seal";
+    const ID: &str = check_id::VERSION_REMOVED_SEAL;
     let to = &preflight.run.target.version;
     let removed = removed_seals(&preflight.run.from, to);
     if removed.is_empty() {
@@ -54,7 +55,7 @@ pub(super) fn removed(preflight: &Preflight<'_>) -> Finding {
 
 /// Changing the seal is a migration, in which every server is unsealed manually.
 pub(super) fn unchanged(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "config.seal";
+    const ID: &str = check_id::CONFIG_SEAL;
     judge_replaced(preflight, ID, |servers| {
         match servers.iter().find_map(|server| change(server)) {
             None => Finding::pass(ID, "no change of the seal type was found"),

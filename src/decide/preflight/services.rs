@@ -7,6 +7,7 @@ use crate::{
         safety::services::{CHECK, to_track},
     },
     model::{
+        check_id,
         fact::Fact,
         finding::Finding,
         server_config::Server,
@@ -102,7 +103,7 @@ fn missing_label(tracked: &TrackedService, service: &Service, server: &Server) -
 }
 
 fn not_ready_addresses(survey: &Survey) -> Finding {
-    const ID: &str = "service.not-ready-addresses";
+    const ID: &str = check_id::SERVICE_NOT_READY_ADDRESSES;
     let Some(services) = survey.services.known() else {
         return Finding::skipped(ID, format!("the Services are unknown; see {CHECK}"));
     };

@@ -1,6 +1,7 @@
 //! Whether the Raft data survives the replacement of each pod.
 
 use crate::model::{
+    check_id,
     command::Command,
     finding::Finding,
     server_config::{Server, ServerConfig},
@@ -12,7 +13,7 @@ use super::{
     config::{judge_replaced, unverified},
 };
 
-const ID: &str = "workload.storage";
+const ID: &str = check_id::WORKLOAD_STORAGE;
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     judge_replaced(preflight, ID, |servers| {

@@ -4,6 +4,7 @@ use super::{Preflight, deferred, judge};
 use crate::{
     decide::{diagnosis::login_advice, facts::leadership},
     model::{
+        check_id,
         command::Command,
         fact::Fact,
         finding::Finding,
@@ -42,7 +43,7 @@ pub(super) fn check(
 }
 
 fn login(preflight: &Preflight<'_>, failure: Option<&LoginFailure>) -> Finding {
-    const ID: &str = "auth.login";
+    const ID: &str = check_id::AUTH_LOGIN;
     const FAILED: &str = "baoctl cannot log in to OpenBao";
     let finding = match (&preflight.survey.login, failure) {
         (Fact::Known(login), None) if login.is_opaque() => {
@@ -76,7 +77,7 @@ fn login(preflight: &Preflight<'_>, failure: Option<&LoginFailure>) -> Finding {
 }
 
 fn not_root(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "auth.not-root";
+    const ID: &str = check_id::AUTH_NOT_ROOT;
     judge(ID, "the token", &preflight.survey.login, |login| {
         if login.is_root() {
             let source = &login.source;
@@ -92,7 +93,7 @@ fn not_root(preflight: &Preflight<'_>) -> Finding {
 }
 
 fn capabilities(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "auth.capabilities";
+    const ID: &str = check_id::AUTH_CAPABILITIES;
     let what = "the token's capabilities";
     judge(ID, what, &preflight.survey.login, |login| {
         if login.is_root() {
@@ -166,7 +167,7 @@ fn grants(login: &Login, need: &PathNeed) -> Option<bool> {
 /// On an idle cluster, only such an entry shows that a restarted server replicates. Without one,
 /// the run would wait for its first pod until it halts.
 fn idle_entry(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "auth.idle-entry";
+    const ID: &str = check_id::AUTH_IDLE_ENTRY;
     let what = "the result of the no-op write";
     judge(ID, what, &preflight.survey.idle_entry, |can| {
         if *can {
@@ -192,7 +193,7 @@ fn idle_entry(preflight: &Preflight<'_>) -> Finding {
 }
 
 fn lifetime(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "auth.lifetime";
+    const ID: &str = check_id::AUTH_LIFETIME;
     judge(
         ID,
         "the token's lifetime",

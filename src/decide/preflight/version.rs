@@ -12,6 +12,7 @@ use crate::{
         safety::irreversible,
     },
     model::{
+        check_id,
         finding::{Finding, Verdict},
         next_step::NextStep,
         record_supplement::RecordSupplement,
@@ -30,13 +31,16 @@ pub(super) fn check(
     // Going back to the version a run came from is its own way out, for as long
     // as no node of the target was ever active.
     let back = run.abandoned.is_some() && from == to;
-    findings.push(Finding::pass("version.semver", format!("{from} to {to}")));
+    findings.push(Finding::pass(
+        check_id::VERSION_SEMVER,
+        format!("{from} to {to}"),
+    ));
     findings.push(image_tag(preflight, to));
     findings.push(if to < from {
         downgrade(preflight, supplement)
     } else if let Some(newest) = irreversible::shut_by(to, run, &preflight.survey.observed) {
         Finding::fail(
-            "version.no-downgrade",
+            check_id::VERSION_NO_DOWNGRADE,
             format!(
                 "a {newest} server has been the leader, so a {to} server can no longer become \
                  leader"
@@ -45,7 +49,7 @@ pub(super) fn check(
         .steps(beyond_the_door(preflight, supplement))
     } else {
         Finding::pass(
-            "version.no-downgrade",
+            check_id::VERSION_NO_DOWNGRADE,
             if back {
                 "the run rolls back to its original version"
             } else if from == to {
@@ -56,36 +60,38 @@ pub(super) fn check(
         )
     });
     findings.push(match known_bad(from, to) {
-        Some(why) => Finding::fail("version.known-bad-pair", why),
+        Some(why) => Finding::fail(check_id::VERSION_KNOWN_BAD_PAIR, why),
         None if is_refused_by_operator(preflight) => Finding::warn(
-            "version.known-bad-pair",
+            check_id::VERSION_KNOWN_BAD_PAIR,
             "the operator refuses this upgrade, so you cannot hand it over. Its reason, that \
              standbys cannot forward requests across versions, is fixed in OpenBao 2.6.3",
         ),
-        None => Finding::pass("version.known-bad-pair", "no known problem"),
+        None => Finding::pass(check_id::VERSION_KNOWN_BAD_PAIR, "no known problem"),
     });
     findings.push(one_way(preflight, from, to));
     findings.push(seal::removed(preflight));
     findings.push(storage(preflight));
     findings.push(plugins::check(preflight));
     findings.push(match vulnerable(to).filter(|_| !back) {
-        Some(why) => Finding::warn("version.vulnerable", why).remedy("Upgrade to a later release"),
-        None => Finding::pass("version.vulnerable", "no known vulnerability"),
+        Some(why) => {
+            Finding::warn(check_id::VERSION_VULNERABLE, why).remedy("Upgrade to a later release")
+        }
+        None => Finding::pass(check_id::VERSION_VULNERABLE, "no known vulnerability"),
     });
     // A server may say any number.
     let steps = to.line().1.saturating_sub(from.line().1);
     findings.push(if to.major() == from.major() && steps > 1 {
         Finding::warn(
-            "version.skipped-minor",
+            check_id::VERSION_SKIPPED_MINOR,
             format!("the upgrade spans {steps} minor versions"),
         )
         .remedy("Read the upgrade notes of every version in between")
     } else {
-        Finding::pass("version.skipped-minor", "none")
+        Finding::pass(check_id::VERSION_SKIPPED_MINOR, "none")
     });
     findings.push(if to.major() > from.major() {
         Finding::warn(
-            "version.major",
+            check_id::VERSION_MAJOR,
             format!(
                 "the major version changes from {} to {}",
                 from.major(),
@@ -94,12 +100,12 @@ pub(super) fn check(
         )
         .remedy("Read the upgrade notes")
     } else {
-        Finding::pass("version.major", "unchanged")
+        Finding::pass(check_id::VERSION_MAJOR, "unchanged")
     });
 }
 
 fn downgrade(preflight: &Preflight<'_>, supplement: &RecordSupplement) -> Finding {
-    const ID: &str = "version.no-downgrade";
+    const ID: &str = check_id::VERSION_NO_DOWNGRADE;
     let run = preflight.run;
     let (from, to) = (&run.from, &run.target.version);
     if !run.follows_template() || run.template_image.is_some() {
@@ -116,7 +122,7 @@ fn downgrade(preflight: &Preflight<'_>, supplement: &RecordSupplement) -> Findin
 }
 
 fn image_tag(preflight: &Preflight<'_>, to: &Version) -> Finding {
-    const ID: &str = "version.image-tag";
+    const ID: &str = check_id::VERSION_IMAGE_TAG;
     let image = &preflight.run.target.image;
     if image.is_empty() {
         return Finding::fail(
@@ -144,7 +150,7 @@ fn image_tag(preflight: &Preflight<'_>, to: &Version) -> Finding {
 }
 
 fn one_way(preflight: &Preflight<'_>, from: &Version, to: &Version) -> Finding {
-    const ID: &str = "version.one-way-pair";
+    const ID: &str = check_id::VERSION_ONE_WAY_PAIR;
     if !is_one_way(from, to) {
         return Finding::pass(ID, "the upgrade is reversible");
     }
@@ -211,14 +217,16 @@ fn by_snapshot(
 /// is no way on at all.
 pub(super) fn is_not_waived_by_id(preflight: &Preflight<'_>, finding: &Finding) -> bool {
     match finding.id.as_str() {
-        "version.one-way-pair" => is_door_ahead(preflight),
-        "version.no-downgrade" => {
+        check_id::VERSION_ONE_WAY_PAIR => is_door_ahead(preflight),
+        check_id::VERSION_NO_DOWNGRADE => {
             let to = &preflight.run.target.version;
             irreversible::shut_by(to, preflight.run, &preflight.survey.observed).is_some()
         }
         // A run that cannot tell whose claims these are could delete the wrong ones.
-        "colours.volumes" => preflight.resuming && finding.verdict == Verdict::Unknown,
-        "backup.snapshot" | "cluster.paused-by" | "cluster.migration" => true,
+        check_id::COLOURS_VOLUMES => preflight.resuming && finding.verdict == Verdict::Unknown,
+        check_id::BACKUP_SNAPSHOT | check_id::CLUSTER_PAUSED_BY | check_id::CLUSTER_MIGRATION => {
+            true
+        }
         _ => false,
     }
 }
@@ -229,7 +237,7 @@ fn is_refused_by_operator(preflight: &Preflight<'_>) -> bool {
 }
 
 fn storage(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "version.removed-storage";
+    const ID: &str = check_id::VERSION_REMOVED_STORAGE;
     let to = &preflight.run.target.version;
     let removed = removed_storage(&preflight.run.from, to);
     if removed.is_empty() {

@@ -4,6 +4,7 @@ use super::{Preflight, disruption_budget, if_applicable, judge, print_role};
 use crate::{
     decide::safety::gates,
     model::{
+        check_id,
         command::Command,
         fact::Fact,
         finding::Finding,
@@ -23,40 +24,40 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
             judge(id, "the StatefulSet", voters, |it| question(preflight, it))
         }));
     };
-    ask("workload.statefulset", shape);
-    ask("workload.replicas-ready", replicas_ready);
-    ask("workload.revisions-clean", revisions_clean);
-    ask("workload.termination-grace", grace);
-    ask("workload.downtime", |preflight, workload| {
+    ask(check_id::WORKLOAD_STATEFULSET, shape);
+    ask(check_id::WORKLOAD_REPLICAS_READY, replicas_ready);
+    ask(check_id::WORKLOAD_REVISIONS_CLEAN, revisions_clean);
+    ask(check_id::WORKLOAD_TERMINATION_GRACE, grace);
+    ask(check_id::WORKLOAD_DOWNTIME, |preflight, workload| {
         let allowed = preflight.intent.waives(&Waiver::AllowDowntime)
             || preflight.run.waivers.contains(&Waiver::AllowDowntime);
         match (workload.replicas, allowed) {
             // Green serves before blue goes.
             _ if preflight.run.blue_green.is_some() => {
-                Finding::pass("workload.downtime", "the cluster stays available")
+                Finding::pass(check_id::WORKLOAD_DOWNTIME, "the cluster stays available")
             }
             (1, false) => Finding::fail(
-                "workload.downtime",
+                check_id::WORKLOAD_DOWNTIME,
                 "the cluster has only one voter, so it is unavailable while that voter restarts",
             )
             .remedy("Pass --allow-downtime to accept the downtime")
             .needs("--allow-downtime"),
             (1, true) => Finding::warn(
-                "workload.downtime",
+                check_id::WORKLOAD_DOWNTIME,
                 "the cluster has only one voter; you accepted the downtime",
             ),
             (2, false) => Finding::fail(
-                "workload.downtime",
+                check_id::WORKLOAD_DOWNTIME,
                 "the cluster has only two voters and quorum requires both, so it is unavailable \
                  while each restarts",
             )
             .remedy("Pass --allow-downtime, or scale the cluster to three replicas first")
             .needs("--allow-downtime"),
             (2, true) => Finding::warn(
-                "workload.downtime",
+                check_id::WORKLOAD_DOWNTIME,
                 "the cluster has only two voters; you accepted the downtime",
             ),
-            _ => Finding::pass("workload.downtime", "the cluster stays available"),
+            _ => Finding::pass(check_id::WORKLOAD_DOWNTIME, "the cluster stays available"),
         }
     });
     findings.push(node_drain(preflight));
@@ -65,7 +66,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
 }
 
 fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
-    const ID: &str = "workload.statefulset";
+    const ID: &str = check_id::WORKLOAD_STATEFULSET;
     if workload.image.is_none() {
         return Finding::fail(
             ID,
@@ -149,7 +150,7 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
 }
 
 fn replicas_ready(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
-    const ID: &str = "workload.replicas-ready";
+    const ID: &str = check_id::WORKLOAD_REPLICAS_READY;
     let read = preflight.survey.observed.workload(Pool::ReadReplicas);
     let mut waiting = Vec::new();
     let mut total = 0;
@@ -183,7 +184,7 @@ fn replicas_ready(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
 }
 
 fn revisions_clean(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
-    const ID: &str = "workload.revisions-clean";
+    const ID: &str = check_id::WORKLOAD_REVISIONS_CLEAN;
     if preflight.resuming || preflight.intent.take_over {
         return Finding::skipped(
             ID,
@@ -222,7 +223,7 @@ fn revisions_clean(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
 }
 
 fn grace(_: &Preflight<'_>, workload: &Workload) -> Finding {
-    const ID: &str = "workload.termination-grace";
+    const ID: &str = check_id::WORKLOAD_TERMINATION_GRACE;
     // A node that stepped down exits up to 10 s after SIGTERM
     // (`docs/facts/openbao.md` O6); baoctl waits those out, so a shorter grace
     // is no danger by itself.
@@ -243,7 +244,7 @@ fn grace(_: &Preflight<'_>, workload: &Workload) -> Finding {
 /// An upgrade beside a drain would be two who take pods away, and a pod whose
 /// volume is on a cordoned node has nowhere to come back to.
 fn node_drain(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "workload.node-drain";
+    const ID: &str = check_id::WORKLOAD_NODE_DRAIN;
     let survey = preflight.survey;
     let voters = &survey.observed.voters;
     judge(ID, "the StatefulSet", voters, |workload| {
@@ -304,7 +305,7 @@ fn node_drain(preflight: &Preflight<'_>) -> Finding {
 /// A claim that was deleted under a running pod goes when the pod does, and the
 /// pod that comes after it starts without data.
 fn volumes(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = "workload.volumes";
+    const ID: &str = check_id::WORKLOAD_VOLUMES;
     let survey = preflight.survey;
     // Whose volumes they are must be known.
     if let Fact::Unknown(why) = &survey.observed.voters {

@@ -16,6 +16,7 @@ use crate::{
     model::{
         action::Action,
         blocker::Blocker,
+        check_id,
         fact::Fact,
         halt::{Halt, HaltReason},
         names::{PodName, PodRef},
@@ -178,7 +179,7 @@ fn version<'a>(world: &World<'a>, pod: &Pod) -> Option<&'a Version> {
 }
 
 /// The check for `disable_standby_reads`, with which no standby can show that it could lead.
-pub(crate) const STANDBY_READS_CHECK: &str = "bao.standby-reads";
+pub(crate) const STANDBY_READS_CHECK: &str = check_id::BAO_STANDBY_READS;
 
 fn is_waived(run: &RunRecord) -> bool {
     let mut waivers = run.waivers.iter();

@@ -4,6 +4,7 @@ use crate::{
     decide::{facts::leadership, observed::history::History, world::World},
     model::{
         blocker::Blocker,
+        check_id,
         fact::Fact,
         names::Pool,
         observation::Observation,
@@ -16,7 +17,7 @@ use crate::{
 };
 
 /// The preflight check. Ignoring it also turns off the gates in this file.
-pub(crate) const CHECK: &str = "service.selectors";
+pub(crate) const CHECK: &str = check_id::SERVICE_SELECTORS;
 
 /// A Service that selects by one of these addresses one pod, whether or not that pod leads.
 const PER_POD: [&str; 2] = [

@@ -12,6 +12,7 @@ use crate::{
     model::{
         action::Action,
         blocker::Blocker,
+        check_id,
         cluster::Cluster,
         fact::Fact,
         halt::{Halt, HaltReason},
@@ -121,7 +122,7 @@ pub(crate) fn has_set_its_image(run: &RunRecord, voters: &Workload) -> bool {
 /// Why no pod is let go here: under any strategy but `OnDelete` Kubernetes replaces them by
 /// itself, the leader like any other, as soon as the pod before is Ready.
 fn replaces_by_itself(run: &RunRecord, voters: &Workload) -> Option<Halt> {
-    let waiver = Waiver::IgnoreCheck("chart.strategy".to_owned());
+    let waiver = Waiver::IgnoreCheck(check_id::CHART_STRATEGY.to_owned());
     let sets_image = run.template_image == Some(TemplateImage::Pending);
     if voters.strategy == UpdateStrategy::OnDelete || !sets_image && run.waivers.contains(&waiver) {
         return None;
