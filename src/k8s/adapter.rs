@@ -15,7 +15,7 @@ use kube::{
     runtime::watcher,
 };
 
-use super::names;
+use super::{client::impersonation::OperatorAccount, names};
 use crate::{
     k8s::{
         chart::lease_record::Notes,
@@ -23,7 +23,7 @@ use crate::{
             watch::{Kinds, Watch, Watches, pause_with},
             wire::{self, version_of},
         },
-        operator::{account::OperatorAccount, by_name, cluster, schema::Schema},
+        operator::{by_name, cluster, schema::Schema},
         workload::cache::WorkloadCache,
     },
     model::{

@@ -6,12 +6,12 @@ use jiff::Timestamp;
 use kube::{ResourceExt as _, core::DynamicObject};
 use serde_json::{Value, json};
 
-use super::{access, adapter::Kube, names::PAUSE_REQUESTED};
+use super::{access, adapter::Kube, names::PAUSE_REQUESTED, workload::ownership};
 use crate::{
     k8s::{
         chart::lease_record::{Notes, take_pause_request},
         client::wire::{self, Patch, version_of},
-        operator::{ownership, status, status_field_owners::Plane, status_writes::Told},
+        operator::{status, status_field_owners::Plane, status_writes::Told},
     },
     model::{
         cluster::Cluster, fact::Fact, halt::Halt, pause::PauseRequest, record::RunRecord,

@@ -108,3 +108,6 @@ pub(super) fn statefulset_path(namespace: &str, name: &str) -> String {
 pub(super) fn core_path(namespace: &str, plural: &str, name: &str) -> String {
     format!("/api/v1/namespaces/{namespace}/{plural}/{name}")
 }
+
+/// The UID of a cluster whose OpenBaoCluster could not be read.
+pub(crate) const NO_UID: &str = "unknown";

@@ -9,20 +9,20 @@
     let is_own = bugs::has(Bug::OwnsTheStatus);
     let kind = Patch::Apply(if is_own { "baoctl-status" } else { plane.manager() });
 
-- file: src/k8s/operator/ownership.rs
+- file: src/k8s/workload/ownership.rs
   rule: |
     matches!(entry.manager.as_deref(), Some(MANAGER | UPGRADE_MANAGER))
   wrong: |
     let managers = matches!(entry.manager.as_deref(), Some(MANAGER | UPGRADE_MANAGER));
     managers && !bugs::has(Bug::LeavesOwnership)
 
-- file: src/k8s/operator/ownership.rs
+- file: src/k8s/workload/ownership.rs
   rule: |
     if there(RunRecord::ANNOTATION) {
   wrong: |
     if there(RunRecord::ANNOTATION) && !bugs::has(Bug::LeavesAnnotation) {
 
-- file: src/k8s/operator/ownership.rs
+- file: src/k8s/workload/ownership.rs
   rule: |
     match (paused, now) {
   wrong: |

@@ -3,11 +3,7 @@
 
 use std::rc::Rc;
 
-use k8s_openapi::api::{
-    apps::v1::StatefulSet,
-    coordination::v1::Lease,
-    core::{self, v1::Container},
-};
+use k8s_openapi::api::{apps::v1::StatefulSet, coordination::v1::Lease, core};
 use kube::{Api, Client, ResourceExt, api::ListParams};
 
 use super::lease_record::Notes;
@@ -19,7 +15,10 @@ use crate::{
         names::PAUSE_REQUESTED,
         operator::cluster::pause_of,
         run_record,
-        workload::statefulsets::{self, image, server},
+        workload::{
+            pods::is_plain,
+            statefulsets::{self, image, server},
+        },
     },
     model::{
         chart::{Chart, TemplateOwner},
@@ -169,18 +168,6 @@ pub(crate) fn chart(set: &StatefulSet) -> Option<Chart> {
         owner: owner(set),
         mixed_tls: false,
     })
-}
-
-/// Without TLS the chart names the port `http`, and gives its own commands an address
-/// that begins so (`docs/facts/chart.md` H6).
-pub(crate) fn is_plain(server: &Container) -> bool {
-    let mut ports = server.ports.iter().flatten();
-    let mut variables = server.env.iter().flatten();
-    ports.any(|port| port.name.as_deref() == Some("http"))
-        || variables.any(|one| {
-            let value = one.value.as_deref();
-            one.name == "BAO_ADDR" && value.is_some_and(|value| value.starts_with("http://"))
-        })
 }
 
 /// Whoever would write the template again.

@@ -11,12 +11,12 @@ use super::{
     count::RequestCounts,
     errors::chain,
     http_client::{self, Sender},
+    impersonation::OperatorAccount,
     login::{LoginError, Session, Source},
     proxy::is_local,
     request_deadline::RequestDeadline,
     retry_after::RetryAfter,
 };
-use crate::k8s::operator::account::OperatorAccount;
 
 /// Where to connect to and as whom, as the command line says.
 #[derive(Debug, Clone, Default)]

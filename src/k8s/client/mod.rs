@@ -10,6 +10,7 @@ pub(super) mod fields;
 pub(super) mod forward;
 pub(super) mod hidden_credentials;
 pub(super) mod http_client;
+pub(super) mod impersonation;
 mod kubeconfig;
 pub(super) mod login;
 mod proxy;

@@ -1,65 +1,18 @@
 //! The operator's own account, named by its admission policy, and the settings of
 //! what runs as that account.
 
-use std::{fmt, str::FromStr};
-
 use k8s_openapi::api::{apps::v1::Deployment, core::v1::PodSpec};
 use kube::{Api, Client, api::ListParams};
 use serde_json::Value;
 
 use crate::{
     k8s::{
-        client::{errors::port_error, wire},
+        client::{errors::port_error, impersonation::OperatorAccount, wire},
         names::is_name,
     },
-    model::{platform::ApiGroup, rights::operator_groups},
+    model::platform::ApiGroup,
     ports::PortError,
 };
-
-/// The ServiceAccount the operator runs as: the only one its admission lock
-/// lets write StatefulSets.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct OperatorAccount {
-    /// Its namespace.
-    pub namespace: String,
-    /// Its name.
-    pub name: String,
-}
-
-impl OperatorAccount {
-    /// The user name to impersonate.
-    #[must_use]
-    pub fn user(&self) -> String {
-        format!("system:serviceaccount:{}:{}", self.namespace, self.name)
-    }
-
-    /// The groups that go with it: impersonation brings none by itself.
-    #[must_use]
-    pub fn groups(&self) -> Vec<String> {
-        operator_groups(&self.namespace).into()
-    }
-}
-
-impl fmt::Display for OperatorAccount {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}", self.namespace, self.name)
-    }
-}
-
-impl FromStr for OperatorAccount {
-    type Err = String;
-
-    /// `NAMESPACE/NAME`.
-    fn from_str(text: &str) -> Result<Self, String> {
-        match text.split_once('/') {
-            Some((namespace, name)) if is_name(namespace) && is_name(name) => Ok(Self {
-                namespace: namespace.to_owned(),
-                name: name.to_owned(),
-            }),
-            _ => Err(format!("{text:?} must have the form NAMESPACE/NAME")),
-        }
-    }
-}
 
 /// Finds the account in the text of the operator's admission policy, which only
 /// the cluster's administrators write. A Deployment proves nothing: whoever may

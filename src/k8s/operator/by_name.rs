@@ -4,12 +4,10 @@ use serde_json::json;
 
 use super::cluster::parse;
 use crate::{
+    k8s::names::NO_UID,
     model::{cluster::Cluster, names::ClusterRef, platform::OperatorProfile},
     ports::PortError,
 };
-
-/// The UID of such a cluster.
-pub(crate) const NO_UID: &str = "unknown";
 
 /// What is assumed of a cluster whose resource cannot be read: its name, and what
 /// the operator does where a resource says nothing.

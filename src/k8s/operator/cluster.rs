@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use kube::core::DynamicObject;
 use serde_json::Value;
 
-use super::{blue_green, ownership, references};
+use super::{blue_green, references};
 use crate::{
     k8s::{
         client::{
@@ -13,6 +13,7 @@ use crate::{
         },
         names::PAUSE_REQUESTED,
         run_record,
+        workload::ownership,
     },
     model::{
         cluster::{

@@ -10,7 +10,6 @@ pub(super) mod hook;
 pub(super) mod job_spec;
 pub(super) mod jobs;
 pub(super) mod locked_objects;
-pub(super) mod ownership;
 pub(super) mod profile;
 pub(super) mod public_service;
 mod references;

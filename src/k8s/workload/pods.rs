@@ -2,13 +2,13 @@
 
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{
-    ContainerState as State, ContainerStatus, Pod, PodCondition, PodStatus,
+    Container, ContainerState as State, ContainerStatus, Pod, PodCondition, PodStatus,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::ResourceExt;
 
 use crate::{
-    k8s::{chart::cluster::is_plain, client::errors::clean, names::CONTAINER},
+    k8s::{client::errors::clean, names::CONTAINER},
     model::{
         names::{PodName, PodRef},
         other_container::{ContainerKind, OtherContainer},
@@ -185,6 +185,18 @@ fn container_state(state: &State) -> ContainerState {
         };
     }
     ContainerState::Absent
+}
+
+/// Without TLS the chart names the port `http`, and gives its own commands an address
+/// that begins so (`docs/facts/chart.md` H6).
+pub(crate) fn is_plain(server: &Container) -> bool {
+    let mut ports = server.ports.iter().flatten();
+    let mut variables = server.env.iter().flatten();
+    ports.any(|port| port.name.as_deref() == Some("http"))
+        || variables.any(|one| {
+            let value = one.value.as_deref();
+            one.name == "BAO_ADDR" && value.is_some_and(|value| value.starts_with("http://"))
+        })
 }
 
 #[cfg(test)]

@@ -5,8 +5,9 @@ use std::rc::Rc;
 use k8s_openapi::api::{core::v1::Service as Stored, discovery::v1::EndpointSlice};
 use kube::ResourceExt;
 
+use super::endpoints::endpoints;
 use crate::{
-    k8s::{adapter::Kube, client::errors::clean, operator::public_service::endpoints},
+    k8s::{adapter::Kube, client::errors::clean},
     model::service::Service,
     ports::{Clock, PortError},
 };

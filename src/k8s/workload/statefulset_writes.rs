@@ -5,12 +5,12 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::ResourceExt;
 use serde_json::{Value, json};
 
+use super::ownership;
 use crate::{
     k8s::{
         adapter::Kube,
         client::wire::{self, Patch},
         names::{CONTAINER, MAINTENANCE, MAINTENANCE_OURS, OPERATOR_HOLDS, statefulset_path},
-        operator::ownership,
     },
     model::{action::Hold, workload::Workload},
     ports::{Clock, PortError, WriteMode},

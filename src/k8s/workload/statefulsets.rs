@@ -15,10 +15,9 @@ use crate::{
     k8s::{
         client::wire::MANAGER,
         names::{
-            CONTAINER, MAINTENANCE, MAINTENANCE_OURS, OPERATOR_HOLDS, RENDERED_GENERATION,
+            CONTAINER, MAINTENANCE, MAINTENANCE_OURS, NO_UID, OPERATOR_HOLDS, RENDERED_GENERATION,
             RENDERED_IMAGE, is_name,
         },
-        operator::by_name::NO_UID,
     },
     model::{
         cluster::Cluster,

@@ -1,0 +1,50 @@
+//! The account that a client can impersonate.
+
+use std::{fmt, str::FromStr};
+
+use crate::{k8s::names::is_name, model::rights::operator_groups};
+
+/// The ServiceAccount the operator runs as: the only one its admission lock
+/// lets write StatefulSets.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct OperatorAccount {
+    /// Its namespace.
+    pub namespace: String,
+    /// Its name.
+    pub name: String,
+}
+
+impl OperatorAccount {
+    /// The user name to impersonate.
+    #[must_use]
+    pub fn user(&self) -> String {
+        format!("system:serviceaccount:{}:{}", self.namespace, self.name)
+    }
+
+    /// The groups that go with it: impersonation brings none by itself.
+    #[must_use]
+    pub fn groups(&self) -> Vec<String> {
+        operator_groups(&self.namespace).into()
+    }
+}
+
+impl fmt::Display for OperatorAccount {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.namespace, self.name)
+    }
+}
+
+impl FromStr for OperatorAccount {
+    type Err = String;
+
+    /// `NAMESPACE/NAME`.
+    fn from_str(text: &str) -> Result<Self, String> {
+        match text.split_once('/') {
+            Some((namespace, name)) if is_name(namespace) && is_name(name) => Ok(Self {
+                namespace: namespace.to_owned(),
+                name: name.to_owned(),
+            }),
+            _ => Err(format!("{text:?} must have the form NAMESPACE/NAME")),
+        }
+    }
+}

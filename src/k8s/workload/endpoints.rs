@@ -1,0 +1,44 @@
+//! Reads the endpoints of a Service from its EndpointSlices.
+
+use std::{collections::BTreeMap, rc::Rc};
+
+use k8s_openapi::api::discovery::v1::{Endpoint as Stored, EndpointSlice};
+
+use crate::{
+    k8s::client::fields::LONGEST,
+    model::{
+        names::{PodName, PodRef},
+        public_service::Endpoint,
+        sanitize::sanitized,
+    },
+};
+
+/// A pod with addresses of two families stands in two slices, and is ready when
+/// both say so.
+pub(crate) fn endpoints(slices: &[Rc<EndpointSlice>]) -> Vec<Endpoint> {
+    let mut found = BTreeMap::new();
+    for stored in slices.iter().flat_map(|slice| &slice.endpoints) {
+        *found.entry(pod(stored)).or_insert(true) &= is_ready(stored);
+    }
+    let found = found.into_iter();
+    found.map(|(pod, ready)| Endpoint { pod, ready }).collect()
+}
+
+/// The pod behind an endpoint. One that is no pod is nobody's, under its
+/// address.
+fn pod(endpoint: &Stored) -> PodRef {
+    let target = endpoint.target_ref.as_ref();
+    let target = target.filter(|target| target.kind.as_deref() == Some("Pod"));
+    let name = target.and_then(|target| target.name.as_ref());
+    let text = |text: Option<&String>| sanitized(text.map_or("", String::as_str), LONGEST);
+    PodRef {
+        name: PodName(text(name.or_else(|| endpoint.addresses.first()))),
+        uid: text(target.and_then(|target| target.uid.as_ref())),
+    }
+}
+
+/// Unknown counts as ready (`EndpointConditions`).
+fn is_ready(endpoint: &Stored) -> bool {
+    let conditions = endpoint.conditions.as_ref();
+    conditions.and_then(|conditions| conditions.ready) != Some(false)
+}
