@@ -28,6 +28,7 @@ pub mod installation;
 pub mod kubernetes;
 mod link;
 mod look;
+pub(crate) mod manifests;
 mod network;
 pub mod nodes;
 pub mod operator;

@@ -9,11 +9,11 @@ use super::{
     object::{Key, meta},
     owners::{Owners, Writer},
     pod::Stage,
+    status_field_owners::{self, Plane},
     timers::Task,
     write::shape,
 };
 use crate::sim::{
-    operator::status_field_owners::{self, Plane},
     processes::{Launch, Processes},
     sim_time::SimTime,
 };

@@ -50,6 +50,7 @@ mod set_view;
 mod slices;
 mod statefulset;
 mod status_body;
+pub(super) mod status_field_owners;
 mod store;
 mod termination;
 mod timers;

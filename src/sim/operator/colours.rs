@@ -6,14 +6,13 @@
 
 use serde_json::{Value, json};
 
-use crate::sim::{
-    fixture::{rendered_colour, rendered_public_service},
-    scenario::Shape,
-};
-
 use super::{
     client::{Client, Refused},
     rendering,
+};
+use crate::sim::{
+    manifests::{rendered_colour, rendered_public_service},
+    scenario::Shape,
 };
 
 /// The phases in which clients are led to green, and no StatefulSet is

@@ -3,7 +3,7 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::sim::{fixture::condition, sim_time::SimTime};
+use crate::sim::{manifests::condition, sim_time::SimTime};
 
 /// One condition: type, status, reason, message.
 pub(super) type Said = (&'static str, &'static str, String, String);

@@ -5,16 +5,17 @@ use std::time::Duration;
 
 use serde_json::{Map, json};
 
-use crate::{
-    model::version::Version,
-    sim::{fixture::CLUSTER_UID, scenario::Shape, servers::Servers, sim_time::SimTime},
-};
-
 use super::{
     client::{Client, Manner},
     limits,
     pass::Pass,
-    status_field_owners,
+};
+use crate::{
+    model::version::Version,
+    sim::{
+        kubernetes::status_field_owners, manifests::CLUSTER_UID, scenario::Shape, servers::Servers,
+        sim_time::SimTime,
+    },
 };
 
 /// Who its lock is held by (P18).

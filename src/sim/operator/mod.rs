@@ -19,7 +19,6 @@ pub(in crate::sim) mod rendering;
 mod retry_reset;
 mod rolling;
 mod status;
-pub(in crate::sim) mod status_field_owners;
 mod step;
 mod stuck;
 mod template_guard;

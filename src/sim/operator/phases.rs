@@ -5,18 +5,17 @@
 
 use serde_json::{Value, json};
 
-use crate::sim::{
-    fixture::rendered_colour,
-    scenario::Shape,
-    servers::{Servers, Truth},
-    strategy::revision,
-};
-
 use super::{
     client::{Client, Refused},
     entry::SOON,
     pass::Pass,
     rendering,
+};
+use crate::sim::{
+    manifests::rendered_colour,
+    scenario::Shape,
+    servers::{Servers, Truth},
+    strategy::revision,
 };
 
 /// The annotation by which a user asks the operator to roll back.

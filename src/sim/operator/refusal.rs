@@ -3,12 +3,16 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::sim::{kubernetes::Kubernetes, sim_time::SimTime};
-
 use super::{
     Operator,
     client::{Client, Manner, Told},
-    status_field_owners::{self, Plane},
+};
+use crate::sim::{
+    kubernetes::{
+        Kubernetes,
+        status_field_owners::{self, Plane},
+    },
+    sim_time::SimTime,
 };
 
 impl Operator {

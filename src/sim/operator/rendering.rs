@@ -2,17 +2,16 @@
 
 use serde_json::{Value, json};
 
+use super::voters::TEMPLATE;
 use crate::{
     model::version::Version,
     sim::{
-        fixture::{STORAGE_CLASS, base_config},
         kubernetes::pinned,
+        manifests::{STORAGE_CLASS, base_config},
         scenario::Shape,
         strategy::sha256,
     },
 };
-
-use super::voters::TEMPLATE;
 
 pub(super) const CLUSTER_GENERATION: &str = "openbao.org/cluster-generation";
 pub(super) const CONFIG_HASH: &str = "openbao.org/config-hash";

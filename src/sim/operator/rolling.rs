@@ -5,10 +5,6 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::sim::{
-    installation::Migration, rng::SimRng, scenario::Shape, servers::Servers, sim_time::SimTime,
-};
-
 use super::{
     blue_green,
     client::{Client, Manner, Refused},
@@ -16,7 +12,11 @@ use super::{
     limits,
     pass::Pass,
     queue::Queue,
-    retry_reset, status_field_owners, step,
+    retry_reset, step,
+};
+use crate::sim::{
+    installation::Migration, kubernetes::status_field_owners, rng::SimRng, scenario::Shape,
+    servers::Servers, sim_time::SimTime,
 };
 
 /// Until a change begins a pass: it held the lock after 0.02 s

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use serde_json::{Map, Value, json};
 
-use crate::sim::{rng::SimRng, sim_time::SimTime, strategy::revision};
-
 use super::{
     client::{Client, Manner},
     conditions::{self, Sight},
     queue::Queue,
-    status_field_owners,
+};
+use crate::sim::{
+    kubernetes::status_field_owners, rng::SimRng, sim_time::SimTime, strategy::revision,
 };
 
 /// Until it has noticed a change: with [`PASS`] 0.1 s until it has answered (P19).

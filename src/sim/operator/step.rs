@@ -6,13 +6,6 @@ use std::time::Duration;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use crate::sim::{
-    fixture::CLUSTER_UID,
-    kubernetes::{Key, Kind, PodTruth},
-    scenario::Shape,
-    servers::Servers,
-};
-
 use super::{
     catch_up::{self, Subject},
     client::Client,
@@ -21,6 +14,12 @@ use super::{
     limits,
     pass::Pass,
     voters::Voters,
+};
+use crate::sim::{
+    kubernetes::{Key, Kind, PodTruth},
+    manifests::CLUSTER_UID,
+    scenario::Shape,
+    servers::Servers,
 };
 
 /// The whole upgrade's budget for step-downs, in seconds from its start (P26).

@@ -3,14 +3,16 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::sim::{kubernetes::Kubernetes, sim_time::SimTime};
-
 use super::{
     Operator,
     client::{Client, Manner},
     conditions,
     executor::Executor,
-    status_field_owners, workload,
+    workload,
+};
+use crate::sim::{
+    kubernetes::{Kubernetes, status_field_owners},
+    sim_time::SimTime,
 };
 
 /// The step at which it stops: the last pod is old, and leads.
@@ -57,7 +59,7 @@ impl Operator {
             cluster: &self.shape.name,
             pod: &last,
         };
-        let uid = crate::sim::fixture::CLUSTER_UID;
+        let uid = crate::sim::manifests::CLUSTER_UID;
         let mut job = executor.job(uid, self.shape.profile());
         job["status"] = json!({
             "succeeded": 1,

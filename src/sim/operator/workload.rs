@@ -5,15 +5,6 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::sim::{
-    fixture::{rendered, rendered_config},
-    kubernetes::{Key, Kind},
-    rng::SimRng,
-    scenario::Shape,
-    servers::Servers,
-    sim_time::SimTime,
-};
-
 use super::{
     client::{Client, Manner, Refused},
     colours,
@@ -21,7 +12,15 @@ use super::{
     limits,
     queue::Queue,
     rendering::{self, CLUSTER_GENERATION},
-    status_field_owners, template_guard, voter_rollout,
+    template_guard, voter_rollout,
+};
+use crate::sim::{
+    kubernetes::{Key, Kind, status_field_owners},
+    manifests::{rendered, rendered_config},
+    rng::SimRng,
+    scenario::Shape,
+    servers::Servers,
+    sim_time::SimTime,
 };
 
 /// Until its rendering has arrived: 0.40 s and 0.49 s were seen, and a third

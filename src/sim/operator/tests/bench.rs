@@ -8,11 +8,8 @@ use serde_json::{Value, json};
 
 use crate::sim::{
     fixture,
-    kubernetes::{Caller, Handled, Key, Kind},
-    operator::{
-        client::{Client, Manner, Told},
-        status_field_owners,
-    },
+    kubernetes::{Caller, Handled, Key, Kind, status_field_owners},
+    operator::client::{Client, Manner, Told},
     scenario::Scenario,
     world::World,
 };

@@ -4,11 +4,8 @@ use serde_json::{Value, json};
 
 use super::{at, edit, resource, wait, world};
 use crate::sim::{
-    kubernetes::{Key, Kind},
-    operator::{
-        client::{Client, Manner, Told},
-        status_field_owners,
-    },
+    kubernetes::{Key, Kind, status_field_owners},
+    operator::client::{Client, Manner, Told},
     scenario::OperatorState,
     strategy::Strategy,
     world::World,

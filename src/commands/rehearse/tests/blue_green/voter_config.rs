@@ -10,8 +10,8 @@ use crate::{
     sim::{
         crash::Side,
         fault::Fault,
-        fixture::rendered_colour,
         kubernetes::{Key, Kind},
+        manifests::rendered_colour,
         scenario::{Planned, When},
     },
 };

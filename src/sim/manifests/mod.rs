@@ -1,0 +1,64 @@
+//! The Kubernetes objects of a cluster, as the operator renders them.
+
+pub(super) mod blue_green;
+mod migration;
+pub(super) mod objects;
+
+use serde_json::Value;
+
+use self::objects::Objects;
+use super::scenario::Shape;
+
+pub(crate) use self::objects::{CLUSTER_UID, STORAGE_CLASS, condition};
+
+/// A StatefulSet as the operator renders it, with the image of the version the
+/// cluster began with: that of the voters, or of the read replicas.
+pub(crate) fn rendered(shape: &Shape, read: bool) -> Value {
+    Objects { shape }.stateful_set(read)
+}
+
+/// The ConfigMap of a cluster with the rolling strategy.
+pub(crate) fn rendered_config(shape: &Shape, name: &str) -> Value {
+    Objects { shape }.config(name)
+}
+
+/// The servers' configuration, without the settings that depend on the version.
+pub(crate) fn base_config(shape: &Shape) -> String {
+    let objects = Objects { shape };
+    if shape.is_blue_green() {
+        objects.server_config()
+    } else {
+        objects.config_text()
+    }
+}
+
+/// What the operator renders of the colour of a revision at rest: its settings,
+/// what founds a cluster, and the StatefulSet, by their kinds and names.
+pub(crate) fn rendered_colour(shape: &Shape, revision: &str) -> Vec<Value> {
+    let objects = Objects { shape };
+    let mut all = objects.around_blue();
+    all.retain(|object| object["kind"] == "ConfigMap");
+    all.push(objects.stateful_set(false));
+    all.into_iter()
+        .map(|object| recoloured(&object, shape, revision))
+        .collect()
+}
+
+/// The Service in front of the colour of a revision.
+pub(crate) fn rendered_public_service(shape: &Shape, revision: &str) -> Option<Value> {
+    let mut all = Objects { shape }.around_blue().into_iter();
+    let name = format!("{}-public", shape.name);
+    let public_service = all.find(|object| object["metadata"]["name"] == *name)?;
+    Some(recoloured(&public_service, shape, revision))
+}
+
+/// An object of the first colour as another's has it: the revision stands in
+/// names, labels and nowhere by chance.
+fn recoloured(object: &Value, shape: &Shape, revision: &str) -> Value {
+    let text = object.to_string().replace(&shape.revision(), revision);
+    let mut object: Value = serde_json::from_str(&text).unwrap_or_default();
+    if object.get("apiVersion").is_none() {
+        object["apiVersion"] = Value::from("v1");
+    }
+    object
+}
