@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 
 use super::{
-    connect::{first_reads::FirstReads, session::Side},
+    connect::{first_reads::FirstReads, session::KubeSession},
     shown,
 };
 use crate::{
@@ -202,7 +202,7 @@ async fn cluster(
         }
     }
     let first_reads = FirstReads::once(target.request_timeout);
-    let side = Side::open(target, arguments.cluster.as_deref(), None, first_reads).await;
+    let side = KubeSession::open(target, arguments.cluster.as_deref(), None, first_reads).await;
     let (reference, live) = match (side, typed) {
         (Ok(side), _) if is_chart => return Ok((side.kube.reference().clone(), None)),
         (Ok(side), _) => (side.kube.reference().clone(), side.cluster().await),

@@ -7,7 +7,7 @@ use secrecy::{ExposeSecret as _, SecretString};
 use super::{
     bao_cli::BaoCli,
     implicit_token::{self, ImplicitToken},
-    session::{AccountJwt, JwtOrigin, Side},
+    session::{AccountJwt, JwtOrigin, KubeSession},
 };
 use crate::{
     bao::{
@@ -74,7 +74,7 @@ impl From<ImplicitToken> for Credential {
 /// `waivers` is `None` for a command that only shows the cluster.
 pub(super) async fn choose(
     (access, waivers): (&AccessArgs, Option<&WaiverArgs>),
-    side: &Side<SystemClock>,
+    side: &KubeSession<SystemClock>,
     cluster: &Cluster,
 ) -> Result<Credential, Error> {
     let is_chart = cluster.platform() == Platform::Chart;
@@ -143,7 +143,7 @@ pub(super) async fn choose(
 /// The credential that flags or `BAO_TOKEN` ask for.
 fn explicit(
     access: &AccessArgs,
-    side: &Side<SystemClock>,
+    side: &KubeSession<SystemClock>,
     cluster: &Cluster,
 ) -> Result<Option<Source>, Error> {
     if let Some(file) = &access.token_file {
@@ -190,7 +190,7 @@ fn explicit(
 
 fn login(
     access: &AccessArgs,
-    side: &Side<SystemClock>,
+    side: &KubeSession<SystemClock>,
     cluster: &Cluster,
 ) -> Result<Source, Error> {
     let usage = |message: &str| Error::new(ExitCode::Usage, message);

@@ -2,7 +2,7 @@
 
 use super::{
     first_reads::{PATIENCE, PAUSE},
-    session::Reach,
+    session::Session,
 };
 use crate::{
     bao::Transport,
@@ -14,8 +14,8 @@ use crate::{
 /// Looks, again for as long as the template that the pods are to follow has no revision:
 /// `helm upgrade` is done before the StatefulSet's controller has seen what it wrote, and
 /// until then every pod seems to be new.
-pub(crate) async fn first_look<T: Transport, C: Clock + 'static>(
-    reach: &Reach<T, C>,
+pub(crate) async fn first_observation<T: Transport, C: Clock + 'static>(
+    reach: &Session<T, C>,
 ) -> Observation {
     let clock = &reach.side.clock;
     let began = clock.monotonic();

@@ -4,7 +4,7 @@ use std::{fs, path::Path};
 
 use secrecy::{ExposeSecret as _, SecretSlice};
 
-use super::{bao_cli::BaoCli, has_mixed_tls, session::Side};
+use super::{bao_cli::BaoCli, has_mixed_tls, session::KubeSession};
 use crate::{
     bao::{Identity, Security, Trust},
     cli::access::AccessArgs,
@@ -25,7 +25,7 @@ pub(super) enum CaSource {
 
 /// How to connect to the listeners, and where the CA came from if they use TLS.
 pub(super) async fn security(
-    side: &Side<SystemClock>,
+    side: &KubeSession<SystemClock>,
     access: &AccessArgs,
     cluster: &Cluster,
 ) -> Result<(Security, Option<CaSource>), Error> {
@@ -59,7 +59,7 @@ pub(super) async fn security(
 }
 
 async fn bundle(
-    side: &Side<SystemClock>,
+    side: &KubeSession<SystemClock>,
     access: &AccessArgs,
     cluster: &Cluster,
 ) -> Result<(Vec<u8>, CaSource), Error> {

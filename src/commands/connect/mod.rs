@@ -18,7 +18,7 @@ use self::{
     first_reads::FirstReads,
     listeners::CaSource,
     only_cluster::only_cluster,
-    session::{Reach, Side, Way},
+    session::{ConnectOptions, KubeSession, Session},
 };
 use super::process::clock::SystemClock;
 use crate::{
@@ -58,7 +58,7 @@ impl Dial for Streams {
 /// The way to real nodes.
 pub(super) type Tls = TlsTransport<Streams, SystemClock>;
 
-impl Side<SystemClock> {
+impl KubeSession<SystemClock> {
     /// Connects to Kubernetes and finds the cluster meant.
     pub(super) async fn open(
         target: &TargetArgs,
@@ -147,7 +147,7 @@ impl Side<SystemClock> {
         cluster: Cluster,
         (access, waivers): (&AccessArgs, Option<&WaiverArgs>),
         step_down: StepDownVia,
-    ) -> Result<Reach<Tls, SystemClock>, Error> {
+    ) -> Result<Session<Tls, SystemClock>, Error> {
         let (streams, (security, ca), no_trust) =
             match Box::pin(listeners::security(&self, access, &cluster)).await {
                 Ok(security) => (self.streams(access), security, None),
@@ -173,7 +173,7 @@ impl Side<SystemClock> {
             .filter(|_| credential.spare.is_none())
             .and_then(|scope| scope.conditions());
         let transport = transport.with_token_scope(credential.scope);
-        let way = Way {
+        let way = ConnectOptions {
             forward: forwards(access, self.in_cluster),
             ca_from_secret: ca == Some(CaSource::OperatorSecret)
                 || (no_trust.is_some() && cluster.chart.is_none()),

@@ -68,7 +68,7 @@ impl<C: Clock + 'static> Jwt for AccountJwt<C> {
 }
 
 /// The Kubernetes side of one cluster.
-pub(crate) struct Side<C> {
+pub(crate) struct KubeSession<C> {
     pub(crate) kube: Rc<Kube<C>>,
     /// What goes by the cluster's name, where that was said.
     pub(crate) kind: Option<ClusterKind>,
@@ -89,8 +89,8 @@ pub(crate) struct Side<C> {
 }
 
 /// Everything on one cluster.
-pub(crate) struct Reach<T, C> {
-    pub(crate) side: Side<C>,
+pub(crate) struct Session<T, C> {
+    pub(crate) side: KubeSession<C>,
     pub(crate) nodes: BaoClient<T, AccountJwt<C>, C>,
     pub(crate) access: Access,
     /// The resource when it was first read.
@@ -107,7 +107,7 @@ pub(crate) struct Reach<T, C> {
 
 /// What a way to the nodes has to be told apart by.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Way {
+pub(crate) struct ConnectOptions {
     /// Through the API server's port-forward.
     pub(crate) forward: bool,
     /// The CA was read from the cluster's Secret.
@@ -117,7 +117,7 @@ pub(crate) struct Way {
     pub(crate) step_down: StepDownVia,
 }
 
-impl<C: Clock + Clone + 'static> Side<C> {
+impl<C: Clock + Clone + 'static> KubeSession<C> {
     /// The ports of Kubernetes, each call with its deadline.
     pub(crate) fn with_deadlines(&self) -> WithDeadlines<'_, Kube<C>, C> {
         WithDeadlines::new(&self.kube, &self.clock, self.request_timeout)
@@ -243,10 +243,10 @@ impl<C: Clock + Clone + 'static> Side<C> {
         cluster: Cluster,
         transport: T,
         source: TokenSource<AccountJwt<C>>,
-        way: Way,
-    ) -> Reach<T, C> {
+        way: ConnectOptions,
+    ) -> Session<T, C> {
         let jwt = matches!(&source, TokenSource::Jwt { jwt, .. } if matches!(jwt.origin, JwtOrigin::UpgradeAccount));
-        Reach {
+        Session {
             nodes: BaoClient::new(transport, self.clock.clone(), source),
             access: Access {
                 as_operator: self
@@ -289,7 +289,7 @@ impl<C: Clock + Clone + 'static> Side<C> {
     }
 }
 
-impl<T: Transport, C: Clock + 'static> Reach<T, C> {
+impl<T: Transport, C: Clock + 'static> Session<T, C> {
     /// Says which token and CA are used.
     pub(crate) fn announce_credentials(&self, screen: Screen) {
         let token = self
@@ -339,10 +339,10 @@ impl<T: Transport, C: Clock + 'static> Reach<T, C> {
     }
 }
 
-impl<T, C> Reach<T, C> {
+impl<T, C> Session<T, C> {
     /// The three ports.
     pub(crate) fn ports(&self) -> engine::Ports<'_, Kube<C>, BaoClient<T, AccountJwt<C>, C>, C> {
-        let Side {
+        let KubeSession {
             kube,
             clock,
             request_timeout,

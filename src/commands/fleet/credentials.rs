@@ -12,7 +12,7 @@ use serde_json::Value;
 use super::{member::Member, operations::Connector};
 use crate::{
     cli::target::TargetArgs,
-    commands::connect::session::Reach,
+    commands::connect::session::Session,
     error::Error,
     input,
     model::{
@@ -86,7 +86,7 @@ pub(super) async fn check<C: Connector>(
     connector: &C,
     target: &TargetArgs,
     member: &Member,
-    reach: &Reach<C::Transport, C::Clock>,
+    reach: &Session<C::Transport, C::Clock>,
 ) -> Result<(), Error> {
     let is_chart = reach.cluster.chart.is_some();
     let (user, bearer_token) = match of(member, is_chart).filter(|_| !member.is_alone) {

@@ -24,7 +24,7 @@ use super::{
 use crate::{
     cli::{fleet::FleetManifestsArgs, reports::ReportArgs, target::TargetArgs},
     commands::{
-        connect::{api_server::connection, first_reads::FirstReads, session::Side},
+        connect::{api_server::connection, first_reads::FirstReads, session::KubeSession},
         rbac::{self, Account},
         shown,
     },
@@ -302,7 +302,7 @@ async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, 
             .command(&member, FleetStrategy::Rolling, clusters.now(), "--dry-run")?;
     let change = upgrade_of(&cli)?.change();
     let reads = FirstReads::once(cli.target.request_timeout);
-    let side = Side::open(
+    let side = KubeSession::open(
         &cli.target,
         Some(&member.id.cluster.name),
         Some(&change.lock),

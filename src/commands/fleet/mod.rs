@@ -113,7 +113,7 @@ pub(super) async fn run(
         started.notify_one();
         Ok(())
     };
-    Box::pin(run.carry_out(&clusters, &scope, extent, &stop, begin)).await
+    Box::pin(run.execute(&clusters, &scope, extent, &stop, begin)).await
 }
 
 /// Pins the current context, so that the plan can name it and `kubectl config use-context` cannot
@@ -188,7 +188,7 @@ impl FleetRun {
 
     /// Checks every cluster, and upgrades them if `extent` says so. `begin` is called once the
     /// upgrade is confirmed.
-    pub(super) async fn carry_out(
+    pub(super) async fn execute(
         &self,
         clusters: &impl Clusters,
         scope: &Scope,

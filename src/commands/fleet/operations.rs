@@ -15,11 +15,11 @@ use crate::{
     bao::{Transport, UnrevokedToken},
     cli::{Cli, Command, target::TargetArgs, upgrade::UpgradeCommand},
     commands::{
-        connect::session::{Reach, Side},
+        connect::session::{KubeSession, Session},
         output::{carried_flags::CarriedFlags, recording::Recording},
         request::{self, EndsPause, Request},
         status,
-        upgrade::{Invocation, carry_out},
+        upgrade::{Invocation, execute},
     },
     decide::{
         facts::versions,
@@ -44,13 +44,17 @@ pub(in crate::commands) trait Connector {
     fn clock(&self) -> Self::Clock;
 
     /// Connects to Kubernetes only.
-    async fn open(&self, target: &TargetArgs, name: &str) -> Result<Side<Self::Clock>, Error>;
+    async fn open(
+        &self,
+        target: &TargetArgs,
+        name: &str,
+    ) -> Result<KubeSession<Self::Clock>, Error>;
 
     /// Connects to Kubernetes and the servers.
     async fn connect(
         &self,
         request: &Request<'_>,
-    ) -> Result<Reach<Self::Transport, Self::Clock>, Error>;
+    ) -> Result<Session<Self::Transport, Self::Clock>, Error>;
 
     /// The token with which this process authenticates to Kubernetes, if it uses one.
     async fn bearer_token(&self, target: &TargetArgs) -> Result<Option<SecretString>, Error>;
@@ -197,13 +201,16 @@ impl<C: Connector> Operations<'_, C> {
         Ok(observed)
     }
 
-    async fn connect(&self, request: &Request<'_>) -> Result<Reach<C::Transport, C::Clock>, Error> {
+    async fn connect(
+        &self,
+        request: &Request<'_>,
+    ) -> Result<Session<C::Transport, C::Clock>, Error> {
         let reach = self.connector.connect(request).await?;
         credentials::check(self.connector, request.target, self.member, &reach).await?;
         Ok(reach)
     }
 
-    async fn cluster(&self) -> Result<(Side<C::Clock>, Cluster), Error> {
+    async fn cluster(&self) -> Result<(KubeSession<C::Clock>, Cluster), Error> {
         let target = self.shared.target_of(&self.member.entry);
         let name = &self.member.id.cluster.name;
         let side = Box::pin(self.connector.open(&target, name)).await?;
@@ -211,7 +218,7 @@ impl<C: Connector> Operations<'_, C> {
         Ok((side, cluster))
     }
 
-    async fn found(&self, side: &Side<C::Clock>, cluster: &Cluster) -> Result<Found, Error> {
+    async fn found(&self, side: &KubeSession<C::Clock>, cluster: &Cluster) -> Result<Found, Error> {
         let strategy = strategy_of(cluster);
         let mut unfinished = None;
         if let Fact::Known(Some(run)) = &cluster.run {
@@ -270,7 +277,7 @@ impl<C: Connector> Operations<'_, C> {
     async fn run(
         &self,
         request: Request<'_>,
-        reach: &Reach<C::Transport, C::Clock>,
+        reach: &Session<C::Transport, C::Clock>,
         events: EventSink,
         stop: &Stop,
     ) -> Result<Document, Error> {
@@ -286,7 +293,7 @@ impl<C: Connector> Operations<'_, C> {
             result: Rc::clone(&result),
         });
         let invocation = Invocation::new(&request, reach, capture, stop.clone(), Arc::default());
-        Box::pin(carry_out(request, reach, invocation)).await?;
+        Box::pin(execute(request, reach, invocation)).await?;
         let missing = || Error::new(ExitCode::Unexpected, "the command gave no result");
         result.take().ok_or_else(missing)
     }

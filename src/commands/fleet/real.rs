@@ -18,7 +18,7 @@ use crate::{
             Tls,
             api_server::{ApiServer, logged_in, unconfigured},
             first_reads::FirstReads,
-            session::{Reach, Side},
+            session::{KubeSession, Session},
         },
         output::recording::Recording,
         process::clock::SystemClock,
@@ -60,12 +60,16 @@ impl Connector for RealClusters {
         SystemClock::start()
     }
 
-    async fn open(&self, target: &TargetArgs, name: &str) -> Result<Side<SystemClock>, Error> {
+    async fn open(
+        &self,
+        target: &TargetArgs,
+        name: &str,
+    ) -> Result<KubeSession<SystemClock>, Error> {
         let reads = FirstReads::once(target.request_timeout);
-        Side::open(target, Some(name), None, reads).await
+        KubeSession::open(target, Some(name), None, reads).await
     }
 
-    async fn connect(&self, request: &Request<'_>) -> Result<Reach<Tls, SystemClock>, Error> {
+    async fn connect(&self, request: &Request<'_>) -> Result<Session<Tls, SystemClock>, Error> {
         Box::pin(upgrade::connect(request)).await
     }
 

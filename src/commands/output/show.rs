@@ -8,7 +8,7 @@ use tokio::sync::mpsc::Receiver;
 use super::carried_flags::CarriedFlags;
 use crate::{
     bao::Transport,
-    commands::{connect::session::Reach, shown},
+    commands::{connect::session::Session, shown},
     error::Error,
     event::Event,
     model::exit_code::ExitCode,
@@ -94,7 +94,7 @@ impl Show {
     /// Presents the result.
     pub(crate) fn close<T: Transport, C: Clock + 'static>(
         mut self,
-        reach: Option<&Reach<T, C>>,
+        reach: Option<&Session<T, C>>,
         code: ExitCode,
     ) -> Result<ExitCode, Error> {
         self.drain();
@@ -124,7 +124,7 @@ impl Show {
 }
 
 /// What was sent so far.
-pub(crate) fn requests<T: Transport, C: Clock + 'static>(reach: &Reach<T, C>) -> Requests {
+pub(crate) fn requests<T: Transport, C: Clock + 'static>(reach: &Session<T, C>) -> Requests {
     use crate::ports::BaoNodes as _;
     Requests {
         api: reach

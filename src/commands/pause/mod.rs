@@ -10,7 +10,7 @@ use futures::future::{Either, select};
 use super::{
     connect::{
         first_reads::{FirstReads, PAUSE},
-        session::Side,
+        session::KubeSession,
     },
     output::{carried_flags::CarriedFlags, reports},
     process::{clock::SystemClock, signals},
@@ -42,7 +42,7 @@ pub(super) async fn run(
     screen: Screen,
     arguments: &PauseArgs,
 ) -> Result<ExitCode, Error> {
-    let side = Side::open(
+    let side = KubeSession::open(
         target,
         arguments.cluster.as_deref(),
         None,
@@ -163,7 +163,7 @@ pub(super) const fn pause_ended(cluster: &Cluster) -> &'static str {
 /// Ends a pause that is all there is to resume, before any server is asked: whoever may
 /// pause alone has no right to more. `None` where there is more to do.
 pub(super) async fn end_lone_pause(
-    side: &Side<SystemClock>,
+    side: &KubeSession<SystemClock>,
     request: &Request<'_>,
 ) -> Result<Option<ExitCode>, Error> {
     let Goal::Resume {
@@ -192,7 +192,7 @@ pub(super) async fn end_lone_pause(
 /// Puts `spec.paused` back as it was before exactly this request, against
 /// writers that change the resource at the same moment.
 pub(super) async fn end_pause<C: Clock + Clone + 'static>(
-    side: &Side<C>,
+    side: &KubeSession<C>,
     request: &PauseRequest,
 ) -> Result<(), Error> {
     let mut tries = 0;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::{
     commands::connect::{
         lease_holder::{Silence, driver},
-        session::Side,
+        session::KubeSession,
     },
     decide::observed::operator_idle::acknowledged,
     error::Error,
@@ -22,7 +22,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// Waits until no run is at work and the operator has acknowledged the pause; says
 /// what was seen.
 pub(super) async fn at_rest<C: Clock + Clone + 'static>(
-    side: &Side<C>,
+    side: &KubeSession<C>,
 ) -> Result<&'static str, Error> {
     let (kube, clock) = (side.with_deadlines(), &side.clock);
     let (mut idle_since, mut silence) = (None, Silence::default());

@@ -6,7 +6,7 @@ use crate::{
     bao::Transport,
     commands::connect::{
         first_reads::{PATIENCE, PAUSE},
-        session::Reach,
+        session::Session,
     },
     decide::preflight::{Supplement, only_unknown},
     engine,
@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// The inputs of the checks that the survey does not carry.
-pub(crate) fn supplement<T: Transport, C: Clock + 'static>(reach: &Reach<T, C>) -> Supplement {
+pub(crate) fn supplement<T: Transport, C: Clock + 'static>(reach: &Session<T, C>) -> Supplement {
     Supplement {
         image_failure_policy: reach.side.kube.image_failure_policy(),
         login_failure: reach.nodes.login_failure(),
@@ -28,7 +28,7 @@ pub(crate) fn supplement<T: Transport, C: Clock + 'static>(reach: &Reach<T, C>) 
 /// Surveys and judges, again for as long as `patience` while some check could not be
 /// evaluated and none has failed. `judge` may fit the record to what is seen.
 pub(crate) async fn evaluated<T: Transport, C: Clock + 'static>(
-    (reach, patience): (&Reach<T, C>, Duration),
+    (reach, patience): (&Session<T, C>, Duration),
     mut observed: Observation,
     record: &mut RunRecord,
     mut judge: impl FnMut(&mut RunRecord, &Survey) -> Vec<Finding>,
@@ -54,7 +54,7 @@ pub(crate) async fn evaluated<T: Transport, C: Clock + 'static>(
 
 /// Reads the stored supplement of the record, and finds green's earlier claims if it lacks them.
 async fn complete_supplement<T: Transport, C: Clock + 'static>(
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
     run: &RunRecord,
     observed: &Observation,
 ) -> Result<(), PortError> {
@@ -85,7 +85,7 @@ async fn complete_supplement<T: Transport, C: Clock + 'static>(
 
 /// Does what had to wait until the login's account exists, and judges.
 pub(crate) async fn caught_up<T: Transport, C: Clock + 'static>(
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
     survey: &mut Survey,
     judge: impl Fn(&Survey) -> Vec<Finding>,
 ) -> Vec<Finding> {

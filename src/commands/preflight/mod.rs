@@ -17,9 +17,9 @@ use self::{
 };
 use super::{
     connect::{
-        first_observation::first_look,
+        first_observation::first_observation,
         first_reads::FirstReads,
-        session::{Reach, Side},
+        session::{KubeSession, Session},
     },
     output::{carried_flags::CarriedFlags, reports},
     process::{
@@ -67,7 +67,7 @@ pub(super) async fn run(
     if arguments.list_checks {
         return check_ids::list(screen);
     }
-    let side = Side::open(
+    let side = KubeSession::open(
         target,
         arguments.cluster.as_deref(),
         Some(&arguments.lock),
@@ -89,7 +89,7 @@ async fn judged<T: Transport, C: Clock + Clone + 'static>(
     target: &TargetArgs,
     screen: Screen,
     arguments: &PreflightArgs,
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
 ) -> Result<ExitCode, Error> {
     let report = report(reach, arguments, |it| goal(arguments, it.cluster)).await?;
     let flags = CarriedFlags::of(target, Some(&arguments.lock), Some(&arguments.access));
@@ -100,11 +100,11 @@ async fn judged<T: Transport, C: Clock + Clone + 'static>(
 
 /// Runs the checks for the goal that `goal` picks from the cluster's state.
 pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
     arguments: &PreflightArgs,
     goal: impl FnOnce(&Beginning<'_>) -> Goal,
 ) -> Result<Document, Error> {
-    let observed = first_look(reach).await;
+    let observed = first_observation(reach).await;
     let user = reach.side.user().await?;
     let cluster = observed.cluster.known().unwrap_or(&reach.cluster).clone();
     let now = reach.side.clock.wall();

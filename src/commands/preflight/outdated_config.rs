@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use crate::{
-    commands::connect::session::Side,
+    commands::connect::session::KubeSession,
     model::{
         check_id, command::Command, finding::Finding, names::PodName, next_step::NextStep,
         observation::Observation,
@@ -25,7 +25,7 @@ pub(crate) struct OutdatedConfig {
 impl OutdatedConfig {
     /// Returns `None` if there are none, or if the configuration cannot be read.
     pub(crate) async fn find<C: Clock + Clone + 'static>(
-        side: &Side<C>,
+        side: &KubeSession<C>,
         observed: &Observation,
     ) -> Option<Self> {
         let cluster = observed.cluster.known().filter(|it| it.chart.is_some())?;

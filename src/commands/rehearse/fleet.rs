@@ -132,7 +132,7 @@ pub(in crate::commands) fn run(
         context: None,
         namespace: target.namespace.clone(),
     };
-    clock.run(run.carry_out(&clusters, &scope, Extent::Upgrade, &stop, begin))
+    clock.run(run.execute(&clusters, &scope, Extent::Upgrade, &stop, begin))
 }
 
 impl Simulated<'_> {

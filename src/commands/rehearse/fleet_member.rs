@@ -22,7 +22,7 @@ use super::{
 use crate::{
     cli::{Cli, output::Format, target::TargetArgs},
     commands::{
-        connect::session::{Reach, Side},
+        connect::session::{KubeSession, Session},
         fleet::{
             clusters::{Checked, Found},
             member::{Member, Shared},
@@ -116,11 +116,14 @@ impl Connector for Simulation {
         VirtualClock::start(&self.world)
     }
 
-    async fn open(&self, _: &TargetArgs, _: &str) -> Result<Side<VirtualClock>, Error> {
+    async fn open(&self, _: &TargetArgs, _: &str) -> Result<KubeSession<VirtualClock>, Error> {
         Ok(self.reach().await?.side)
     }
 
-    async fn connect(&self, _: &Request<'_>) -> Result<Reach<WorldTransport, VirtualClock>, Error> {
+    async fn connect(
+        &self,
+        _: &Request<'_>,
+    ) -> Result<Session<WorldTransport, VirtualClock>, Error> {
         self.reach().await
     }
 
@@ -271,7 +274,7 @@ impl Simulation {
     }
 
     /// Connects with the simulation's own credentials, whatever `access` the file specifies.
-    async fn reach(&self) -> Result<Reach<WorldTransport, VirtualClock>, Error> {
+    async fn reach(&self) -> Result<Session<WorldTransport, VirtualClock>, Error> {
         let words = command_line(&self.scenario, Purpose::Upgrade);
         let words: Vec<OsString> = words.into_iter().map(OsString::from).collect();
         let cli = Cli::without_environment(&words)

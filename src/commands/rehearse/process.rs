@@ -18,11 +18,11 @@ use crate::{
         connect::{
             api_server::ApiServer,
             first_reads::FirstReads,
-            session::{Reach, Side, Way},
+            session::{ConnectOptions, KubeSession, Session},
         },
         output::{carried_flags::CarriedFlags, show::Show},
         request::{self, Request},
-        upgrade::{Invocation, carry_out},
+        upgrade::{Invocation, execute},
     },
     engine::{Events, Stop},
     error::Error,
@@ -120,7 +120,7 @@ pub(super) async fn invoke(
         verifier: (verify.verify.as_ref())
             .map(|_| simulated_verifier(world, verify.verify_timeout)),
     };
-    let work = Box::pin(carry_out(request, &reach, invocation));
+    let work = Box::pin(execute(request, &reach, invocation));
     if told.borrow().screen.is_none() {
         return work.await;
     }
@@ -135,7 +135,7 @@ pub(super) async fn reach(
     world: &Shared,
     scenario: &Scenario,
     request: &Request<'_>,
-) -> Result<Reach<WorldTransport, VirtualClock>, Error> {
+) -> Result<Session<WorldTransport, VirtualClock>, Error> {
     let cluster = &scenario.cluster;
     let clock = VirtualClock::start(world);
     let counts = RequestCounts::default();
@@ -164,7 +164,7 @@ pub(super) async fn reach(
         },
         Rc::new(clock.clone()),
     )?;
-    let side = Side {
+    let side = KubeSession {
         kube: Rc::new(kube),
         kind: None,
         api_group: request.target.api_group,
@@ -193,7 +193,7 @@ pub(super) async fn reach(
             &found.spec.jwt_role,
         )
     };
-    let way = Way {
+    let way = ConnectOptions {
         forward: true,
         ca_from_secret: found.chart.is_none(),
         keeps_files: false,

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 use crate::{
     cli::{Cli, Command, change::OrderArg, target::TargetArgs},
-    commands::connect::{first_reads::FirstReads, session::Side},
+    commands::connect::{first_reads::FirstReads, session::KubeSession},
     decide::facts::leadership,
     engine,
     error::Error,
@@ -24,7 +24,7 @@ use crate::{
 
 /// The shape of a real cluster.
 pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error> {
-    let side = Side::open(
+    let side = KubeSession::open(
         target,
         Some(name),
         None,

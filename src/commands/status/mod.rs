@@ -10,7 +10,7 @@ use super::{
         first_reads::FirstReads,
         lease_holder::driver,
         report_unused,
-        session::{Reach, Side},
+        session::{KubeSession, Session},
     },
     output::carried_flags::CarriedFlags,
     preflight::outdated_config::OutdatedConfig,
@@ -68,7 +68,7 @@ pub(super) async fn run(
             "--watch prints more than one status, but this output format holds only one document";
         return Err(Error::new(ExitCode::Usage, message).hint("Pass -o ndjson"));
     }
-    let side = Side::open(
+    let side = KubeSession::open(
         target,
         arguments.cluster.as_deref(),
         None,
@@ -123,7 +123,7 @@ pub(super) async fn run(
 
 /// One look at the cluster, and who is at work on it.
 pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
     unread: Option<&str>,
 ) -> (UpgradeStatus, Fact<Option<String>>) {
     let kube = reach.side.with_deadlines();
@@ -190,7 +190,7 @@ pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
 /// Reports a failed login, or another reason why the token gave no Raft configuration.
 fn report_login<T: Transport, C: Clock + 'static>(
     status: &mut UpgradeStatus,
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
     observed: &Observation,
 ) {
     match reach.nodes.login_failure() {
@@ -224,7 +224,7 @@ fn report_login<T: Transport, C: Clock + 'static>(
 /// Looks, and again where nobody has answered in time: over a long line a look is over before
 /// any node is connected to, and the next one goes on with what it dialled.
 pub(super) async fn observed<T: Transport, C: Clock + Clone + 'static>(
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
 ) -> Observation {
     let clock = &reach.side.clock;
     let mut looks = 0;

@@ -10,7 +10,7 @@ use self::archive::{Archive, Contents};
 use super::{
     connect::{
         first_reads::FirstReads,
-        session::{Reach, Side},
+        session::{KubeSession, Session},
     },
     output::recording,
     preflight,
@@ -48,7 +48,7 @@ pub(super) async fn run(
     arguments: &SupportBundleArgs,
 ) -> Result<ExitCode, Error> {
     let reads = FirstReads::once(target.request_timeout);
-    let side = Side::open(target, arguments.cluster.as_deref(), None, reads).await?;
+    let side = KubeSession::open(target, arguments.cluster.as_deref(), None, reads).await?;
     let (reference, now) = (side.kube.reference().clone(), side.clock.wall());
     let path = arguments.file.clone().unwrap_or_else(|| {
         let time = now.strftime("%Y%m%dT%H%M%SZ");
@@ -88,7 +88,7 @@ pub(super) async fn run(
 /// Reads every part. `unread` says why the cluster's resource could not be read; it is
 /// returned only if no StatefulSet or pod of the cluster was found either.
 async fn collect<T: Transport, C: Clock + Clone + 'static>(
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
     arguments: &SupportBundleArgs,
     unread: Option<Error>,
 ) -> Result<Contents, Error> {
@@ -144,7 +144,7 @@ async fn collect<T: Transport, C: Clock + Clone + 'static>(
 /// Preflight for `--to`, or else for the unfinished or pending upgrade. A cluster that has
 /// neither is checked for a restart, which evaluates its health.
 async fn preflight_report<T: Transport, C: Clock + Clone + 'static>(
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
     arguments: &SupportBundleArgs,
 ) -> Result<Document, String> {
     let cluster = &reach.cluster;
@@ -200,7 +200,7 @@ fn health_check(beginning: &Beginning<'_>) -> Goal {
 
 /// Adds each server's health, Raft indexes and member list. They can differ between servers.
 async fn add_raft_views<T: Transport, C: Clock + Clone + 'static>(
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
     contents: &mut Contents,
 ) -> io::Result<()> {
     let observed = status::observed(reach).await;

@@ -10,7 +10,7 @@ use tokio::sync::oneshot;
 
 use crate::{
     bao::Transport,
-    commands::{connect::session::Reach, request::Request},
+    commands::{connect::session::Session, request::Request},
     decide::{
         run_choice::{ColourGoal, Goal},
         safety::irreversible,
@@ -38,7 +38,7 @@ use crate::{
 /// may think for long, or leave with Ctrl-C. The next request logs in again.
 pub(super) async fn consent<T: Transport, C: Clock + 'static>(
     request: &Request<'_>,
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
     record: &mut RunRecord,
     resumed: bool,
     observed: &Observation,

@@ -12,13 +12,13 @@ use tokio::sync::Notify;
 use self::{
     after_stop::{next_of, unadvised},
     confirm::stopped,
-    prepare::{Prepared, prepared},
+    prepare::{Prepared, prepare},
 };
 use super::{
     connect::{
         Tls,
         first_reads::FirstReads,
-        session::{Reach, Side},
+        session::{KubeSession, Session},
     },
     output::{carried_flags::CarriedFlags, flush::read_out, reports, show::Show},
     pause::{end_lone_pause, end_pause, pause_ended},
@@ -48,7 +48,7 @@ pub(super) async fn run(request: Request<'_>) -> Result<ExitCode, Error> {
     let (screen, read) = Background::new(screen)?;
     let stop = signals::listen_from(Arc::clone(&begun), request.change.run.timeout)?;
     let invocation = Invocation::new(&request, &reach, Box::new(screen), stop.clone(), begun);
-    let ended = Box::pin(carry_out(request, &reach, invocation)).await;
+    let ended = Box::pin(execute(request, &reach, invocation)).await;
     match read_out(read, &stop, &reach.side.clock).await {
         Some(written) => ended.and_then(|code| shown(written, code)),
         // An error would be told to nobody either, and wait for them as well.
@@ -57,11 +57,11 @@ pub(super) async fn run(request: Request<'_>) -> Result<ExitCode, Error> {
 }
 
 /// Connects to the cluster of a request, for a caller that owns the screen and the signals.
-pub(super) async fn connect(request: &Request<'_>) -> Result<Reach<Tls, SystemClock>, Error> {
+pub(super) async fn connect(request: &Request<'_>) -> Result<Session<Tls, SystemClock>, Error> {
     reach(request, open(request).await?).await
 }
 
-async fn open(request: &Request<'_>) -> Result<Side<SystemClock>, Error> {
+async fn open(request: &Request<'_>) -> Result<KubeSession<SystemClock>, Error> {
     let timeout = request.target.request_timeout;
     let first_reads = if request.dry_run {
         FirstReads::once(timeout)
@@ -70,13 +70,13 @@ async fn open(request: &Request<'_>) -> Result<Side<SystemClock>, Error> {
     };
     let first_reads = first_reads.with_login_timeout(request.change.run.timeout);
     let lock = Some(&request.change.lock);
-    Side::open(request.target, request.cluster, lock, first_reads).await
+    KubeSession::open(request.target, request.cluster, lock, first_reads).await
 }
 
 async fn reach(
     request: &Request<'_>,
-    side: Side<SystemClock>,
-) -> Result<Reach<Tls, SystemClock>, Error> {
+    side: KubeSession<SystemClock>,
+) -> Result<Session<Tls, SystemClock>, Error> {
     let step_down = request.change.run.step_down_via.into();
     let waivers = Some(&request.change.waivers);
     let cluster = side.cluster().await?;
@@ -104,7 +104,7 @@ pub(super) struct Invocation {
 impl Invocation {
     pub(super) fn new<T, C>(
         request: &Request<'_>,
-        reach: &Reach<T, C>,
+        reach: &Session<T, C>,
         renderer: Box<dyn Renderer>,
         stop: Stop,
         begun: Arc<Notify>,
@@ -126,18 +126,18 @@ impl Invocation {
 }
 
 /// Carries it out on a cluster that is reached, a real one or an embedded one.
-pub(super) async fn carry_out<T: Transport, C: Clock + Clone + 'static>(
+pub(super) async fn execute<T: Transport, C: Clock + Clone + 'static>(
     request: Request<'_>,
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
     invocation: Invocation,
 ) -> Result<ExitCode, Error> {
-    let work = Box::pin(decided(request, reach, invocation));
+    let work = Box::pin(run_upgrade(request, reach, invocation));
     reach.leaving_no_token(work).await
 }
 
-async fn decided<T: Transport, C: Clock + Clone + 'static>(
+async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
     request: Request<'_>,
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
     invocation: Invocation,
 ) -> Result<ExitCode, Error> {
     let Invocation {
@@ -149,7 +149,7 @@ async fn decided<T: Transport, C: Clock + Clone + 'static>(
         verifier,
     } = invocation;
     let prepared = {
-        let preparing = pin!(prepared(&request, reach, &events, &mut show, &nonce));
+        let preparing = pin!(prepare(&request, reach, &events, &mut show, &nonce));
         match select(preparing, pin!(stop.asked())).await {
             Either::Left((prepared, _)) => prepared?,
             Either::Right((why, _)) => Prepared::Stopped(why),
@@ -198,7 +198,7 @@ async fn decided<T: Transport, C: Clock + Clone + 'static>(
 /// Presents how a run ended.
 fn ended<T: Transport, C: Clock + 'static>(
     mut show: Show,
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
     outcome: Outcome,
 ) -> Result<ExitCode, Error> {
     let code = outcome.exit_code();

@@ -7,9 +7,9 @@ use crate::{
     bao::Transport,
     commands::{
         connect::{
-            first_observation::first_look,
+            first_observation::first_observation,
             first_reads::PATIENCE,
-            session::{Reach, refuse_migration},
+            session::{Session, refuse_migration},
         },
         output::show::Show,
         preflight::{
@@ -79,9 +79,9 @@ pub(super) struct Ready {
 
 /// Looks, judges, plans and asks. Nothing is written but a token, so that it can be given up
 /// anywhere.
-pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
+pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     request: &Request<'_>,
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
     events: &Events,
     show: &mut Show,
     nonce: &str,
@@ -90,7 +90,7 @@ pub(super) async fn prepared<T: Transport, C: Clock + Clone + 'static>(
     if !request.dry_run {
         reach.side.kube.start_watches();
     }
-    let observed = first_look(reach).await;
+    let observed = first_observation(reach).await;
     let user = reach.side.user().await?;
     let cluster = observed.cluster.known().unwrap_or(&reach.cluster).clone();
     let now = reach.side.clock.wall();
@@ -209,7 +209,7 @@ fn report_pause(show: &mut Show, cluster: &Cluster, pause: &PauseRequest) {
 
 async fn warn<T, C: Clock>(
     events: &Events,
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
     show: &mut Show,
     findings: Vec<Finding>,
 ) {
@@ -231,7 +231,7 @@ fn new_warnings(shown: &[Finding], mut findings: Vec<Finding>) -> Vec<Finding> {
 /// Without a CA, only a run continues, so that preflight can list what else is missing.
 fn choice<T, C>(
     request: &Request<'_>,
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
     beginning: &Beginning<'_>,
 ) -> Result<RunChoice, Error> {
     match (
@@ -245,7 +245,7 @@ fn choice<T, C>(
 }
 
 /// Waiting does not supply a missing flag.
-fn patience<T, C>(reach: &Reach<T, C>) -> Duration {
+fn patience<T, C>(reach: &Session<T, C>) -> Duration {
     if reach.missing_flags.is_empty() {
         PATIENCE
     } else {
@@ -255,7 +255,7 @@ fn patience<T, C>(reach: &Reach<T, C>) -> Duration {
 
 fn plan<T, C>(
     request: &Request<'_>,
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
     record: &RunRecord,
     survey: &Survey,
     order_reason: &str,
@@ -279,7 +279,7 @@ fn plan<T, C>(
 /// The refusal of preflight, if any. A missing CA is an error that no waiver removes.
 fn refused<T, C>(
     request: &Request<'_>,
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
     plan: &Plan,
     findings: &[Finding],
 ) -> Result<Option<Error>, Error> {
@@ -322,7 +322,7 @@ fn intent(request: &Request<'_>, cluster: &Cluster, record: &RunRecord) -> Inten
 }
 
 fn judge<T: Transport, C: Clock + 'static>(
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
     intent: &Intent,
     (run, resuming): (&RunRecord, bool),
     invoker: Invoker<'_>,
@@ -344,7 +344,7 @@ fn judge<T: Transport, C: Clock + 'static>(
 /// Tells of the checks, and of the plan where they allow it.
 async fn tell<T, C: Clock>(
     events: &Events,
-    reach: &Reach<T, C>,
+    reach: &Session<T, C>,
     findings: &[Finding],
     plan: &Plan,
 ) {

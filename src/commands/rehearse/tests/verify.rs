@@ -19,7 +19,7 @@ use crate::{
             parallel::STACK,
             process::{reach, request},
         },
-        upgrade::{Invocation, carry_out},
+        upgrade::{Invocation, execute},
     },
     engine::{Events, Stop, StopReason, Stopper, Verifier},
     event::{Event, EventKind},
@@ -186,7 +186,7 @@ impl Cluster {
         self.world.lock().oracle.begun_again();
         let process = Box::pin(async {
             let reach = Box::pin(reach(&self.world, &self.scenario, &request)).await?;
-            Box::pin(carry_out(request, &reach, invocation)).await
+            Box::pin(execute(request, &reach, invocation)).await
         });
         let Ended::With(result) = self.executor.play(process) else {
             panic!("{line} hangs");
