@@ -1,137 +1,183 @@
-//! Files of one room that lead back to themselves: who reads one of them has to
-//! read them all.
+//! Files and folders must not import each other in a circle, and no code may import through a
+//! released path.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::layering::sources;
 
-/// Rooms without circles, by their folder.
-const ROOMS: &[&str] = &[
-    "src/decide/",
-    "src/decide/run_choice/",
-    "src/decide/blue_green/",
-];
+/// A module path without `crate`.
+type Path = Vec<String>;
+type Graph = BTreeMap<String, BTreeSet<String>>;
 
-/// Folders that only group the files of `src/decide`. Their files are checked one by one.
-const GROUPS: &[&str] = &[
-    "diagnosis/",
-    "observed/",
-    "operator/",
-    "planning/",
-    "safety/",
-    "steps/",
-    "waiting/",
-];
+/// The folders whose files are also checked one by one.
+const FOLDERS_WITHOUT_FILE_CIRCLES: &[&str] = &["decide"];
 
 #[test]
-fn no_file_leads_back_to_itself() {
-    for room in ROOMS {
-        let files = files(room);
-        assert!(files.len() > 5, "{room}: {files:?}");
-        for file in files.keys() {
-            let way = way_back(file, &files);
-            assert!(
-                way.is_none(),
-                "{room}: {}",
-                way.unwrap_or_default().join(" -> ")
-            );
+fn the_folders_of_a_module_import_each_other_in_one_direction() {
+    let imports = imports();
+    let folders: BTreeSet<&[String]> = imports.keys().flat_map(|file| parents(file)).collect();
+    let mut circles = Vec::new();
+    for folder in &folders {
+        let is_checked = |child: &[String]| {
+            let layer = folder.first().map_or("", String::as_str);
+            folders.contains(child) || FOLDERS_WITHOUT_FILE_CIRCLES.contains(&layer)
+        };
+        let child = |path: &[String]| {
+            let child = path.get(..=folder.len())?;
+            (child.starts_with(folder) && is_checked(child)).then(|| child.join("::"))
+        };
+        let mut graph = Graph::new();
+        for (file, paths) in &imports {
+            if let Some(from) = child(file) {
+                let others = paths.iter().filter_map(|path| child(path));
+                let others: Vec<String> = others.filter(|to| *to != from).collect();
+                graph.entry(from).or_default().extend(others);
+            }
         }
+        circles.extend(graph.keys().find_map(|start| circle(start, &graph)));
     }
+    assert!(folders.len() > 40, "{folders:?}");
+    assert!(circles.is_empty(), "{circles:#?}");
 }
 
 #[test]
-fn a_circle_is_seen() {
+fn no_code_imports_through_a_released_path() {
+    let sources = sources();
+    let mut released = BTreeSet::new();
+    for (layer, file, code) in &sources {
+        if file.ends_with("/released.rs") {
+            let names = use_statements(code).into_iter().map(|(_, name)| name);
+            released.extend(names.map(|name| vec![layer.clone(), name]));
+            released.insert(vec![layer.clone(), "released".to_owned()]);
+        }
+    }
+    assert!(released.len() > 30, "{released:?}");
+    let mut wrong = Vec::new();
+    for (layer, file, code) in &sources {
+        let exports = format!("src/{layer}/mod.rs") == *file;
+        for path in paths(file, code) {
+            let is_export = exports && path.last().is_some_and(|name| name == "*");
+            if !is_export && released.iter().any(|it| path.starts_with(it)) {
+                wrong.push(format!("{file}: {}", path.join("::")));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+#[test]
+fn a_circle_is_found_and_imports_are_resolved() {
     let names = |list: &[&str]| list.iter().map(|name| (*name).to_owned()).collect();
-    let files = BTreeMap::from([
+    let graph = Graph::from([
         ("a".to_owned(), names(&["b"])),
         ("b".to_owned(), names(&["c", "d"])),
         ("c".to_owned(), names(&["a"])),
-        ("d".to_owned(), names(&[])),
     ]);
-    let way = way_back("a", &files).expect("a circle");
-    assert_eq!(way, ["a", "b", "c", "a"]);
-    assert_eq!(way_back("d", &files), None);
+    assert_eq!(circle("a", &graph).as_deref(), Some("a -> b -> c -> a"));
+    assert_eq!(circle("d", &graph), None);
+    let code = "use super::{gates, pool::{self, hold as h}};\nfn f() { crate::a::b() }";
+    let found = paths("src/decide/safety/x.rs", code);
     assert_eq!(
-        named("use super::{gates, pool::{self, hold}};\nfn f() { quorum::margin() }"),
-        names(&["gates", "hold", "pool", "quorum"])
+        found.iter().map(|it| it.join("::")).collect::<Vec<_>>(),
+        [
+            "decide::safety::gates",
+            "decide::safety::pool",
+            "decide::safety::pool::hold",
+            "a::b"
+        ]
     );
 }
 
-/// Each file of a room, or folder within it, with those of the others it names.
-fn files(room: &str) -> BTreeMap<String, BTreeSet<String>> {
-    let mut files: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for (_, path, code) in sources() {
-        let Some(rest) = path.strip_prefix(room) else {
-            continue;
-        };
-        if rest.contains("tests") {
-            continue;
-        }
-        let grouped = GROUPS.iter().find_map(|group| rest.strip_prefix(group));
-        let rest = grouped.unwrap_or(rest);
-        let name = rest.split('/').next().unwrap_or(rest);
-        let name = name.trim_end_matches(".rs").to_owned();
-        // What declares the others, and what is there for tests alone.
-        let apart = ["mod", "example", "example_parts"];
-        if !apart.contains(&name.as_str()) {
-            files.entry(name).or_default().extend(named(&code));
-        }
-    }
-    let names: BTreeSet<String> = files.keys().cloned().collect();
-    for (file, others) in &mut files {
-        others.retain(|other| names.contains(other) && other != file);
-    }
-    files
-}
-
-/// The names in imports from the room, and those that paths begin with.
-fn named(code: &str) -> BTreeSet<String> {
-    let code = code.split("#[cfg(test)]").next().unwrap_or(code);
-    let mut found = BTreeSet::new();
-    for import in ["use super::", "use crate::decide::", "    decide::{"] {
-        for (at, _) in code.match_indices(import) {
-            let rest = &code[at + import.len()..];
-            let end = rest.find("model::").into_iter().chain(rest.find(';')).min();
-            let end = end.unwrap_or(rest.len());
-            found.extend(words(&rest[..end]));
-        }
-    }
-    for (at, _) in code.match_indices("::") {
-        let is_part = |letter: char| letter.is_ascii_alphanumeric() || letter == '_';
-        let before = &code[..at];
-        let begins = before.trim_end_matches(is_part).len();
-        found.extend(words(&before[begins..]));
-        if before.ends_with("super") || before.ends_with("decide") {
-            let after = &code[at + 2..];
-            let ends = after.find(|letter| !is_part(letter)).unwrap_or(after.len());
-            found.extend(words(&after[..ends]));
-        }
-    }
-    found.remove("super");
-    found.remove("self");
-    found
-}
-
-fn words(text: &str) -> Vec<String> {
-    text.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_')
-        .filter(|word| word.starts_with(|letter: char| letter.is_ascii_lowercase()))
-        .map(ToOwned::to_owned)
+/// What the product code of each module imports.
+fn imports() -> BTreeMap<Path, Vec<Path>> {
+    let is_test = |file: &str| ["tests", "example"].iter().any(|it| file.contains(it));
+    let sources = sources().into_iter();
+    let sources = sources.filter(|(_, file, _)| !is_test(file) && !file.ends_with("/released.rs"));
+    sources
+        .map(|(_, file, code)| {
+            let code = code.split("\nmod tests {").next().unwrap_or_default();
+            (module(&file), paths(&file, code))
+        })
         .collect()
 }
 
-/// The way from a file back to itself.
-fn way_back(from: &str, files: &BTreeMap<String, BTreeSet<String>>) -> Option<Vec<String>> {
-    let mut ways = vec![vec![from.to_owned()]];
-    let mut seen = BTreeSet::new();
-    while let Some(way) = ways.pop() {
-        let last = way.last()?;
-        for next in files.get(last).into_iter().flatten() {
-            let longer: Vec<String> = way.iter().chain([next]).cloned().collect();
-            if next == from {
-                return Some(longer);
+fn module(file: &str) -> Path {
+    let names = file.trim_end_matches(".rs").split('/').skip(1);
+    names.filter(|it| *it != "mod").map(str::to_owned).collect()
+}
+
+fn parents(module: &[String]) -> impl Iterator<Item = &[String]> {
+    (0..module.len()).map(|length| &module[..length])
+}
+
+/// The absolute paths in the `use` statements and after `crate::`.
+fn paths(file: &str, code: &str) -> Vec<Path> {
+    let own = module(file);
+    let mut written: Vec<Path> = use_statements(code).into_iter().map(|it| it.0).collect();
+    for (at, _) in code.match_indices("crate::") {
+        if !code[..at].ends_with("use ") {
+            let mut words = code[at..].split(|c: char| !c.is_alphanumeric() && !"_:".contains(c));
+            let names = words.next().unwrap_or_default().split("::");
+            written.push(names.map(str::to_owned).collect());
+        }
+    }
+    let resolve = |path: Path| {
+        let (first, rest) = path.split_first()?;
+        let base = match first.as_str() {
+            "crate" => &[],
+            "self" => &own[..],
+            "super" => own.split_last()?.1,
+            _ => return None,
+        };
+        Some([base, rest].concat())
+    };
+    written.into_iter().filter_map(resolve).collect()
+}
+
+/// Each imported path as it is written, with the name that it gets.
+fn use_statements(code: &str) -> Vec<(Path, String)> {
+    let mut found = Vec::new();
+    for (at, _) in code.match_indices("use ") {
+        if code[..at].ends_with(|c: char| !c.is_whitespace()) {
+            continue;
+        }
+        let statement = code[at + "use ".len()..].split(';').next();
+        let mut groups = vec![String::new()];
+        for part in statement.unwrap_or_default().split_inclusive(['{', '}', ',']) {
+            let item = part.trim_end_matches(['{', '}', ',']).trim();
+            let full = format!("{}{item}", groups.last().expect("balanced braces"));
+            if part.ends_with('{') {
+                groups.push(full);
+                continue;
             }
-            if seen.insert(next.clone()) {
-                ways.push(longer);
+            if !item.is_empty() {
+                let (path, alias) = full.split_once(" as ").unwrap_or((&full, ""));
+                let path = path.trim_end_matches("::self").split("::");
+                let path: Path = path.map(str::to_owned).collect();
+                let name = Some(alias).filter(|it| !it.is_empty());
+                let name = name.unwrap_or(path.last().expect("a name")).to_owned();
+                found.push((path, name));
+            }
+            if part.ends_with('}') {
+                groups.pop();
+            }
+        }
+    }
+    found
+}
+
+/// A chain of imports from `start` back to itself.
+fn circle(start: &str, graph: &Graph) -> Option<String> {
+    let mut chains = vec![vec![start]];
+    let mut seen = BTreeSet::new();
+    while let Some(chain) = chains.pop() {
+        for next in graph.get(*chain.last()?).into_iter().flatten() {
+            let longer = [&chain[..], &[next.as_str()]].concat();
+            if next == start {
+                return Some(longer.join(" -> "));
+            }
+            if seen.insert(next) {
+                chains.push(longer);
             }
         }
     }
