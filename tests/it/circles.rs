@@ -143,7 +143,10 @@ fn use_statements(code: &str) -> Vec<(Path, String)> {
         }
         let statement = code[at + "use ".len()..].split(';').next();
         let mut groups = vec![String::new()];
-        for part in statement.unwrap_or_default().split_inclusive(['{', '}', ',']) {
+        for part in statement
+            .unwrap_or_default()
+            .split_inclusive(['{', '}', ','])
+        {
             let item = part.trim_end_matches(['{', '}', ',']).trim();
             let full = format!("{}{item}", groups.last().expect("balanced braces"));
             if part.ends_with('{') {
