@@ -8,47 +8,113 @@ use crate::{
         first_reads::{PATIENCE, PAUSE},
         session::Session,
     },
-    decide::preflight::{Supplement, only_unknown},
+    decide::{
+        preflight::{Invoker, Preflight, Supplement, check_with, only_unknown},
+        safety::services,
+        steps::order_choice,
+    },
     engine,
     model::{
-        fact::Fact, finding::Finding, observation::Observation, record::RunRecord, survey::Survey,
+        fact::Fact, finding::Finding, intent::Intent, observation::Observation, record::RunRecord,
+        survey::Survey,
     },
     ports::{Clock, Freshness, PortError},
 };
 
-/// The inputs of the checks that the survey does not carry.
-pub(crate) fn supplement<T: Transport, C: Clock + 'static>(reach: &Session<T, C>) -> Supplement {
-    Supplement {
-        image_failure_policy: reach.side.kube.image_failure_policy(),
-        login_failure: reach.nodes.login_failure(),
-        record: reach.side.kube.supplement.borrow().clone(),
-    }
+/// The preflight checks of one run. `preflight` and `upgrade` both use them.
+pub(crate) struct Checks<'a, T, C> {
+    pub(crate) reach: &'a Session<T, C>,
+    pub(crate) intent: &'a Intent,
+    /// The cluster already has the run's record.
+    pub(crate) resumed: bool,
+    pub(crate) invoker: Invoker<'a>,
 }
 
-/// Surveys and judges, again for as long as `patience` while some check could not be
-/// evaluated and none has failed. `judge` may fit the record to what is seen.
-pub(crate) async fn evaluated<T: Transport, C: Clock + 'static>(
-    (reach, patience): (&Session<T, C>, Duration),
-    mut observed: Observation,
-    record: &mut RunRecord,
-    mut judge: impl FnMut(&mut RunRecord, &Survey) -> Vec<Finding>,
-) -> (Survey, Vec<Finding>) {
-    let clock = &reach.side.clock;
-    let began = clock.monotonic();
-    loop {
-        let survey = engine::survey(reach.ports(), observed, record, &reach.access);
-        let mut survey = Box::pin(survey).await;
-        if let Err(error) = Box::pin(complete_supplement(reach, record, &survey.observed)).await {
-            // The run must not delete a claim whose origin is unknown.
-            if record.blue_green.is_some() {
-                survey.observed.colour_parts = Fact::Unknown(error.to_string());
+/// The result of the checks, and what they are based on.
+pub(crate) struct Evaluation {
+    pub(crate) survey: Survey,
+    pub(crate) findings: Vec<Finding>,
+    /// Why the run has its pod order.
+    pub(crate) order_reason: String,
+}
+
+impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
+    /// Completes a new record from the cluster's state, and evaluates the checks. Retries for as
+    /// long as `patience` while some check could not be evaluated and none has failed.
+    pub(crate) async fn evaluate(
+        &self,
+        mut observed: Observation,
+        record: &mut RunRecord,
+        patience: Duration,
+    ) -> Evaluation {
+        let reach = self.reach;
+        let clock = &reach.side.clock;
+        let began = clock.monotonic();
+        let mut order_reason = "chosen when the run started".to_owned();
+        loop {
+            let survey = engine::survey(reach.ports(), observed, record, &reach.access);
+            let mut survey = Box::pin(survey).await;
+            if let Err(error) = Box::pin(complete_supplement(reach, record, &survey.observed)).await
+            {
+                // The run must not delete a claim whose origin is unknown.
+                if record.blue_green.is_some() {
+                    survey.observed.colour_parts = Fact::Unknown(error.to_string());
+                }
+            }
+            if !self.resumed && record.blue_green.is_none() {
+                (record.order, order_reason) =
+                    order_choice::choose(self.intent.order, record, &survey);
+            }
+            if let Some(all) = survey.services.known().filter(|_| !self.resumed) {
+                record.services = services::to_track(all, &survey.observed);
+            }
+            let findings = self.findings(record, &survey);
+            if !again(clock, (began, patience), &findings).await {
+                return Evaluation {
+                    survey,
+                    findings,
+                    order_reason,
+                };
+            }
+            observed = Box::pin(engine::observe(reach.ports(), Freshness::Fresh)).await;
+        }
+    }
+
+    /// Evaluates the checks again, once the ServiceAccount for the login may be created.
+    pub(crate) async fn after_login(
+        &self,
+        record: &RunRecord,
+        survey: &mut Survey,
+    ) -> Vec<Finding> {
+        let clock = &self.reach.side.clock;
+        let began = clock.monotonic();
+        loop {
+            Box::pin(engine::catch_up(self.reach.ports(), survey)).await;
+            let findings = self.findings(record, survey);
+            if !again(clock, (began, PATIENCE), &findings).await {
+                return findings;
             }
         }
-        let findings = judge(record, &survey);
-        if !again(clock, (began, patience), &findings).await {
-            return (survey, findings);
-        }
-        observed = Box::pin(engine::observe(reach.ports(), Freshness::Fresh)).await;
+    }
+
+    fn findings(&self, run: &RunRecord, survey: &Survey) -> Vec<Finding> {
+        let reach = self.reach;
+        let preflight = Preflight {
+            intent: self.intent,
+            run,
+            // An upgrade that is taken over is checked like one that baoctl left unfinished.
+            resuming: self.resumed || run.took_over,
+            survey,
+            as_operator: reach.as_operator(),
+            maintenance: reach.maintenance(),
+            invoker: self.invoker,
+        };
+        let supplement = Supplement {
+            image_failure_policy: reach.side.kube.image_failure_policy(),
+            login_failure: reach.nodes.login_failure(),
+            record: reach.side.kube.supplement.borrow().clone(),
+        };
+        check_with(&preflight, &supplement)
     }
 }
 
@@ -81,23 +147,6 @@ async fn complete_supplement<T: Transport, C: Clock + 'static>(
     };
     kube.supplement.borrow_mut().earlier_claims = Some(earlier);
     Ok(())
-}
-
-/// Does what had to wait until the login's account exists, and judges.
-pub(crate) async fn caught_up<T: Transport, C: Clock + 'static>(
-    reach: &Session<T, C>,
-    survey: &mut Survey,
-    judge: impl Fn(&Survey) -> Vec<Finding>,
-) -> Vec<Finding> {
-    let clock = &reach.side.clock;
-    let began = clock.monotonic();
-    loop {
-        Box::pin(engine::catch_up(reach.ports(), survey)).await;
-        let findings = judge(survey);
-        if !again(clock, (began, PATIENCE), &findings).await {
-            return findings;
-        }
-    }
 }
 
 /// Whether to look again, once it is time to.

@@ -10,7 +10,7 @@ mod targets;
 use std::time::Duration;
 
 use self::{
-    evaluation::{evaluated, supplement},
+    evaluation::Checks,
     flags::with_flags,
     outdated_config::OutdatedConfig,
     refusal::{refusal, warns},
@@ -35,9 +35,8 @@ use crate::{
         target::TargetArgs,
     },
     decide::{
-        preflight::{self, Invoker, Preflight},
+        preflight::Invoker,
         run_choice::{Beginning, ColourGoal, ColourOptions, Goal, RunChoice, choose},
-        steps::order_choice,
     },
     engine::learn_from_logs,
     error::Error,
@@ -150,25 +149,17 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         end_pause: arguments.end_pause,
     };
     with_flags(&mut run, &intent, (resuming, false), &observed, now);
-    let evaluation = evaluated((reach, PATIENCE), observed, &mut run, |run, survey| {
-        if !resuming && run.blue_green.is_none() {
-            run.order = order_choice::choose(intent.order, run, survey).0;
-        }
-        let preflight = Preflight {
-            intent: &intent,
-            run,
-            resuming,
-            survey,
-            as_operator: reach.as_operator(),
-            maintenance: reach.maintenance(),
-            invoker: Invoker {
-                user: &user,
-                asked: false,
-            },
-        };
-        preflight::check_with(&preflight, &supplement(reach))
-    });
-    let (_, mut findings) = Box::pin(evaluation).await;
+    let checks = Checks {
+        reach,
+        intent: &intent,
+        resumed: resuming,
+        invoker: Invoker {
+            user: &user,
+            asked: false,
+        },
+    };
+    let evaluation = Box::pin(checks.evaluate(observed, &mut run, PATIENCE)).await;
+    let mut findings = evaluation.findings;
     check_ids::all_found(&findings, &arguments.only)?;
     findings.retain(|finding| check_ids::is_asked_for(&finding.id, &arguments.only));
     let refused = refusal(&findings);

@@ -13,7 +13,7 @@ use crate::{
         },
         output::show::Show,
         preflight::{
-            evaluation::{caught_up, evaluated, supplement},
+            evaluation::{Checks, Evaluation},
             flags::with_flags,
             outdated_config::OutdatedConfig,
             refusal::{completed, refusal, refusal_with, without_trust},
@@ -25,10 +25,9 @@ use crate::{
     decide::{
         operator::hand_over,
         planning::outline::outline_with,
-        preflight::{self, Invoker, Preflight},
+        preflight::Invoker,
         run_choice::{Beginning, RunChoice, choose_with},
-        safety::{services, verification},
-        steps::order_choice,
+        safety::verification,
     },
     engine::{Events, StopReason, learn_from_logs},
     error::Error,
@@ -131,26 +130,20 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     if let Some(stops) = request.until_no_return {
         record.until_no_return = stops;
     }
-    let invoker = Invoker {
-        user: &user,
-        asked: !request.dry_run && !request.change.run.yes && prompt::can_ask(),
-    };
-    let mut order_reason = "chosen when the run started".to_owned();
-    let evaluation = evaluated(
-        (reach, patience(reach)),
-        observed,
-        &mut record,
-        |record, survey| {
-            if !resumed && record.blue_green.is_none() {
-                (record.order, order_reason) = order_choice::choose(intent.order, record, survey);
-            }
-            if let Some(all) = survey.services.known().filter(|_| !resumed) {
-                record.services = services::to_track(all, &survey.observed);
-            }
-            judge(reach, &intent, (record, resumed), invoker, survey)
+    let checks = Checks {
+        reach,
+        intent: &intent,
+        resumed,
+        invoker: Invoker {
+            user: &user,
+            asked: !request.dry_run && !request.change.run.yes && prompt::can_ask(),
         },
-    );
-    let (mut survey, findings) = Box::pin(evaluation).await;
+    };
+    let Evaluation {
+        mut survey,
+        findings,
+        order_reason,
+    } = Box::pin(checks.evaluate(observed, &mut record, patience(reach))).await;
     let plan = plan(request, reach, &record, &survey, &order_reason);
     let refused = refused(request, reach, &plan, &findings)?;
     if request.dry_run {
@@ -169,8 +162,7 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     }
     reach.side.kube.allow_account_creation();
     if survey.login_deferred {
-        let judge = |survey: &Survey| judge(reach, &intent, (&record, resumed), invoker, survey);
-        let after_login = Box::pin(caught_up(reach, &mut survey, judge)).await;
+        let after_login = Box::pin(checks.after_login(&record, &mut survey)).await;
         if let Some(error) = refusal(&after_login) {
             tell(events, reach, &after_login, &plan).await;
             show.result.error = Some(error.body());
@@ -319,26 +311,6 @@ fn intent(request: &Request<'_>, cluster: &Cluster, record: &RunRecord) -> Inten
         take_over: request.driver_change.takes_over(),
         end_pause: request.change.run.end_pause,
     }
-}
-
-fn judge<T: Transport, C: Clock + 'static>(
-    reach: &Session<T, C>,
-    intent: &Intent,
-    (run, resuming): (&RunRecord, bool),
-    invoker: Invoker<'_>,
-    survey: &Survey,
-) -> Vec<Finding> {
-    let preflight = Preflight {
-        intent,
-        run,
-        // An upgrade that is taken over is judged like one that baoctl left unfinished.
-        resuming: resuming || run.took_over,
-        survey,
-        as_operator: reach.as_operator(),
-        maintenance: reach.maintenance(),
-        invoker,
-    };
-    preflight::check_with(&preflight, &supplement(reach))
 }
 
 /// Tells of the checks, and of the plan where they allow it.
