@@ -202,10 +202,14 @@ async fn cluster(
         }
     }
     let first_reads = FirstReads::once(target.request_timeout);
-    let side = KubeSession::open(target, arguments.cluster.as_deref(), None, first_reads).await;
-    let (reference, live) = match (side, typed) {
-        (Ok(side), _) if is_chart => return Ok((side.kube.reference().clone(), None)),
-        (Ok(side), _) => (side.kube.reference().clone(), side.cluster().await),
+    let kubernetes =
+        KubeSession::open(target, arguments.cluster.as_deref(), None, first_reads).await;
+    let (reference, live) = match (kubernetes, typed) {
+        (Ok(kubernetes), _) if is_chart => return Ok((kubernetes.kube.reference().clone(), None)),
+        (Ok(kubernetes), _) => (
+            kubernetes.kube.reference().clone(),
+            kubernetes.cluster().await,
+        ),
         (Err(error), Some(typed)) => (typed, Err(error)),
         (Err(error), None) => return Err(error),
     };

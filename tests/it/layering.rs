@@ -134,7 +134,12 @@ fn every_call_of_a_port_has_its_deadline() {
             continue;
         }
         let code: String = code.split_whitespace().collect();
-        for raw in ["side.kube.", "self.kube.", "reach.nodes.", "self.nodes."] {
+        for raw in [
+            "kubernetes.kube.",
+            "self.kube.",
+            "session.nodes.",
+            "self.nodes.",
+        ] {
             for (at, _) in code.match_indices(raw) {
                 let name = called(&code[at + raw.len()..]);
                 let asked = ports.iter().any(|port| port == name);

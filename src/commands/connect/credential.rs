@@ -74,7 +74,7 @@ impl From<ImplicitToken> for Credential {
 /// `waivers` is `None` for a command that only shows the cluster.
 pub(super) async fn choose(
     (access, waivers): (&AccessArgs, Option<&WaiverArgs>),
-    side: &KubeSession<SystemClock>,
+    kubernetes: &KubeSession<SystemClock>,
     cluster: &Cluster,
 ) -> Result<Credential, Error> {
     let is_chart = cluster.platform() == Platform::Chart;
@@ -99,7 +99,7 @@ pub(super) async fn choose(
             .await
             .map(Credential::from)
     };
-    let mut credential = match explicit(access, side, cluster)? {
+    let mut credential = match explicit(access, kubernetes, cluster)? {
         Some(source) => Some(source.into()),
         None if is_waived => None,
         None if is_chart => implicit(BaoCli::of(access)).await,
@@ -110,7 +110,7 @@ pub(super) async fn choose(
             Some(Credential {
                 spare,
                 scope: scope.flatten(),
-                ..login(access, side, cluster)?.into()
+                ..login(access, kubernetes, cluster)?.into()
             })
         }
     };
@@ -143,7 +143,7 @@ pub(super) async fn choose(
 /// The credential that flags or `BAO_TOKEN` ask for.
 fn explicit(
     access: &AccessArgs,
-    side: &KubeSession<SystemClock>,
+    kubernetes: &KubeSession<SystemClock>,
     cluster: &Cluster,
 ) -> Result<Option<Source>, Error> {
     if let Some(file) = &access.token_file {
@@ -184,13 +184,13 @@ fn explicit(
         return Ok(None);
     }
     is_asked_for
-        .then(|| login(access, side, cluster))
+        .then(|| login(access, kubernetes, cluster))
         .transpose()
 }
 
 fn login(
     access: &AccessArgs,
-    side: &KubeSession<SystemClock>,
+    kubernetes: &KubeSession<SystemClock>,
     cluster: &Cluster,
 ) -> Result<Source, Error> {
     let usage = |message: &str| Error::new(ExitCode::Usage, message);
@@ -213,7 +213,7 @@ fn login(
             )));
         }
         (None, None) if !is_chart => JwtOrigin::UpgradeAccount,
-        (None, None) if side.in_cluster => JwtOrigin::File(PathBuf::from(POD_TOKEN)),
+        (None, None) if kubernetes.in_cluster => JwtOrigin::File(PathBuf::from(POD_TOKEN)),
         (None, None) => {
             return Err(usage(
                 "outside a pod, --auth-role requires --service-account NAME or --jwt-file FILE",
@@ -232,7 +232,7 @@ fn login(
     let audience = (!is_chart || access.given.jwt_audience).then(|| access.jwt_audience.clone());
     Ok(TokenSource::Jwt {
         jwt: AccountJwt {
-            kube: Rc::clone(&side.kube),
+            kube: Rc::clone(&kubernetes.kube),
             origin,
             audience,
         },

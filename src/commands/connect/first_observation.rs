@@ -15,12 +15,12 @@ use crate::{
 /// `helm upgrade` is done before the StatefulSet's controller has seen what it wrote, and
 /// until then every pod seems to be new.
 pub(crate) async fn first_observation<T: Transport, C: Clock + 'static>(
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
 ) -> Observation {
-    let clock = &reach.side.clock;
+    let clock = &session.kubernetes.clock;
     let began = clock.monotonic();
     loop {
-        let observed = Box::pin(engine::observe(reach.ports(), Freshness::Fresh)).await;
+        let observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
         let waited = clock.monotonic().saturating_sub(began);
         if observed.knows_the_template() || waited + PAUSE > PATIENCE {
             return observed;

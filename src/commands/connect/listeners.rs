@@ -25,7 +25,7 @@ pub(super) enum CaSource {
 
 /// How to connect to the listeners, and where the CA came from if they use TLS.
 pub(super) async fn security(
-    side: &KubeSession<SystemClock>,
+    kubernetes: &KubeSession<SystemClock>,
     access: &AccessArgs,
     cluster: &Cluster,
 ) -> Result<(Security, Option<CaSource>), Error> {
@@ -38,7 +38,7 @@ pub(super) async fn security(
         super::report_unused(flags.into_iter().flatten(), "the servers do not use TLS");
         return Ok((Security::Plain, None));
     }
-    let (bundle, source) = bundle(side, access, cluster).await?;
+    let (bundle, source) = bundle(kubernetes, access, cluster).await?;
     let mut trust = Trust::from_pem(&bundle).map_err(|error| {
         Error::new(ExitCode::Usage, "the servers' CA certificate is invalid").because(error)
     })?;
@@ -59,7 +59,7 @@ pub(super) async fn security(
 }
 
 async fn bundle(
-    side: &KubeSession<SystemClock>,
+    kubernetes: &KubeSession<SystemClock>,
     access: &AccessArgs,
     cluster: &Cluster,
 ) -> Result<(Vec<u8>, CaSource), Error> {
@@ -74,9 +74,9 @@ async fn bundle(
         if let Some(found) = ca_of_environment(cli) {
             return found.map(|(bundle, variable)| (bundle, CaSource::Other(variable)));
         }
-        match side
+        match kubernetes
             .first_reads
-            .read(&side.clock, || side.kube.listener_ca(cluster))
+            .read(&kubernetes.clock, || kubernetes.kube.listener_ca(cluster))
             .await
         {
             Ok((bundle, secret)) => {
@@ -85,9 +85,9 @@ async fn bundle(
             Err(error) => format!("no CA certificate is available to verify the servers: {error}"),
         }
     } else {
-        match side
+        match kubernetes
             .first_reads
-            .read(&side.clock, || side.kube.ca_bundle())
+            .read(&kubernetes.clock, || kubernetes.kube.ca_bundle())
             .await
         {
             Ok(bundle) => return Ok((bundle, CaSource::OperatorSecret)),

@@ -142,7 +142,7 @@ impl KubeSession<SystemClock> {
 
     /// Sets up the way to the nodes. If their CA cannot be found, `no_trust` says why, and no
     /// node is contacted.
-    pub(super) async fn reach(
+    pub(super) async fn open_session(
         self,
         cluster: Cluster,
         (access, waivers): (&AccessArgs, Option<&WaiverArgs>),
@@ -180,19 +180,20 @@ impl KubeSession<SystemClock> {
             keeps_files: true,
             step_down,
         };
-        let mut reach = self.with_nodes(cluster, transport, credential.source, way);
-        reach.access.has_spare_token = matches!(credential.spare, Some(TokenSource::Given { .. }));
-        reach.token_conditions = token_conditions;
-        reach.nodes.keep_spare(credential.spare);
-        reach.missing_flags = Vec::from_iter(no_trust.as_ref().map(|_| "--ca-cert FILE"));
-        reach.missing_flags.extend(credential.missing_flags);
-        reach.ca_source = ca.map(|ca| match ca {
-            CaSource::OperatorSecret => format!("Secret {}-tls-ca", reach.cluster.reference.name),
+        let mut session = self.with_nodes(cluster, transport, credential.source, way);
+        session.access.has_spare_token =
+            matches!(credential.spare, Some(TokenSource::Given { .. }));
+        session.token_conditions = token_conditions;
+        session.nodes.keep_spare(credential.spare);
+        session.missing_flags = Vec::from_iter(no_trust.as_ref().map(|_| "--ca-cert FILE"));
+        session.missing_flags.extend(credential.missing_flags);
+        session.ca_source = ca.map(|ca| match ca {
+            CaSource::OperatorSecret => format!("Secret {}-tls-ca", session.cluster.reference.name),
             CaSource::Other(source) => source,
         });
-        reach.access.no_trust = no_trust.as_ref().map(|error| error.body().message);
-        reach.no_trust = no_trust;
-        Ok(reach)
+        session.access.no_trust = no_trust.as_ref().map(|error| error.body().message);
+        session.no_trust = no_trust;
+        Ok(session)
     }
 
     fn streams(&self, access: &AccessArgs) -> Streams {

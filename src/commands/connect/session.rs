@@ -90,7 +90,7 @@ pub(crate) struct KubeSession<C> {
 
 /// Everything on one cluster.
 pub(crate) struct Session<T, C> {
-    pub(crate) side: KubeSession<C>,
+    pub(crate) kubernetes: KubeSession<C>,
     pub(crate) nodes: BaoClient<T, AccountJwt<C>, C>,
     pub(crate) access: Access,
     /// The resource when it was first read.
@@ -262,7 +262,7 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
                 has_spare_token: false,
             },
             cluster,
-            side: self,
+            kubernetes: self,
             ca_source: None,
             token_conditions: None,
             no_trust: None,
@@ -347,18 +347,18 @@ impl<T, C> Session<T, C> {
             clock,
             request_timeout,
             ..
-        } = &self.side;
+        } = &self.kubernetes;
         engine::Ports::new(kube.as_ref(), &self.nodes, clock, *request_timeout)
     }
 
     /// The identity for locked writes is in use.
     pub(crate) const fn as_operator(&self) -> bool {
-        self.side.operator.is_some()
+        self.kubernetes.operator.is_some()
     }
 
     /// The maintenance annotation is in use.
     pub(crate) const fn maintenance(&self) -> bool {
-        self.side.maintenance
+        self.kubernetes.maintenance
     }
 }
 

@@ -86,12 +86,12 @@ pub(super) async fn check<C: Connector>(
     connector: &C,
     target: &TargetArgs,
     member: &Member,
-    reach: &Session<C::Transport, C::Clock>,
+    session: &Session<C::Transport, C::Clock>,
 ) -> Result<(), Error> {
-    let is_chart = reach.cluster.chart.is_some();
+    let is_chart = session.cluster.chart.is_some();
     let (user, bearer_token) = match of(member, is_chart).filter(|_| !member.is_alone) {
         Some(Credential::ServiceAccount { .. }) => (
-            Some(reach.side.user().await?),
+            Some(session.kubernetes.user().await?),
             connector.bearer_token(target).await?,
         ),
         Some(Credential::JwtFile { .. }) => (None, connector.bearer_token(target).await?),
@@ -100,7 +100,7 @@ pub(super) async fn check<C: Connector>(
     let pod_token = input::read_token(Path::new(POD_TOKEN)).ok();
     let own_tokens = pod_token.iter().chain(&bearer_token);
     let identity = Identity {
-        is_pod: reach.side.in_cluster,
+        is_pod: session.kubernetes.in_cluster,
         user,
         api_audiences: own_tokens.filter_map(audiences).flatten().collect(),
         bearer_token,

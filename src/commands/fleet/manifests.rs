@@ -302,21 +302,21 @@ async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, 
             .command(&member, FleetStrategy::Rolling, clusters.now(), "--dry-run")?;
     let change = upgrade_of(&cli)?.change();
     let reads = FirstReads::once(cli.target.request_timeout);
-    let side = KubeSession::open(
+    let kubernetes = KubeSession::open(
         &cli.target,
         Some(&member.id.cluster.name),
         Some(&change.lock),
         reads,
     )
     .await?;
-    let cluster = side.cluster().await?;
+    let cluster = kubernetes.cluster().await?;
     // The Jobs cannot read admission policies to find the account themselves.
-    if let Some(operator) = &side.operator {
+    if let Some(operator) = &kubernetes.operator {
         let account = operator.to_string().try_into().map_err(usage)?;
         member.entry.access.as_operator = Some(AsOperator::Named(account));
     }
     let account = Account {
-        operator: side.operator.map(|it| (it.namespace, it.name)),
+        operator: kubernetes.operator.map(|it| (it.namespace, it.name)),
         maintenance: change.lock.maintenance_override,
         sets_image: member.sets_image(),
         logs_in_as: change.access.service_account.clone(),

@@ -118,23 +118,24 @@ pub(super) fn strategy_of(cluster: &Cluster) -> FleetStrategy {
 
 impl<C: Connector> Operations<'_, C> {
     pub(in crate::commands) async fn read(&self) -> Result<Found, Error> {
-        let (side, cluster) = self.cluster().await?;
-        self.found(&side, &cluster).await
+        let (kubernetes, cluster) = self.cluster().await?;
+        self.found(&kubernetes, &cluster).await
     }
 
     pub(in crate::commands) async fn check(&self) -> Result<Checked, Error> {
-        let (side, cluster) = self.cluster().await?;
-        let found = self.found(&side, &cluster).await?;
+        let (kubernetes, cluster) = self.cluster().await?;
+        let found = self.found(&kubernetes, &cluster).await?;
         let cli = self.command(Some(&cluster), found.strategy, "--dry-run")?;
         let request = self.request(&cli)?;
         let (_stopper, never) = Stop::new();
         let mut from = None;
         let dry_run = async {
-            let reach = self.connect(&request).await?;
+            let session = self.connect(&request).await?;
             // The dry run reuses the token of this observation, and revokes it.
-            let observed = Box::pin(status::observed(&reach)).await;
+            let observed = Box::pin(status::observed(&session)).await;
             from = fleet::from_version(&observed).cloned();
-            self.run(request, &reach, Box::new(|_, _| ()), &never).await
+            self.run(request, &session, Box::new(|_, _| ()), &never)
+                .await
         };
         let document = self.document(&cli, Box::pin(dry_run)).await;
         let planned = || match &document {
@@ -166,8 +167,8 @@ impl<C: Connector> Operations<'_, C> {
                 ends_pause: EndsPause::Approved(approved.pause.as_ref()),
                 ..self.request(&cli)?
             };
-            let reach = self.connect(&request).await?;
-            self.run(request, &reach, events, stop).await
+            let session = self.connect(&request).await?;
+            self.run(request, &session, events, stop).await
         };
         self.document(&cli, Box::pin(upgrade)).await
     }
@@ -191,12 +192,12 @@ impl<C: Connector> Operations<'_, C> {
         let cli = self
             .shared
             .command(&member, FleetStrategy::Rolling, now, "--dry-run")?;
-        let reach = self.connect(&self.request(&cli)?).await?;
-        let uid = &reach.cluster.uid;
+        let session = self.connect(&self.request(&cli)?).await?;
+        let uid = &session.cluster.uid;
         let token = kept.take().filter(|(issuer, _)| issuer == uid);
         let mut token = token.map(|(_, token)| token);
-        let look = Box::pin(status::observed(&reach));
-        let observed = reach.reusing_token(&mut token, look).await;
+        let look = Box::pin(status::observed(&session));
+        let observed = session.reusing_token(&mut token, look).await;
         *kept = token.map(|token| (uid.clone(), token));
         Ok(observed)
     }
@@ -205,20 +206,24 @@ impl<C: Connector> Operations<'_, C> {
         &self,
         request: &Request<'_>,
     ) -> Result<Session<C::Transport, C::Clock>, Error> {
-        let reach = self.connector.connect(request).await?;
-        credentials::check(self.connector, request.target, self.member, &reach).await?;
-        Ok(reach)
+        let session = self.connector.connect(request).await?;
+        credentials::check(self.connector, request.target, self.member, &session).await?;
+        Ok(session)
     }
 
     async fn cluster(&self) -> Result<(KubeSession<C::Clock>, Cluster), Error> {
         let target = self.shared.target_of(&self.member.entry);
         let name = &self.member.id.cluster.name;
-        let side = Box::pin(self.connector.open(&target, name)).await?;
-        let cluster = side.cluster().await?;
-        Ok((side, cluster))
+        let kubernetes = Box::pin(self.connector.open(&target, name)).await?;
+        let cluster = kubernetes.cluster().await?;
+        Ok((kubernetes, cluster))
     }
 
-    async fn found(&self, side: &KubeSession<C::Clock>, cluster: &Cluster) -> Result<Found, Error> {
+    async fn found(
+        &self,
+        kubernetes: &KubeSession<C::Clock>,
+        cluster: &Cluster,
+    ) -> Result<Found, Error> {
         let strategy = strategy_of(cluster);
         let mut unfinished = None;
         if let Fact::Known(Some(run)) = &cluster.run {
@@ -227,7 +232,7 @@ impl<C: Connector> Operations<'_, C> {
             unfinished = Some(UnfinishedRun {
                 to: run.target.version.clone(),
                 started_at: run.started_at,
-                is_own: run.user == side.user().await?,
+                is_own: run.user == kubernetes.user().await?,
                 abandoned: run.abandoned.clone(),
                 resume: NextStep::run(
                     "To finish it regardless of the other clusters",
@@ -277,12 +282,12 @@ impl<C: Connector> Operations<'_, C> {
     async fn run(
         &self,
         request: Request<'_>,
-        reach: &Session<C::Transport, C::Clock>,
+        session: &Session<C::Transport, C::Clock>,
         events: EventSink,
         stop: &Stop,
     ) -> Result<Document, Error> {
         // A rollback can also start between the plan and the upgrade.
-        let found = self.found(&reach.side, &reach.cluster).await?;
+        let found = self.found(&session.kubernetes, &session.cluster).await?;
         if let Some(refusal) = found.unfinished.and_then(|it| it.refusal(&self.member.id)) {
             return Ok(refusal);
         }
@@ -292,8 +297,8 @@ impl<C: Connector> Operations<'_, C> {
             recording: self.connector.recording(),
             result: Rc::clone(&result),
         });
-        let invocation = Invocation::new(&request, reach, capture, stop.clone(), Arc::default());
-        Box::pin(execute(request, reach, invocation)).await?;
+        let invocation = Invocation::new(&request, session, capture, stop.clone(), Arc::default());
+        Box::pin(execute(request, session, invocation)).await?;
         let missing = || Error::new(ExitCode::Unexpected, "the command gave no result");
         result.take().ok_or_else(missing)
     }

@@ -94,16 +94,16 @@ impl Show {
     /// Presents the result.
     pub(crate) fn close<T: Transport, C: Clock + 'static>(
         mut self,
-        reach: Option<&Session<T, C>>,
+        session: Option<&Session<T, C>>,
         code: ExitCode,
     ) -> Result<ExitCode, Error> {
         self.drain();
         self.result.ended(code);
-        if let Some(reach) = reach {
+        if let Some(session) = session {
             self.result
                 .cluster
-                .get_or_insert_with(|| reach.side.kube.reference().clone());
-            self.result.requests = requests(reach);
+                .get_or_insert_with(|| session.kubernetes.kube.reference().clone());
+            self.result.requests = requests(session);
         }
         self.result.peak_rss_kib = peak_rss_kib();
         let document = Document::UpgradeResult(Box::new(self.result));
@@ -124,17 +124,17 @@ impl Show {
 }
 
 /// What was sent so far.
-pub(crate) fn requests<T: Transport, C: Clock + 'static>(reach: &Session<T, C>) -> Requests {
+pub(crate) fn requests<T: Transport, C: Clock + 'static>(session: &Session<T, C>) -> Requests {
     use crate::ports::BaoNodes as _;
     Requests {
-        api: reach
-            .side
+        api: session
+            .kubernetes
             .counts
             .snapshot()
             .into_iter()
             .map(|(verb, count)| (verb.to_owned(), count))
             .collect(),
-        bao: reach.nodes.requests(),
+        bao: session.nodes.requests(),
     }
 }
 

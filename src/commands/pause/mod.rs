@@ -42,7 +42,7 @@ pub(super) async fn run(
     screen: Screen,
     arguments: &PauseArgs,
 ) -> Result<ExitCode, Error> {
-    let side = KubeSession::open(
+    let kubernetes = KubeSession::open(
         target,
         arguments.cluster.as_deref(),
         None,
@@ -50,12 +50,12 @@ pub(super) async fn run(
     )
     .await?;
     let mut result = UpgradeResult::new(ExitCode::Ok);
-    let by = side.user().await?;
+    let by = kubernetes.user().await?;
     let mut tries = 0;
     let mut asked = None;
     let mut is_own_pause = true;
     let cluster = loop {
-        let cluster = side.cluster_to_change().await?;
+        let cluster = kubernetes.cluster_to_change().await?;
         if asked.is_some() && cluster.pause_requested == asked {
             // Only the answer was lost.
             result.message = Some(paused(&cluster).to_owned());
@@ -70,7 +70,7 @@ pub(super) async fn run(
         }
         let request = PauseRequest {
             by: by.clone(),
-            at: side.clock.wall(),
+            at: kubernetes.clock.wall(),
             reason: arguments.reason.clone(),
             // A run has set spec.paused itself and knows what it was before.
             paused_before: match &cluster.run {
@@ -79,7 +79,7 @@ pub(super) async fn run(
             },
         };
         tries += 1;
-        match side
+        match kubernetes
             .with_deadlines()
             .request_pause(&cluster, &request)
             .await
@@ -90,7 +90,7 @@ pub(super) async fn run(
             }
             Err(error) if error.is_transient() && tries < TRIES => {
                 asked = Some(request);
-                before_next_try(&side.clock, &error).await;
+                before_next_try(&kubernetes.clock, &error).await;
             }
             Err(error) => return Err(error.into()),
         }
@@ -103,7 +103,7 @@ pub(super) async fn run(
     let mut code = ExitCode::Ok;
     if arguments.wait {
         let stop = signals::listen(arguments.timeout)?;
-        let (rest, asked) = (pin!(wait::at_rest(&side)), pin!(stop.asked()));
+        let (rest, asked) = (pin!(wait::at_rest(&kubernetes)), pin!(stop.asked()));
         let waited = match select(rest, asked).await {
             Either::Left((Ok(seen), _)) => seen.to_owned(),
             // The pause itself was written: not the error of a command that did nothing.
@@ -129,7 +129,7 @@ pub(super) async fn run(
     result.ended(code);
     let document = Document::UpgradeResult(Box::new(result));
     let document = CarriedFlags::of(target, None, None)
-        .on(side.kube.platform())
+        .on(kubernetes.kube.platform())
         .document(document);
     shown(screen.present(&document), code)
 }
@@ -163,7 +163,7 @@ pub(super) const fn pause_ended(cluster: &Cluster) -> &'static str {
 /// Ends a pause that is all there is to resume, before any server is asked: whoever may
 /// pause alone has no right to more. `None` where there is more to do.
 pub(super) async fn end_lone_pause(
-    side: &KubeSession<SystemClock>,
+    kubernetes: &KubeSession<SystemClock>,
     request: &Request<'_>,
 ) -> Result<Option<ExitCode>, Error> {
     let Goal::Resume {
@@ -173,14 +173,14 @@ pub(super) async fn end_lone_pause(
     else {
         return Ok(None);
     };
-    let cluster = side.cluster_to_change().await?;
+    let cluster = kubernetes.cluster_to_change().await?;
     if !matches!(cluster.run, Fact::Known(None)) || cluster.status.upgrade.is_some() {
         return Ok(None);
     }
-    let Some(pause) = pause_to_end(&cluster, &side.user().await?, by_name)? else {
+    let Some(pause) = pause_to_end(&cluster, &kubernetes.user().await?, by_name)? else {
         return Ok(None);
     };
-    end_pause(side, &pause).await?;
+    end_pause(kubernetes, &pause).await?;
     let mut result = UpgradeResult::new(ExitCode::Ok);
     result.message = Some(pause_ended(&cluster).to_owned());
     result.cluster = Some(cluster.reference);
@@ -192,13 +192,13 @@ pub(super) async fn end_lone_pause(
 /// Puts `spec.paused` back as it was before exactly this request, against
 /// writers that change the resource at the same moment.
 pub(super) async fn end_pause<C: Clock + Clone + 'static>(
-    side: &KubeSession<C>,
+    kubernetes: &KubeSession<C>,
     request: &PauseRequest,
 ) -> Result<(), Error> {
     let mut tries = 0;
     loop {
         tries += 1;
-        let cluster = side.cluster_to_change().await?;
+        let cluster = kubernetes.cluster_to_change().await?;
         if !matches!(&cluster.run, Fact::Known(None)) {
             return Err(Error::new(
                 ExitCode::Locked,
@@ -216,13 +216,13 @@ pub(super) async fn end_pause<C: Clock + Clone + 'static>(
             Some(_) => {}
         }
         let before = request.paused_before;
-        match side
+        match kubernetes
             .with_deadlines()
             .clear_pause(&cluster, Some(before))
             .await
         {
             Err(error) if error.is_transient() && tries < TRIES => {
-                before_next_try(&side.clock, &error).await;
+                before_next_try(&kubernetes.clock, &error).await;
             }
             ended => return ended.map_err(Error::from),
         }

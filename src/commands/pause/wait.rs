@@ -22,9 +22,9 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// Waits until no run is at work and the operator has acknowledged the pause; says
 /// what was seen.
 pub(super) async fn at_rest<C: Clock + Clone + 'static>(
-    side: &KubeSession<C>,
+    kubernetes: &KubeSession<C>,
 ) -> Result<&'static str, Error> {
-    let (kube, clock) = (side.with_deadlines(), &side.clock);
+    let (kube, clock) = (kubernetes.with_deadlines(), &kubernetes.clock);
     let (mut idle_since, mut silence) = (None, Silence::default());
     loop {
         let (cluster, lease) = futures::join!(kube.cluster(Freshness::Fresh), kube.lease());

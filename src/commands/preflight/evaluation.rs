@@ -23,7 +23,7 @@ use crate::{
 
 /// The preflight checks of one run. `preflight` and `upgrade` both use them.
 pub(crate) struct Checks<'a, T, C> {
-    pub(crate) reach: &'a Session<T, C>,
+    pub(crate) session: &'a Session<T, C>,
     pub(crate) intent: &'a Intent,
     /// The cluster already has the run's record.
     pub(crate) resumed: bool,
@@ -47,14 +47,15 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
         record: &mut RunRecord,
         patience: Duration,
     ) -> Evaluation {
-        let reach = self.reach;
-        let clock = &reach.side.clock;
+        let session = self.session;
+        let clock = &session.kubernetes.clock;
         let began = clock.monotonic();
         let mut order_reason = "chosen when the run started".to_owned();
         loop {
-            let survey = engine::survey(reach.ports(), observed, record, &reach.access);
+            let survey = engine::survey(session.ports(), observed, record, &session.access);
             let mut survey = Box::pin(survey).await;
-            if let Err(error) = Box::pin(complete_supplement(reach, record, &survey.observed)).await
+            if let Err(error) =
+                Box::pin(complete_supplement(session, record, &survey.observed)).await
             {
                 // The run must not delete a claim whose origin is unknown.
                 if record.blue_green.is_some() {
@@ -76,7 +77,7 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
                     order_reason,
                 };
             }
-            observed = Box::pin(engine::observe(reach.ports(), Freshness::Fresh)).await;
+            observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
         }
     }
 
@@ -86,10 +87,10 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
         record: &RunRecord,
         survey: &mut Survey,
     ) -> Vec<Finding> {
-        let clock = &self.reach.side.clock;
+        let clock = &self.session.kubernetes.clock;
         let began = clock.monotonic();
         loop {
-            Box::pin(engine::catch_up(self.reach.ports(), survey)).await;
+            Box::pin(engine::catch_up(self.session.ports(), survey)).await;
             let findings = self.findings(record, survey);
             if !again(clock, (began, PATIENCE), &findings).await {
                 return findings;
@@ -98,21 +99,21 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
     }
 
     fn findings(&self, run: &RunRecord, survey: &Survey) -> Vec<Finding> {
-        let reach = self.reach;
+        let session = self.session;
         let preflight = Preflight {
             intent: self.intent,
             run,
             // An upgrade that is taken over is checked like one that baoctl left unfinished.
             resuming: self.resumed || run.took_over,
             survey,
-            as_operator: reach.as_operator(),
-            maintenance: reach.maintenance(),
+            as_operator: session.as_operator(),
+            maintenance: session.maintenance(),
             invoker: self.invoker,
         };
         let supplement = Supplement {
-            image_failure_policy: reach.side.kube.image_failure_policy(),
-            login_failure: reach.nodes.login_failure(),
-            record: reach.side.kube.supplement.borrow().clone(),
+            image_failure_policy: session.kubernetes.kube.image_failure_policy(),
+            login_failure: session.nodes.login_failure(),
+            record: session.kubernetes.kube.supplement.borrow().clone(),
         };
         check_with(&preflight, &supplement)
     }
@@ -120,11 +121,11 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
 
 /// Reads the stored supplement of the record, and finds green's earlier claims if it lacks them.
 async fn complete_supplement<T: Transport, C: Clock + 'static>(
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
     run: &RunRecord,
     observed: &Observation,
 ) -> Result<(), PortError> {
-    let kube = &reach.side.kube;
+    let kube = &session.kubernetes.kube;
     let Some(cluster) = observed.cluster.known() else {
         return Ok(());
     };

@@ -66,47 +66,51 @@ pub(super) async fn run(
     if arguments.list_checks {
         return check_ids::list(screen);
     }
-    let side = KubeSession::open(
+    let kubernetes = KubeSession::open(
         target,
         arguments.cluster.as_deref(),
         Some(&arguments.lock),
         FirstReads::once(target.request_timeout),
     )
     .await?;
-    let cluster = side.cluster().await?;
+    let cluster = kubernetes.cluster().await?;
     if arguments.list_targets {
         return targets::list(screen, cluster);
     }
     let access = (&arguments.access, Some(&arguments.waivers));
-    let reach = side.reach(cluster, access, StepDownVia::Direct).await?;
-    reach.announce_credentials(screen);
-    let work = Box::pin(judged(target, screen, arguments, &reach));
-    reach.leaving_no_token(signals::unless_stopped(work)).await
+    let session = kubernetes
+        .open_session(cluster, access, StepDownVia::Direct)
+        .await?;
+    session.announce_credentials(screen);
+    let work = Box::pin(judged(target, screen, arguments, &session));
+    session
+        .leaving_no_token(signals::unless_stopped(work))
+        .await
 }
 
 async fn judged<T: Transport, C: Clock + Clone + 'static>(
     target: &TargetArgs,
     screen: Screen,
     arguments: &PreflightArgs,
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
 ) -> Result<ExitCode, Error> {
-    let report = report(reach, arguments, |it| goal(arguments, it.cluster)).await?;
+    let report = report(session, arguments, |it| goal(arguments, it.cluster)).await?;
     let flags = CarriedFlags::of(target, Some(&arguments.lock), Some(&arguments.access));
-    let document = flags.on(reach.cluster.platform()).document(report);
+    let document = flags.on(session.cluster.platform()).document(report);
     let mut shows = reports::beside(screen.quiet(), &arguments.reports);
     shown(shows.close(&document), document.exit_code())
 }
 
 /// Runs the checks for the goal that `goal` picks from the cluster's state.
 pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
     arguments: &PreflightArgs,
     goal: impl FnOnce(&Beginning<'_>) -> Goal,
 ) -> Result<Document, Error> {
-    let observed = first_observation(reach).await;
-    let user = reach.side.user().await?;
-    let cluster = observed.cluster.known().unwrap_or(&reach.cluster).clone();
-    let now = reach.side.clock.wall();
+    let observed = first_observation(session).await;
+    let user = session.kubernetes.user().await?;
+    let cluster = observed.cluster.known().unwrap_or(&session.cluster).clone();
+    let now = session.kubernetes.clock.wall();
     let beginning = Beginning {
         cluster: &cluster,
         observed: &observed,
@@ -117,7 +121,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     let (mut run, resuming) = match choose(&goal(&beginning), &beginning)? {
         RunChoice::Run { run, resumed } => (*run, resumed),
         RunChoice::Nothing(_) | RunChoice::EndPause(_) => {
-            let outdated = Box::pin(OutdatedConfig::find(&reach.side, &observed)).await;
+            let outdated = Box::pin(OutdatedConfig::find(&session.kubernetes, &observed)).await;
             let findings = outdated.iter().map(OutdatedConfig::finding);
             let findings: Vec<_> = findings
                 .filter(|it| check_ids::is_asked_for(&it.id, &arguments.only))
@@ -136,7 +140,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
             return Ok(Document::PreflightReport(Box::new(report)));
         }
     };
-    Box::pin(learn_from_logs(&reach.ports().kube, &observed, &mut run)).await;
+    Box::pin(learn_from_logs(&session.ports().kube, &observed, &mut run)).await;
     let intent = Intent {
         cluster: cluster.reference.clone(),
         version: run.target.version.clone(),
@@ -150,7 +154,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     };
     with_flags(&mut run, &intent, (resuming, false), &observed, now);
     let checks = Checks {
-        reach,
+        session,
         intent: &intent,
         resumed: resuming,
         invoker: Invoker {

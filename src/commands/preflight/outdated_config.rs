@@ -25,7 +25,7 @@ pub(crate) struct OutdatedConfig {
 impl OutdatedConfig {
     /// Returns `None` if there are none, or if the configuration cannot be read.
     pub(crate) async fn find<C: Clock + Clone + 'static>(
-        side: &KubeSession<C>,
+        kubernetes: &KubeSession<C>,
         observed: &Observation,
     ) -> Option<Self> {
         let cluster = observed.cluster.known().filter(|it| it.chart.is_some())?;
@@ -37,7 +37,7 @@ impl OutdatedConfig {
         {
             return None;
         }
-        let kube = side.with_deadlines();
+        let kube = kubernetes.with_deadlines();
         let mut servers = kube
             .servers(cluster, voters, Inspection::Objects)
             .await

@@ -17,7 +17,7 @@ use super::{
     AFTERMATH,
     command_line::{Purpose, command_line},
     event_tap::{EventTap, Told},
-    process::{USER, reach, request},
+    process::{USER, open_session, request},
 };
 use crate::{
     cli::{Cli, output::Format, target::TargetArgs},
@@ -117,14 +117,14 @@ impl Connector for Simulation {
     }
 
     async fn open(&self, _: &TargetArgs, _: &str) -> Result<KubeSession<VirtualClock>, Error> {
-        Ok(self.reach().await?.side)
+        Ok(self.open_session().await?.kubernetes)
     }
 
     async fn connect(
         &self,
         _: &Request<'_>,
     ) -> Result<Session<WorldTransport, VirtualClock>, Error> {
-        self.reach().await
+        self.open_session().await
     }
 
     async fn bearer_token(&self, _: &TargetArgs) -> Result<Option<SecretString>, Error> {
@@ -274,13 +274,13 @@ impl Simulation {
     }
 
     /// Connects with the simulation's own credentials, whatever `access` the file specifies.
-    async fn reach(&self) -> Result<Session<WorldTransport, VirtualClock>, Error> {
+    async fn open_session(&self) -> Result<Session<WorldTransport, VirtualClock>, Error> {
         let words = command_line(&self.scenario, Purpose::Upgrade);
         let words: Vec<OsString> = words.into_iter().map(OsString::from).collect();
         let cli = Cli::without_environment(&words)
             .map_err(|error| Error::new(ExitCode::Unexpected, error.to_string()))?;
         let request = request(&cli, machine(Format::Json))?;
-        Box::pin(reach(&self.world, &self.scenario, &request)).await
+        Box::pin(open_session(&self.world, &self.scenario, &request)).await
     }
 
     /// Sets the annotation of `baoctl pause`, as the user of the rehearsal.

@@ -104,7 +104,7 @@ pub(super) async fn invoke(
     let cli =
         Cli::of(&words).map_err(|error| Error::new(ExitCode::Unexpected, error.to_string()))?;
     let request = request(&cli, screen)?;
-    let reach = reach(world, scenario, &request).await?;
+    let session = open_session(world, scenario, &request).await?;
     let (events, receiver): (Events, Receiver<Event>) = Events::channel();
     let verify = &request.change.verify;
     let invocation = Invocation {
@@ -120,7 +120,7 @@ pub(super) async fn invoke(
         verifier: (verify.verify.as_ref())
             .map(|_| simulated_verifier(world, verify.verify_timeout)),
     };
-    let work = Box::pin(execute(request, &reach, invocation));
+    let work = Box::pin(execute(request, &session, invocation));
     if told.borrow().screen.is_none() {
         return work.await;
     }
@@ -131,7 +131,7 @@ pub(super) async fn invoke(
 }
 
 /// The ports of the world, for this request.
-pub(super) async fn reach(
+pub(super) async fn open_session(
     world: &Shared,
     scenario: &Scenario,
     request: &Request<'_>,
@@ -164,7 +164,7 @@ pub(super) async fn reach(
         },
         Rc::new(clock.clone()),
     )?;
-    let side = KubeSession {
+    let kubernetes = KubeSession {
         kube: Rc::new(kube),
         kind: None,
         api_group: request.target.api_group,
@@ -178,7 +178,7 @@ pub(super) async fn reach(
         request_timeout: limit,
         first_reads,
     };
-    let found = side.cluster().await?;
+    let found = kubernetes.cluster().await?;
     let source = if request.change.waivers.no_token {
         TokenSource::None
     } else if found.chart.is_some() {
@@ -187,7 +187,7 @@ pub(super) async fn reach(
             source: "BAO_TOKEN".to_owned(),
         }
     } else {
-        side.login(
+        kubernetes.login(
             &request.change.access.jwt_audience,
             &request.change.access.auth_mount,
             &found.spec.jwt_role,
@@ -199,5 +199,5 @@ pub(super) async fn reach(
         keeps_files: false,
         step_down: StepDownVia::Direct,
     };
-    Ok(side.with_nodes(found, WorldTransport::to(world), source, way))
+    Ok(kubernetes.with_nodes(found, WorldTransport::to(world), source, way))
 }

@@ -24,7 +24,7 @@ use crate::{
 
 /// The shape of a real cluster.
 pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error> {
-    let side = KubeSession::open(
+    let kubernetes = KubeSession::open(
         target,
         Some(name),
         None,
@@ -37,15 +37,15 @@ pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error
     let Command::Status(status) = &typed.command else {
         return Err(Error::new(ExitCode::Unexpected, "not a status"));
     };
-    let cluster = side.cluster().await?;
-    let reach = side
-        .reach(cluster, (&status.access, None), StepDownVia::Direct)
+    let cluster = kubernetes.cluster().await?;
+    let session = kubernetes
+        .open_session(cluster, (&status.access, None), StepDownVia::Direct)
         .await?;
-    if let Some(error) = &reach.no_trust {
+    if let Some(error) = &session.no_trust {
         return Err(error.repeated());
     }
-    let look = Box::pin(engine::observe(reach.ports(), Freshness::Fresh));
-    let observed = reach.leaving_no_token(look).await;
+    let look = Box::pin(engine::observe(session.ports(), Freshness::Fresh));
+    let observed = session.leaving_no_token(look).await;
     let voters = observed.workload(Pool::Voters).ok_or_else(|| {
         Error::new(
             ExitCode::Unreachable,
@@ -58,7 +58,7 @@ pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error
             format!("the cluster must have a leader to be simulated: {blocker}"),
         )
     })?;
-    let cluster = &reach.cluster;
+    let cluster = &session.cluster;
     let image = voters.image.clone().unwrap_or_default();
     // There the template says what is to come.
     let (strategy, version) = match (&cluster.chart, &cluster.status.current_version) {

@@ -68,7 +68,7 @@ pub(super) async fn run(
             "--watch prints more than one status, but this output format holds only one document";
         return Err(Error::new(ExitCode::Usage, message).hint("Pass -o ndjson"));
     }
-    let side = KubeSession::open(
+    let kubernetes = KubeSession::open(
         target,
         arguments.cluster.as_deref(),
         None,
@@ -76,10 +76,10 @@ pub(super) async fn run(
     )
     .await?;
     let has_resource = target.kind != Some(KindArg::StatefulSet);
-    let (cluster, unread) = match side.cluster().await {
+    let (cluster, unread) = match kubernetes.cluster().await {
         Ok(cluster) => (cluster, None),
         // Where the resource or its kind is gone, the servers may be all that is left.
-        Err(error) => match side.by_name().await {
+        Err(error) => match kubernetes.by_name().await {
             // Whether an upgrade is unfinished stands on the resource alone.
             Some(cluster) if !arguments.wait && has_resource => {
                 (cluster, Some(error.body().message))
@@ -87,29 +87,29 @@ pub(super) async fn run(
             _ => return Err(error),
         },
     };
-    let reach = side
-        .reach(cluster, (&arguments.access, None), StepDownVia::Direct)
+    let session = kubernetes
+        .open_session(cluster, (&arguments.access, None), StepDownVia::Direct)
         .await?;
-    reach.announce_credentials(screen);
+    session.announce_credentials(screen);
     let carried_flags =
-        CarriedFlags::of(target, None, Some(&arguments.access)).on(reach.cluster.platform());
-    let look = || Box::pin(look(&reach, unread.as_deref()));
+        CarriedFlags::of(target, None, Some(&arguments.access)).on(session.cluster.platform());
+    let look = || Box::pin(look(&session, unread.as_deref()));
     if arguments.goes_on() {
         let stop = signals::listen(arguments.timeout)?;
         let refusal = || async {
-            let kube = reach.side.with_deadlines();
+            let kube = session.kubernetes.with_deadlines();
             let error = kube.cluster(Freshness::Fresh).await.err()?;
             (!error.is_transient()).then(|| Error::from(error))
         };
         let watched = watch::run(
             look,
             refusal,
-            &reach.side.clock,
+            &session.kubernetes.clock,
             (screen, arguments),
             &carried_flags,
             &stop,
         );
-        return reach.leaving_no_token(watched).await;
+        return session.leaving_no_token(watched).await;
     }
     let once = async {
         let (mut status, _) = look().await;
@@ -118,17 +118,19 @@ pub(super) async fn run(
         let document = Document::UpgradeStatus(Box::new(status));
         shown(screen.present(&carried_flags.document(document)), code)
     };
-    reach.leaving_no_token(signals::unless_stopped(once)).await
+    session
+        .leaving_no_token(signals::unless_stopped(once))
+        .await
 }
 
 /// One look at the cluster, and who is at work on it.
 pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
     unread: Option<&str>,
 ) -> (UpgradeStatus, Fact<Option<String>>) {
-    let kube = reach.side.with_deadlines();
-    let (observed, lease) = futures::join!(observed(reach), kube.lease());
-    let (holder, silent_driver) = driver(lease.into(), reach.side.clock.wall());
+    let kube = session.kubernetes.with_deadlines();
+    let (observed, lease) = futures::join!(observed(session), kube.lease());
+    let (holder, silent_driver) = driver(lease.into(), session.kubernetes.clock.wall());
     let mut status = UpgradeStatus::of(&observed, &holder, cluster_health(&observed, None));
     status.silent_driver = silent_driver;
     // During an upgrade, the field names the version that the cluster is leaving.
@@ -146,7 +148,7 @@ pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
             "the OpenBaoCluster could not be read, so its pods were found by name: {why}"
         ));
     }
-    if let Some(why) = &reach.access.no_trust {
+    if let Some(why) = &session.access.no_trust {
         let why = format!("no server was contacted: {why}; pass their CA with --ca-cert FILE");
         status.refuse(why);
     }
@@ -163,7 +165,8 @@ pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
         let Recovery { problems, mut next } = recovery::of(cluster, &observed);
         let is_cr_only = status.run.as_ref().is_some_and(|run| run.cr_only);
         let writes_pods = cluster.chart.is_none() && !next.is_empty() && !is_cr_only;
-        if writes_pods && Box::pin(engine::is_locked_by_admission(reach.ports(), &observed)).await {
+        if writes_pods && Box::pin(engine::is_locked_by_admission(session.ports(), &observed)).await
+        {
             for command in next.iter_mut().filter_map(|step| step.command.as_mut()) {
                 command.args.push("--as-operator".to_owned());
             }
@@ -178,27 +181,27 @@ pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
         status.without_raft(storage);
     } else if let Some(template) = status.template.as_mut().filter(|_| status.run.is_none()) {
         template.downgrades_from = image_version::downgraded_from(&observed);
-        if let Some(outdated) = OutdatedConfig::find(&reach.side, &observed).await {
+        if let Some(outdated) = OutdatedConfig::find(&session.kubernetes, &observed).await {
             template.outdated_config = outdated.pods;
             status.advise(vec![outdated.restart]);
         }
     }
-    report_login(&mut status, reach, &observed);
+    report_login(&mut status, session, &observed);
     (status, holder)
 }
 
 /// Reports a failed login, or another reason why the token gave no Raft configuration.
 fn report_login<T: Transport, C: Clock + 'static>(
     status: &mut UpgradeStatus,
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
     observed: &Observation,
 ) {
-    match reach.nodes.login_failure() {
+    match session.nodes.login_failure() {
         // The first upgrade creates the operator's ServiceAccount.
         Some(LoginFailure::NoJwt {
             cause: NoJwt::NoAccount,
             ..
-        }) if reach.access.jwt => {}
+        }) if session.access.jwt => {}
         Some(failure) => {
             let message = format!("baoctl cannot log in to OpenBao: {failure}");
             status.unknown.push(message);
@@ -210,7 +213,7 @@ fn report_login<T: Transport, C: Clock + 'static>(
             }
         }
         None => {
-            let was_requested = reach.nodes.token_source().is_some()
+            let was_requested = session.nodes.token_source().is_some()
                 && status.storage.is_none()
                 && leadership::leader(observed).is_ok();
             if let Some(why) = observed.membership.unknown().filter(|_| was_requested) {
@@ -224,13 +227,13 @@ fn report_login<T: Transport, C: Clock + 'static>(
 /// Looks, and again where nobody has answered in time: over a long line a look is over before
 /// any node is connected to, and the next one goes on with what it dialled.
 pub(super) async fn observed<T: Transport, C: Clock + Clone + 'static>(
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
 ) -> Observation {
-    let clock = &reach.side.clock;
+    let clock = &session.kubernetes.clock;
     let mut looks = 0;
     loop {
         let began = clock.monotonic();
-        let observed = engine::observe(reach.ports(), Freshness::Fresh).await;
+        let observed = engine::observe(session.ports(), Freshness::Fresh).await;
         looks += 1;
         let was_refused = clock.monotonic().saturating_sub(began) < REFUSED;
         if looks == LOOKS || was_refused || !nobody_answers(&observed) {

@@ -48,32 +48,34 @@ pub(super) async fn run(
     arguments: &SupportBundleArgs,
 ) -> Result<ExitCode, Error> {
     let reads = FirstReads::once(target.request_timeout);
-    let side = KubeSession::open(target, arguments.cluster.as_deref(), None, reads).await?;
-    let (reference, now) = (side.kube.reference().clone(), side.clock.wall());
+    let kubernetes = KubeSession::open(target, arguments.cluster.as_deref(), None, reads).await?;
+    let (reference, now) = (kubernetes.kube.reference().clone(), kubernetes.clock.wall());
     let path = arguments.file.clone().unwrap_or_else(|| {
         let time = now.strftime("%Y%m%dT%H%M%SZ");
         PathBuf::from(format!("baoctl-support-{}-{time}.tar.gz", reference.name))
     });
-    let (cluster, unread) = match side.cluster().await {
+    let (cluster, unread) = match kubernetes.cluster().await {
         Ok(cluster) => (cluster, None),
-        Err(error) => match side.by_chart().await {
+        Err(error) => match kubernetes.by_chart().await {
             Some(cluster) => (cluster, None),
-            None => (side.kube.go_by_name()?, Some(error)),
+            None => (kubernetes.kube.go_by_name()?, Some(error)),
         },
     };
     let access = (&arguments.access, None);
-    let reach = side.reach(cluster, access, StepDownVia::Direct).await?;
-    reach.announce_credentials(screen);
+    let session = kubernetes
+        .open_session(cluster, access, StepDownVia::Direct)
+        .await?;
+    session.announce_credentials(screen);
     let work = Box::pin(async {
         let archive = Archive::create(&path).map_err(|error| {
             Error::new(ExitCode::Usage, format!("cannot create {}", path.display()))
                 .because(error)
                 .hint("Pass another path with --file")
         })?;
-        let contents = collect(&reach, arguments, unread).await?;
+        let contents = collect(&session, arguments, unread).await?;
         let mut summary = contents.summary();
         summary.cluster = Some(reference);
-        summary.resource = Some(reach.cluster.platform().resource());
+        summary.resource = Some(session.cluster.platform().resource());
         archive.write(contents, &summary, now).map_err(|error| {
             let message = format!("cannot write {}", path.display());
             Error::new(ExitCode::Unexpected, message).because(error)
@@ -82,19 +84,21 @@ pub(super) async fn run(
         let document = Document::SupportBundle(Box::new(summary));
         shown(screen.present(&document), ExitCode::Ok)
     });
-    reach.leaving_no_token(signals::unless_stopped(work)).await
+    session
+        .leaving_no_token(signals::unless_stopped(work))
+        .await
 }
 
 /// Reads every part. `unread` says why the cluster's resource could not be read; it is
 /// returned only if no StatefulSet or pod of the cluster was found either.
 async fn collect<T: Transport, C: Clock + Clone + 'static>(
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
     arguments: &SupportBundleArgs,
     unread: Option<Error>,
 ) -> Result<Contents, Error> {
-    let limit = of_requests(reach.side.request_timeout);
-    let kube = &reach.side.kube;
-    let collection = Box::pin(kube.collect(&reach.cluster, arguments.log_lines, limit)).await;
+    let limit = of_requests(session.kubernetes.request_timeout);
+    let kube = &session.kubernetes.kube;
+    let collection = Box::pin(kube.collect(&session.cluster, arguments.log_lines, limit)).await;
     let unread = match unread {
         Some(error) if !collection.has_workload() => {
             return Err(error.with_exit_code(ExitCode::Unreachable));
@@ -109,17 +113,17 @@ async fn collect<T: Transport, C: Clock + Clone + 'static>(
     let mut contents = Contents::new(redactor);
     let version = Document::VersionInfo(Box::new(version::this()));
     contents.add_json("version.json", &version)?;
-    let (status, _) = Box::pin(status::look(reach, unread.as_deref())).await;
+    let (status, _) = Box::pin(status::look(session, unread.as_deref())).await;
     contents.add_document("status", &Document::UpgradeStatus(Box::new(status)))?;
     let report = match unread {
         Some(why) => Err(why),
-        None => Box::pin(preflight_report(reach, arguments)).await,
+        None => Box::pin(preflight_report(session, arguments)).await,
     };
     match report {
         Ok(report) => contents.add_document("preflight", &report)?,
         Err(why) => contents.add_missing("preflight", &why),
     }
-    Box::pin(add_raft_views(reach, &mut contents)).await?;
+    Box::pin(add_raft_views(session, &mut contents)).await?;
     for (resource, list) in objects {
         let name = format!("objects/{resource}.json");
         match list {
@@ -134,7 +138,7 @@ async fn collect<T: Transport, C: Clock + Clone + 'static>(
             Err(error) => contents.add_missing(&name, &error.to_string()),
         }
     }
-    match last_recording(&reach.cluster) {
+    match last_recording(&session.cluster) {
         Ok(text) => contents.add_recording("recording.ndjson", &text, arguments.log_lines > 0),
         Err(why) => contents.add_missing("recording.ndjson", why),
     }
@@ -144,10 +148,10 @@ async fn collect<T: Transport, C: Clock + Clone + 'static>(
 /// Preflight for `--to`, or else for the unfinished or pending upgrade. A cluster that has
 /// neither is checked for a restart, which evaluates its health.
 async fn preflight_report<T: Transport, C: Clock + Clone + 'static>(
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
     arguments: &SupportBundleArgs,
 ) -> Result<Document, String> {
-    let cluster = &reach.cluster;
+    let cluster = &session.cluster;
     let declared = cluster.spec.version.parse().ok();
     let checked = PreflightArgs {
         cluster: None,
@@ -181,7 +185,7 @@ async fn preflight_report<T: Transport, C: Clock + Clone + 'static>(
             upgrade
         }
     };
-    let report = preflight::report(reach, &checked, goal).await;
+    let report = preflight::report(session, &checked, goal).await;
     report.map_err(|error| error.body().message)
 }
 
@@ -200,10 +204,10 @@ fn health_check(beginning: &Beginning<'_>) -> Goal {
 
 /// Adds each server's health, Raft indexes and member list. They can differ between servers.
 async fn add_raft_views<T: Transport, C: Clock + Clone + 'static>(
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
     contents: &mut Contents,
 ) -> io::Result<()> {
-    let observed = status::observed(reach).await;
+    let observed = status::observed(session).await;
     if let Some(why) = observed.voters.unknown() {
         contents.add_missing("raft", why);
     }
@@ -216,7 +220,7 @@ async fn add_raft_views<T: Transport, C: Clock + Clone + 'static>(
             continue;
         }
         let members = match observed.pod(name).filter(|_| node.is_unsealed()) {
-            Some(pod) => reach.ports().nodes.own_members(pod, &names).await.into(),
+            Some(pod) => session.ports().nodes.own_members(pod, &names).await.into(),
             None => Fact::Unknown("the server is sealed or not initialized".to_owned()),
         };
         if let Some(why) = members.unknown() {

@@ -38,16 +38,16 @@ use crate::{
 /// may think for long, or leave with Ctrl-C. The next request logs in again.
 pub(super) async fn consent<T: Transport, C: Clock + 'static>(
     request: &Request<'_>,
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
     record: &mut RunRecord,
     resumed: bool,
     observed: &Observation,
 ) -> Result<Consent, Error> {
     let irreversible = irreversible::is_ahead(record, observed);
-    let cluster = &reach.cluster.reference;
+    let cluster = &session.cluster.reference;
     let question = question(
         cluster,
-        &reach.side.server.to_string(),
+        &session.kubernetes.server.to_string(),
         record,
         resumed,
         irreversible,
@@ -55,7 +55,7 @@ pub(super) async fn consent<T: Transport, C: Clock + 'static>(
     let word = word(record, irreversible);
     let (yes, look) = (request.change.run.yes, request.screen.err);
     if !(yes && word.is_none()) && prompt::can_ask() {
-        reach.forget_token().await;
+        session.forget_token().await;
     }
     let given = answered(question, word.clone(), yes, look).await?;
     if given == Consent::Given && word.is_some() {

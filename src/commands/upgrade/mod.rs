@@ -38,18 +38,18 @@ use crate::{
 
 /// Carries it out.
 pub(super) async fn run(request: Request<'_>) -> Result<ExitCode, Error> {
-    let side = open(&request).await?;
-    if let Some(code) = end_lone_pause(&side, &request).await? {
+    let kubernetes = open(&request).await?;
+    if let Some(code) = end_lone_pause(&kubernetes, &request).await? {
         return Ok(code);
     }
-    let reach = reach(&request, side).await?;
+    let session = open_session(&request, kubernetes).await?;
     let begun = Arc::new(Notify::new());
     let screen = reports::beside(request.screen, &request.change.reports);
     let (screen, read) = Background::new(screen)?;
     let stop = signals::listen_from(Arc::clone(&begun), request.change.run.timeout)?;
-    let invocation = Invocation::new(&request, &reach, Box::new(screen), stop.clone(), begun);
-    let ended = Box::pin(execute(request, &reach, invocation)).await;
-    match read_out(read, &stop, &reach.side.clock).await {
+    let invocation = Invocation::new(&request, &session, Box::new(screen), stop.clone(), begun);
+    let ended = Box::pin(execute(request, &session, invocation)).await;
+    match read_out(read, &stop, &session.kubernetes.clock).await {
         Some(written) => ended.and_then(|code| shown(written, code)),
         // An error would be told to nobody either, and wait for them as well.
         None => Ok(ended.unwrap_or_else(|error| error.exit_code())),
@@ -58,7 +58,7 @@ pub(super) async fn run(request: Request<'_>) -> Result<ExitCode, Error> {
 
 /// Connects to the cluster of a request, for a caller that owns the screen and the signals.
 pub(super) async fn connect(request: &Request<'_>) -> Result<Session<Tls, SystemClock>, Error> {
-    reach(request, open(request).await?).await
+    open_session(request, open(request).await?).await
 }
 
 async fn open(request: &Request<'_>) -> Result<KubeSession<SystemClock>, Error> {
@@ -73,18 +73,18 @@ async fn open(request: &Request<'_>) -> Result<KubeSession<SystemClock>, Error> 
     KubeSession::open(request.target, request.cluster, lock, first_reads).await
 }
 
-async fn reach(
+async fn open_session(
     request: &Request<'_>,
-    side: KubeSession<SystemClock>,
+    kubernetes: KubeSession<SystemClock>,
 ) -> Result<Session<Tls, SystemClock>, Error> {
     let step_down = request.change.run.step_down_via.into();
     let waivers = Some(&request.change.waivers);
-    let cluster = side.cluster().await?;
-    let reach = side
-        .reach(cluster, (&request.change.access, waivers), step_down)
+    let cluster = kubernetes.cluster().await?;
+    let session = kubernetes
+        .open_session(cluster, (&request.change.access, waivers), step_down)
         .await?;
-    reach.announce_credentials(request.screen);
-    Ok(reach)
+    session.announce_credentials(request.screen);
+    Ok(session)
 }
 
 /// What belongs to one process alone.
@@ -104,16 +104,19 @@ pub(super) struct Invocation {
 impl Invocation {
     pub(super) fn new<T, C>(
         request: &Request<'_>,
-        reach: &Session<T, C>,
+        session: &Session<T, C>,
         renderer: Box<dyn Renderer>,
         stop: Stop,
         begun: Arc<Notify>,
     ) -> Self {
         let (events, receiver) = Events::channel();
-        let cluster = &reach.cluster;
+        let cluster = &session.cluster;
         let flags = CarriedFlags::of_change(request.target, request.change)
             .on(cluster.platform())
-            .running(&cluster.reference.namespace, reach.side.operator.as_ref());
+            .running(
+                &cluster.reference.namespace,
+                session.kubernetes.operator.as_ref(),
+            );
         Self {
             events,
             show: Show::new(renderer, receiver, flags),
@@ -128,16 +131,16 @@ impl Invocation {
 /// Carries it out on a cluster that is reached, a real one or an embedded one.
 pub(super) async fn execute<T: Transport, C: Clock + Clone + 'static>(
     request: Request<'_>,
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
     invocation: Invocation,
 ) -> Result<ExitCode, Error> {
-    let work = Box::pin(run_upgrade(request, reach, invocation));
-    reach.leaving_no_token(work).await
+    let work = Box::pin(run_upgrade(request, session, invocation));
+    session.leaving_no_token(work).await
 }
 
 async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
     request: Request<'_>,
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
     invocation: Invocation,
 ) -> Result<ExitCode, Error> {
     let Invocation {
@@ -149,7 +152,7 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
         verifier,
     } = invocation;
     let prepared = {
-        let preparing = pin!(prepare(&request, reach, &events, &mut show, &nonce));
+        let preparing = pin!(prepare(&request, session, &events, &mut show, &nonce));
         match select(preparing, pin!(stop.asked())).await {
             Either::Left((prepared, _)) => prepared?,
             Either::Right((why, _)) => Prepared::Stopped(why),
@@ -158,26 +161,26 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
     let ready = match prepared {
         Prepared::Run(ready) => ready,
         Prepared::EndPause(pause) => {
-            end_pause(&reach.side, &pause).await?;
-            let ended = pause_ended(&reach.cluster);
+            end_pause(&session.kubernetes, &pause).await?;
+            let ended = pause_ended(&session.cluster);
             show.result.message = Some(if request.goal.may_begin() {
-                let (name, version) = (&reach.cluster.reference, &reach.cluster.spec.version);
+                let (name, version) = (&session.cluster.reference, &session.cluster.spec.version);
                 format!("{name} already runs {version}; {ended}")
             } else {
                 ended.to_owned()
             });
-            return show.close(Some(reach), ExitCode::Ok);
+            return show.close(Some(session), ExitCode::Ok);
         }
-        Prepared::Over(code) => return show.close(Some(reach), code),
+        Prepared::Over(code) => return show.close(Some(session), code),
         Prepared::Planned(document, code) => return show.close_with(*document, code),
         Prepared::Stopped(why) => {
             show.result.message = Some(format!("{}: nothing was changed", why.text()));
-            return show.close(Some(reach), why.exit_code());
+            return show.close(Some(session), why.exit_code());
         }
     };
     begun.notify_one();
     let engine = Engine {
-        ports: reach.ports(),
+        ports: session.ports(),
         events,
         stop,
         run: ready.run,
@@ -189,20 +192,20 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
         step_down: request.change.run.step_down_via.into(),
         nonce,
     };
-    let supplement = reach.side.kube.supplement.clone();
+    let supplement = session.kubernetes.kube.supplement.clone();
     let run = engine.run_with(verifier, request.change.run.step_down_timeout, supplement);
     let outcome = show.during(Box::pin(run)).await;
-    ended(show, reach, outcome)
+    ended(show, session, outcome)
 }
 
 /// Presents how a run ended.
 fn ended<T: Transport, C: Clock + 'static>(
     mut show: Show,
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
     outcome: Outcome,
 ) -> Result<ExitCode, Error> {
     let code = outcome.exit_code();
-    let cluster = reach.side.kube.reference();
+    let cluster = session.kubernetes.kube.reference();
     if let End::Stopped { why, safe } = outcome.end {
         if outcome.begun {
             show.result.message = Some(if outcome.run.cr_only {
@@ -221,18 +224,18 @@ fn ended<T: Transport, C: Clock + 'static>(
     if let End::Halted(halt) = &outcome.end {
         show.result.advise(unadvised(halt, &outcome.run, cluster));
     }
-    if let (ExitCode::Ok, Some(chart)) = (code, &reach.cluster.chart) {
+    if let (ExitCode::Ok, Some(chart)) = (code, &session.cluster.chart) {
         let to_change = chart.values_to_change(&outcome.run);
         show.result.warnings.extend(to_change);
     }
     if code == ExitCode::Ok {
-        let policy = reach.side.kube.image_failure_policy();
-        let pending = rendering::pending_rollout(&outcome.run, &reach.cluster, policy);
+        let policy = session.kubernetes.kube.image_failure_policy();
+        let pending = rendering::pending_rollout(&outcome.run, &session.cluster, policy);
         show.result.warnings.extend(pending);
     }
     // A resumed run took its snapshot in an earlier invocation.
     show.result.snapshot = show.result.snapshot.take().or(outcome.run.snapshot);
     show.result.leader_moves = outcome.leader_moves;
     show.result.health = Some(outcome.health);
-    show.close(Some(reach), code)
+    show.close(Some(session), code)
 }

@@ -80,19 +80,19 @@ pub(super) struct Ready {
 /// anywhere.
 pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     request: &Request<'_>,
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
     events: &Events,
     show: &mut Show,
     nonce: &str,
 ) -> Result<Prepared, Error> {
-    refuse_migration(&reach.cluster)?;
+    refuse_migration(&session.cluster)?;
     if !request.dry_run {
-        reach.side.kube.start_watches();
+        session.kubernetes.kube.start_watches();
     }
-    let observed = first_observation(reach).await;
-    let user = reach.side.user().await?;
-    let cluster = observed.cluster.known().unwrap_or(&reach.cluster).clone();
-    let now = reach.side.clock.wall();
+    let observed = first_observation(session).await;
+    let user = session.kubernetes.user().await?;
+    let cluster = observed.cluster.known().unwrap_or(&session.cluster).clone();
+    let now = session.kubernetes.clock.wall();
     // A rehearsal's process has a nonce that is the same each time.
     let beginning = Beginning {
         cluster: &cluster,
@@ -101,10 +101,10 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         now,
         id: &run_id(now, nonce),
     };
-    let (mut record, resumed) = match choice(request, reach, &beginning)? {
+    let (mut record, resumed) = match choice(request, session, &beginning)? {
         RunChoice::Run { run, resumed } => (*run, resumed),
         RunChoice::Nothing(why) => {
-            let outdated = Box::pin(OutdatedConfig::find(&reach.side, &observed)).await;
+            let outdated = Box::pin(OutdatedConfig::find(&session.kubernetes, &observed)).await;
             report_no_change(show, why, outdated);
             return Ok(Prepared::Over(ExitCode::Ok));
         }
@@ -119,19 +119,24 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         report_pause(show, &cluster, pause);
         return Ok(Prepared::Over(ExitCode::Paused));
     }
-    Box::pin(learn_from_logs(&reach.ports().kube, &observed, &mut record)).await;
+    Box::pin(learn_from_logs(
+        &session.ports().kube,
+        &observed,
+        &mut record,
+    ))
+    .await;
     verify::record(&request.change.verify, &mut record, &cluster.reference)?;
     let intent = intent(request, &cluster, &record);
     let overwrites = request.change.run.force;
     if overwrites {
-        reach.nodes.allow_overwriting();
+        session.nodes.allow_overwriting();
     }
     with_flags(&mut record, &intent, (resumed, overwrites), &observed, now);
     if let Some(stops) = request.until_no_return {
         record.until_no_return = stops;
     }
     let checks = Checks {
-        reach,
+        session,
         intent: &intent,
         resumed,
         invoker: Invoker {
@@ -143,32 +148,33 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         mut survey,
         findings,
         order_reason,
-    } = Box::pin(checks.evaluate(observed, &mut record, patience(reach))).await;
-    let plan = plan(request, reach, &record, &survey, &order_reason);
-    let refused = refused(request, reach, &plan, &findings)?;
+    } = Box::pin(checks.evaluate(observed, &mut record, patience(session))).await;
+    let plan = plan(request, session, &record, &survey, &order_reason);
+    let refused = refused(request, session, &plan, &findings)?;
     if request.dry_run {
         return Ok(planned(request, plan, findings, refused));
     }
-    tell(events, reach, &findings, &plan).await;
+    tell(events, session, &findings, &plan).await;
     if let Some(error) = refused {
         show.result.error = Some(error.body());
         return Ok(Prepared::Over(ExitCode::PreflightFailed));
     }
     // The question stands below what was told.
     show.settle();
-    if consent(request, reach, &mut record, resumed, &survey.observed).await? == Consent::Declined {
+    if consent(request, session, &mut record, resumed, &survey.observed).await? == Consent::Declined
+    {
         show.result.message = Some("declined; nothing was changed".to_owned());
         return Ok(Prepared::Over(ExitCode::Declined));
     }
-    reach.side.kube.allow_account_creation();
+    session.kubernetes.kube.allow_account_creation();
     if survey.login_deferred {
         let after_login = Box::pin(checks.after_login(&record, &mut survey)).await;
         if let Some(error) = refusal(&after_login) {
-            tell(events, reach, &after_login, &plan).await;
+            tell(events, session, &after_login, &plan).await;
             show.result.error = Some(error.body());
             return Ok(Prepared::Over(ExitCode::PreflightFailed));
         }
-        warn(events, reach, show, new_warnings(&findings, after_login)).await;
+        warn(events, session, show, new_warnings(&findings, after_login)).await;
     }
     let answers = cluster.pause_requested;
     Ok(Prepared::Run(Box::new(Ready {
@@ -201,13 +207,13 @@ fn report_pause(show: &mut Show, cluster: &Cluster, pause: &PauseRequest) {
 
 async fn warn<T, C: Clock>(
     events: &Events,
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
     show: &mut Show,
     findings: Vec<Finding>,
 ) {
     for finding in findings {
         let message = format!("{}: {}", finding.id, finding.message);
-        let now = reach.side.clock.wall();
+        let now = session.kubernetes.clock.wall();
         events.emit(now, EventKind::Warning { message }).await;
         show.result.findings.push(finding);
     }
@@ -223,12 +229,12 @@ fn new_warnings(shown: &[Finding], mut findings: Vec<Finding>) -> Vec<Finding> {
 /// Without a CA, only a run continues, so that preflight can list what else is missing.
 fn choice<T, C>(
     request: &Request<'_>,
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
     beginning: &Beginning<'_>,
 ) -> Result<RunChoice, Error> {
     match (
         choose_with(&request.goal, request.driver_change, beginning),
-        &reach.no_trust,
+        &session.no_trust,
     ) {
         (Ok(run @ RunChoice::Run { .. }), _) => Ok(run),
         (_, Some(error)) => Err(error.repeated()),
@@ -237,8 +243,8 @@ fn choice<T, C>(
 }
 
 /// Waiting does not supply a missing flag.
-fn patience<T, C>(reach: &Session<T, C>) -> Duration {
-    if reach.missing_flags.is_empty() {
+fn patience<T, C>(session: &Session<T, C>) -> Duration {
+    if session.missing_flags.is_empty() {
         PATIENCE
     } else {
         Duration::ZERO
@@ -247,7 +253,7 @@ fn patience<T, C>(reach: &Session<T, C>) -> Duration {
 
 fn plan<T, C>(
     request: &Request<'_>,
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
     record: &RunRecord,
     survey: &Survey,
     order_reason: &str,
@@ -256,7 +262,7 @@ fn plan<T, C>(
         record,
         survey,
         order_reason,
-        &reach.side.kube.supplement.borrow(),
+        &session.kubernetes.kube.supplement.borrow(),
     );
     let mut plan = hand_over::plan(plan, request.driver_change);
     if request.driver_change == DriverChange::ToOperator {
@@ -271,17 +277,17 @@ fn plan<T, C>(
 /// The refusal of preflight, if any. A missing CA is an error that no waiver removes.
 fn refused<T, C>(
     request: &Request<'_>,
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
     plan: &Plan,
     findings: &[Finding],
 ) -> Result<Option<Error>, Error> {
     let complete = if request.goal.may_begin() && request.driver_change != DriverChange::ToOperator
     {
-        completed(again(plan, request), &reach.missing_flags, findings)
+        completed(again(plan, request), &session.missing_flags, findings)
     } else {
         Vec::new()
     };
-    match &reach.no_trust {
+    match &session.no_trust {
         Some(error) => Err(without_trust(error.repeated(), findings, complete)),
         None => Ok(refusal_with(findings, complete)),
     }
@@ -316,11 +322,11 @@ fn intent(request: &Request<'_>, cluster: &Cluster, record: &RunRecord) -> Inten
 /// Tells of the checks, and of the plan where they allow it.
 async fn tell<T, C: Clock>(
     events: &Events,
-    reach: &Session<T, C>,
+    session: &Session<T, C>,
     findings: &[Finding],
     plan: &Plan,
 ) {
-    let now = reach.side.clock.wall();
+    let now = session.kubernetes.clock.wall();
     events
         .emit(
             now,

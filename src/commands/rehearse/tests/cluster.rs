@@ -18,7 +18,7 @@ use crate::{
             command_line::{Purpose, command_line},
             event_tap::Told,
             play::pause,
-            process::{invoke, reach, request},
+            process::{invoke, open_session, request},
         },
         status,
     },
@@ -156,10 +156,10 @@ impl Cluster {
         let cli = Cli::of(&words).expect("a command line");
         let look = async {
             let request = request(&cli, machine(Format::Json)).expect("a request");
-            let reach = reach(&self.world, &self.scenario, &request).await;
-            let reach = reach.expect("the cluster");
-            let look = Box::pin(status::look(&reach, None));
-            reach.reusing_token(token, look).await.0
+            let session = open_session(&self.world, &self.scenario, &request).await;
+            let session = session.expect("the cluster");
+            let look = Box::pin(status::look(&session, None));
+            session.reusing_token(token, look).await.0
         };
         match self.executor.play(Box::pin(look)) {
             Ended::With(status) => status,
@@ -173,8 +173,8 @@ impl Cluster {
         let cli = Cli::of(&words).expect("a command line");
         let connect = async {
             let request = request(&cli, machine(Format::Json)).expect("a request");
-            let reach = reach(&self.world, &self.scenario, &request).await;
-            reach.expect("the cluster").cluster
+            let session = open_session(&self.world, &self.scenario, &request).await;
+            session.expect("the cluster").cluster
         };
         match self.executor.play(Box::pin(connect)) {
             Ended::With(cluster) => cluster,

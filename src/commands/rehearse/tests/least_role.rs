@@ -16,7 +16,7 @@ use crate::{
         rehearse::{
             command_line,
             event_tap::Told,
-            process::{USER, process, reach, request},
+            process::{USER, open_session, process, request},
             snapshot_file::SnapshotFile,
         },
     },
@@ -123,12 +123,12 @@ impl Least {
         let cli = Cli::of(&line).expect("a command line");
         let request = request(&cli, machine(Format::Json)).expect("an upgrade");
         let look = async {
-            let reach = reach(&self.world, &self.scenario, &request).await;
-            let reach = reach.unwrap_or_else(|error| panic!("{:?}", error.body()));
-            let look = Box::pin(engine::observe(reach.ports(), Freshness::Fresh));
-            let seen = reach.leaving_no_token(look).await;
-            reach
-                .side
+            let session = open_session(&self.world, &self.scenario, &request).await;
+            let session = session.unwrap_or_else(|error| panic!("{:?}", error.body()));
+            let look = Box::pin(engine::observe(session.ports(), Freshness::Fresh));
+            let seen = session.leaving_no_token(look).await;
+            session
+                .kubernetes
                 .with_deadlines()
                 .lease()
                 .await

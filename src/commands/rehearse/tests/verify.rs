@@ -17,7 +17,7 @@ use crate::{
         rehearse::{
             AFTERMATH,
             parallel::STACK,
-            process::{reach, request},
+            process::{open_session, request},
         },
         upgrade::{Invocation, execute},
     },
@@ -185,8 +185,8 @@ impl Cluster {
         };
         self.world.lock().oracle.begun_again();
         let process = Box::pin(async {
-            let reach = Box::pin(reach(&self.world, &self.scenario, &request)).await?;
-            Box::pin(execute(request, &reach, invocation)).await
+            let session = Box::pin(open_session(&self.world, &self.scenario, &request)).await?;
+            Box::pin(execute(request, &session, invocation)).await
         });
         let Ended::With(result) = self.executor.play(process) else {
             panic!("{line} hangs");

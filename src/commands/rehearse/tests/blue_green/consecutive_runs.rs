@@ -14,7 +14,7 @@ use crate::{
         AFTERMATH,
         command_line::{Purpose, command_line},
         parallel::STACK,
-        process::{reach, request},
+        process::{open_session, request},
     },
     engine::{self, Engine, Events, Outcome, Stop},
     event::EventKind,
@@ -169,12 +169,12 @@ async fn drive(
     let cli =
         Cli::try_parse_from(command_line(scenario, Purpose::Upgrade)).expect("a command line");
     let request = request(&cli, SCREEN).expect("a request");
-    let reach = Box::pin(reach(world, scenario, &request))
+    let session = Box::pin(open_session(world, scenario, &request))
         .await
         .expect("the ports");
-    reach.side.kube.start_watches();
-    reach.side.kube.allow_account_creation();
-    let observed = Box::pin(engine::observe(reach.ports(), Freshness::Fresh)).await;
+    session.kubernetes.kube.start_watches();
+    session.kubernetes.kube.allow_account_creation();
+    let observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
     let cluster = observed.cluster.known().expect("the resource");
     let stored = cluster.run.known().expect("a record").clone();
     let resumed = stored.is_some();
@@ -189,7 +189,7 @@ async fn drive(
             v: RunRecord::FORMAT,
             id: format!("20261127-{number:08x}"),
             user: "rehearsal".to_owned(),
-            started_at: reach.side.clock.wall(),
+            started_at: session.kubernetes.clock.wall(),
             from: scenario.cluster.version.clone(),
             from_image: Some(present.clone()),
             target: PinnedTarget {
@@ -236,7 +236,7 @@ async fn drive(
     let (events, mut receiver) = Events::channel();
     let (_stopper, stop) = Stop::new();
     let engine = Engine {
-        ports: reach.ports(),
+        ports: session.ports(),
         events,
         stop,
         run,
