@@ -8,7 +8,7 @@ use futures::future::join_all;
 use super::{
     Kube, Ports,
     answers::{answers, connect},
-    colours, late_pods,
+    blue_green, late_pods,
 };
 use crate::{
     decide::facts::leadership,
@@ -70,16 +70,16 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
 ) -> Observation {
     let Ports { kube, nodes, clock } = ports;
     let cluster = match kube.cluster(freshness).await {
-        Ok(cluster) => colours::named(ports, cluster).await,
+        Ok(cluster) => blue_green::named(ports, cluster).await,
         Err(error) => return blind(clock, error.to_string()),
     };
     let (voters, read_replicas, budget, active_jobs, colours, hook) = futures::join!(
-        colours::voters(&kube, &cluster, freshness),
+        blue_green::voters(&kube, &cluster, freshness),
         kube.workload(&cluster, Pool::ReadReplicas, freshness),
         kube.budget(&cluster),
         kube.active_jobs(&cluster),
-        colours::of_run(ports, &cluster, freshness, known.parts),
-        colours::hook(ports, &cluster, cluster.colours().is_some()),
+        blue_green::of_run(ports, &cluster, freshness, known.parts),
+        blue_green::hook(ports, &cluster, cluster.colours().is_some()),
     );
     let (other_colour, colour_parts) = colours;
     let read = clock.monotonic();
@@ -158,7 +158,7 @@ async fn read_voters_again<K: Kube>(kube: &K, freshness: Freshness, observed: &m
     let Fact::Known(cluster) = &observed.cluster else {
         return;
     };
-    let again = there(colours::voters(kube, cluster, freshness).await);
+    let again = there(blue_green::voters(kube, cluster, freshness).await);
     let is_there = |pod: &Pod| {
         let mut pods = again.known().into_iter().flat_map(|set| &set.pods);
         pods.any(|other| other.pod == pod.pod)

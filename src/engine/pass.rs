@@ -5,8 +5,8 @@ use std::{ops::ControlFlow, pin::pin, time::Duration};
 use futures::future::select;
 
 use super::{
-    Kube, lease::Ownership, observe::candidates, outcome::End, reconcile::Engine,
-    run_state::RunState, stop::StopReason, stranded::log_lines, voters_from_logs::listed,
+    Kube, leader_evidence::log_lines, lease::Ownership, observe::candidates, outcome::End,
+    reconcile::Engine, run_state::RunState, stop::StopReason, voters_from_logs::listed,
 };
 use crate::{
     decide::{

@@ -8,8 +8,8 @@ use tracing::{Instrument as _, debug_span};
 use super::{
     Kube, Ports,
     emit::Events,
+    final_observation::not_looked,
     halt_report::advise,
-    last_look::not_looked,
     lease::Ownership,
     outcome::{End, Outcome},
     run_state::RunState,

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, path::Path};
 
 use futures::future::join_all;
 
-use super::{Kube, Ports, colours, emit::Events, execute::Act, observe::observe, stop::Stop};
+use super::{Kube, Ports, blue_green, emit::Events, execute::Act, observe::observe, stop::Stop};
 use crate::{
     decide::{
         facts::{downtime, leadership, versions::removed_plugins},
@@ -48,9 +48,9 @@ pub async fn survey<K: Kube, B: BaoNodes, C: Clock>(
     let Ports { kube, nodes, .. } = ports;
     let mut observed = observed;
     if let (Some(cluster), Some(colours)) = (observed.cluster.known(), &run.blue_green) {
-        let read = colours::parts(ports, cluster, (&colours.blue, &colours.green)).await;
+        let read = blue_green::parts(ports, cluster, (&colours.blue, &colours.green)).await;
         observed.colour_parts = read.map(Some).into();
-        observed.hook = colours::hook(ports, cluster, true).await.into();
+        observed.hook = blue_green::hook(ports, cluster, true).await.into();
     }
     let cluster = observed.cluster.known();
     let removal = downtime::removal(run, &observed);

@@ -1,6 +1,6 @@
 //! What a run will do, for the plan and for preflight.
 
 pub mod outline;
-pub(super) mod outline_colours;
+pub(super) mod outline_blue_green;
 pub mod permissions;
 pub mod planned_writes;

@@ -1,7 +1,7 @@
 //! The plan for people: what will happen, in order. A projection that nothing
 //! is driven by.
 
-use super::outline_colours;
+use super::outline_blue_green;
 use crate::{
     decide::{
         facts::{
@@ -71,7 +71,7 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str, kept_claims: &[St
         |cluster| cluster.reference.clone(),
     );
     if let Some(colours) = &run.blue_green {
-        return outline_colours::outline(run, colours, observed, reference, kept_claims);
+        return outline_blue_green::outline(run, colours, observed, reference, kept_claims);
     }
     let mut draft = Draft {
         run,

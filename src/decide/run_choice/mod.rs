@@ -1,8 +1,8 @@
 //! Which run a command is about: a new one, an unfinished one, or an unfinished one
 //! with another target.
 
+mod blue_green;
 mod choice;
-mod colours;
 pub(crate) mod declared;
 mod goal;
 mod new_run;
@@ -28,7 +28,7 @@ pub use self::{
 };
 
 pub(crate) use self::{
-    colours::has_votes as green_has_votes, new_run::upgrade_subcommand, target_image::swap_tag,
+    blue_green::has_votes as green_has_votes, new_run::upgrade_subcommand, target_image::swap_tag,
 };
 
 use super::facts::{storage_type, versions::is_one_way};
@@ -137,7 +137,7 @@ fn by_strategy(
 ) -> Result<RunChoice, Refusal> {
     let cluster = beginning.cluster;
     match &target_image::in_current_variant(goal, cluster) {
-        Goal::Colours(goal) => colours::chosen(goal, stored, beginning),
+        Goal::Colours(goal) => blue_green::chosen(goal, stored, beginning),
         Goal::To { version, image } if cluster.chart.is_some() => {
             template::chosen(version.as_ref(), image.as_deref(), stored, beginning)
         }

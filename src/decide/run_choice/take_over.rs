@@ -3,7 +3,7 @@
 //! The ordinary rules then finish, retarget or undo it, regardless of who started it.
 
 use super::{
-    colours, declared,
+    blue_green, declared,
     goal::ColourOptions,
     new_run::Beginning,
     refusal::{Refusal, parse},
@@ -84,7 +84,7 @@ fn blue_green(mut run: RunRecord, beginning: &Beginning<'_>) -> Result<RunRecord
     if !is_green_declared {
         aim_at_green(&mut run, &green, beginning);
     }
-    let mut colours = colours::planned(green, ColourOptions::DEFAULT, cluster)?;
+    let mut colours = blue_green::planned(green, ColourOptions::DEFAULT, cluster)?;
     if colours.blue == colours.green && !declared::differs(cluster, observed) {
         return Ok(reverted(run, colours, beginning));
     }
@@ -94,7 +94,7 @@ fn blue_green(mut run: RunRecord, beginning: &Beginning<'_>) -> Result<RunRecord
         colours.blue = Revision::of(&run.from.to_string(), image, spec.replicas);
     }
     let is_committed = status.removes_blue(&colours.green);
-    if colours::is_promoting(beginning) || is_committed {
+    if blue_green::is_promoting(beginning) || is_committed {
         colours.until = Until::Done;
     }
     run.set_colours(colours);

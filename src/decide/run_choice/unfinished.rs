@@ -2,8 +2,8 @@
 //! pause.
 
 use super::{
+    blue_green,
     choice::RunChoice,
-    colours,
     declared::{self, Stage},
     new_run::Beginning,
     pause::pause_to_end,
@@ -78,7 +78,7 @@ pub(super) fn chosen(
         )),
         None if is_started => Err(take_over::required(beginning, "resume")),
         // Killed before it had recorded itself.
-        None if is_locked_by_baoctl(cluster) => Err(colours::none_under_way(cluster)),
+        None if is_locked_by_baoctl(cluster) => Err(blue_green::none_under_way(cluster)),
         None => Ok(RunChoice::Nothing(
             "there is no unfinished upgrade and no pause to end".to_owned(),
         )),
