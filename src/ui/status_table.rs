@@ -3,7 +3,8 @@
 use std::io::{self, Write};
 
 use crate::model::{
-    blue_green_run::Until, cluster_health::ClusterHealth, names::PodName, record::RunRecord,
+    blue_green_run::Until, cluster_health::ClusterHealth, names::PodName, platform::Platform,
+    record::RunRecord,
 };
 
 use super::{
@@ -263,7 +264,8 @@ fn paused(status: &UpgradeStatus) -> Option<(Tone, String)> {
     if status.paused == Some(true) {
         return Some((Tone::Notice, unpausing(status)));
     }
-    status.run.as_ref().map(|_| {
+    let has_operator = status.resource != Some(Platform::Chart.resource());
+    status.run.as_ref().filter(|_| has_operator).map(|_| {
         let text = "no: the operator was unpaused while the run is unfinished";
         (Tone::Bad, text.to_owned())
     })
@@ -311,6 +313,20 @@ mod tests {
     };
 
     use super::*;
+
+    #[test]
+    fn a_chart_cluster_has_no_operator_to_be_unpaused() {
+        let mut status = UpgradeStatus::new(ExitCode::Ok);
+        let record = serde_json::json!({
+            "v": 1, "id": "1", "user": "ci", "startedAt": "2026-12-01T10:00:00Z",
+            "from": "2.6.2", "order": "leader-last",
+            "target": { "version": "2.7.2", "image": "i", "replicas": 3, "clusterUid": "u" },
+        });
+        status.run = serde_json::from_value(record).expect("a record");
+        assert!(paused(&status).is_some());
+        status.resource = Some(Platform::Chart.resource());
+        assert_eq!(paused(&status), None);
+    }
 
     #[test]
     fn pods_stand_in_columns_with_a_dash_for_what_is_not_known() {
