@@ -71,7 +71,11 @@ fn imports_follow_the_arrows() {
         if code.contains("super::super::") {
             wrong.push(format!("{file}: super::super:: hides where it leads"));
         }
-        if code.contains("::*;") && !code.contains("use super::*;") {
+        let globs = code.replace("use super::*;", "");
+        if globs
+            .replace("pub use self::released::*;", "")
+            .contains("::*;")
+        {
             wrong.push(format!("{file}: a glob import hides dependencies"));
         }
     }
