@@ -328,7 +328,7 @@
   rule: |
     timeouts::bounded(next(world, supplement), world)
   wrong: |
-    timeouts::bounded(super::wrong::mutate(next(world, supplement), world), world)
+    timeouts::bounded(crate::decide::wrong::mutate(next(world, supplement), world), world)
 
 - file: src/decide/strategy/rolling.rs
   rule: |

@@ -20,7 +20,7 @@ use crate::{
 pub(in crate::decide) fn mutate(decision: &Decision, world: &World<'_>) -> Option<Decision> {
     let run = world.run.blue_green.as_ref()?;
     let cluster = world.observed.cluster.known()?;
-    let colours = Colours::of(world, cluster, run).ok()?;
+    let colours = Colours::of(world, cluster, run, &[]).ok()?;
     emptied(world, &colours)
         .or_else(|| promoted_early(decision, world, &colours))
         .or_else(|| demoted_early(decision, world, &colours))
