@@ -28,7 +28,7 @@ use self::{
         screen::{machine, of as screen_of},
     },
     preflight::check_ids,
-    process::{defect::caught, memory},
+    process::memory,
 };
 use crate::{
     cli::{Cli, Command, output::Format, rehearse::RehearseCommand, reports::ReportArgs},
@@ -38,6 +38,7 @@ use crate::{
     ui::{Screen, outcome, report::Report},
 };
 
+pub use self::process::defect;
 #[doc(hidden)]
 pub use self::released::*;
 
@@ -73,7 +74,8 @@ pub fn run(cli: &Cli) -> ExitCode {
     if let Err(error) = ready {
         return fail(cli, screen, &error, None);
     }
-    caught(|| dispatch(cli, screen)).unwrap_or_else(|error| fail(cli, screen, &error, files))
+    defect::caught(|| dispatch(cli, screen))
+        .unwrap_or_else(|error| fail(cli, screen, &error, files))
 }
 
 /// Each command's function; those that need a cluster are `async` and go

@@ -1,3 +1,3 @@
-//! The paths under which earlier releases exported these modules. Only their callers use these.
+//! The path under which earlier releases exported this module. Only their callers use it.
 
-pub use super::{output::screen, process::defect};
+pub use super::output::screen;
