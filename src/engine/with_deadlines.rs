@@ -1,5 +1,4 @@
-//! A port of which every call has a deadline, measured by the engine's clock:
-//! nobody who holds one can wait for ever. The two calls without one are
+//! Adds a deadline, measured by the engine's clock, to the calls of a port. The exceptions are
 //! [`Workloads::changed`], which waits for what may never happen, and
 //! [`BaoNodes::snapshot`], whose port limits each of its parts.
 

@@ -21,7 +21,7 @@ impl OperatorAccount {
         format!("system:serviceaccount:{}:{}", self.namespace, self.name)
     }
 
-    /// The groups that go with it: impersonation brings none by itself.
+    /// The account's groups, which baoctl impersonates together with the user.
     #[must_use]
     pub fn groups(&self) -> Vec<String> {
         operator_groups(&self.namespace).into()

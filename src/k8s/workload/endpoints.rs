@@ -24,8 +24,7 @@ pub(crate) fn endpoints(slices: &[Rc<EndpointSlice>]) -> Vec<Endpoint> {
     found.map(|(pod, ready)| Endpoint { pod, ready }).collect()
 }
 
-/// The pod behind an endpoint. One that is no pod is nobody's, under its
-/// address.
+/// The pod behind an endpoint. An endpoint without a pod gets its address as the name.
 fn pod(endpoint: &Stored) -> PodRef {
     let target = endpoint.target_ref.as_ref();
     let target = target.filter(|target| target.kind.as_deref() == Some("Pod"));
