@@ -17,7 +17,6 @@ use serde_json::json;
 use super::{
     adapter::Kube,
     names::{self, core_path},
-    server_config::CHART_KEY,
 };
 use crate::{
     k8s::{
@@ -26,7 +25,6 @@ use crate::{
             wire,
         },
         operator::profile::served_groups,
-        workload::config_files::CONFIG,
     },
     model::{cluster::Cluster, fact::Fact, survey::Permission},
     ports::{Clock, PortError, WriteMode},
@@ -243,10 +241,7 @@ impl<C: Clock + 'static> Kube<C> {
         let name = cluster.config_map();
         let what = format!("configmap {name}");
         let path = core_path(&self.reference.namespace, "configmaps", &name);
-        let key = match cluster.chart {
-            Some(_) => CHART_KEY,
-            None => CONFIG,
-        };
+        let key = self.layout().config.key();
         wire::get::<ConfigMap>(&self.own, &what, &path)
             .await?
             .ok_or_else(|| PortError::NotFound(what.clone()))?

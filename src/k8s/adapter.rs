@@ -9,16 +9,12 @@ use std::{
 use k8s_openapi::api::{
     apps::v1::StatefulSet, batch::v1::Job, core::v1::Pod, policy::v1::PodDisruptionBudget,
 };
-use kube::{
-    Api, Client,
-    core::{ApiResource, DynamicObject},
-    runtime::watcher,
-};
+use kube::{Api, Client, core::DynamicObject, runtime::watcher};
 
-use super::{client::impersonation::OperatorAccount, names};
+use super::{client::impersonation::OperatorAccount, layout::Layout, names};
 use crate::{
     k8s::{
-        chart::lease_record::Notes,
+        chart::run_store::Notes,
         client::{
             watch::{Kinds, Watch, Watches, pause_with},
             wire::{self, version_of},
@@ -78,7 +74,7 @@ pub struct Kube<C> {
     /// What is gone by in place of the resource.
     pub(super) by_name: OnceCell<Cluster>,
     /// The same, where it is a StatefulSet of the chart's.
-    pub(super) chart: OnceCell<Chart>,
+    chart: OnceCell<Chart>,
     /// The operator, once it was discovered.
     pub(super) profile: OnceCell<OperatorProfile>,
     /// What the lease carried when it was last seen.
@@ -152,19 +148,26 @@ impl<C: Clock + 'static> Kube<C> {
     ///
     /// No answer, or one that cannot be understood.
     pub async fn go_by_chart(&self) -> Result<Option<Cluster>, PortError> {
-        let cluster = self.chart_cluster(Freshness::Fresh).await?;
-        if let Some(chart) = cluster.as_ref().and_then(|cluster| cluster.chart.as_ref()) {
-            self.chart.get_or_init(|| chart.clone());
-        }
-        Ok(cluster)
+        let Some((set, chart)) = self.chart_set(Freshness::Fresh).await? else {
+            return Ok(None);
+        };
+        let pods = self.list("pods", &chart.selector).await?.0;
+        let cluster = self.chart_cluster(set, chart.clone(), pods, Freshness::Fresh);
+        let cluster = cluster.await?;
+        self.chart.get_or_init(|| chart);
+        Ok(Some(cluster))
     }
 
-    /// What manages the cluster, as far as it was discovered.
-    pub(crate) fn platform(&self) -> Platform {
+    /// Where the cluster's objects are, as far as the platform was discovered.
+    pub(super) fn layout(&self) -> Layout {
         match self.chart.get() {
-            Some(_) => Platform::Chart,
-            None => Platform::Operator(self.operator_profile()),
+            Some(chart) => Layout::chart(&self.reference, chart),
+            None => Layout::operator(&self.reference, self.operator_profile()),
         }
+    }
+
+    pub(crate) fn platform(&self) -> Platform {
+        self.layout().platform
     }
 
     pub(super) fn operator_profile(&self) -> OperatorProfile {
@@ -182,8 +185,7 @@ impl<C: Clock + 'static> Kube<C> {
 
     /// The label selector of everything that belongs to the cluster.
     pub(super) fn selector(&self) -> String {
-        let chart = self.chart.get().map(|chart| chart.selector.clone());
-        chart.unwrap_or_else(|| names::selector(&self.reference))
+        self.layout().selector
     }
 
     /// Namespace and name.
@@ -198,17 +200,15 @@ impl<C: Clock + 'static> Kube<C> {
         self.watches.start(|| {
             let pause = pause_with(&self.clock);
             let ns = &self.reference.namespace;
-            let ours = watcher::Config::default().labels(&self.selector());
+            let layout = self.layout();
+            let ours = watcher::Config::default().labels(&layout.selector);
             let itself = watcher::Config::default()
                 .fields(&format!("metadata.name={}", self.reference.name));
-            let jobs = watcher::Config::default().labels(&self.job_selector());
-            // The chart's carries fewer labels than its pods.
-            let sets = match self.platform() {
-                Platform::Chart => itself.clone(),
-                Platform::Operator(_) => ours.clone(),
-            };
+            let jobs = watcher::Config::default().labels(&layout.job_selector);
+            let clusters = Api::namespaced_with(self.own.clone(), ns, &layout.resource);
+            let sets = layout.statefulsets;
             Kinds {
-                clusters: Watch::new(self.clusters(), itself, Rc::clone(&pause)),
+                clusters: Watch::new(clusters, itself, Rc::clone(&pause)),
                 statefulsets: Watch::new(self.api::<StatefulSet>(), sets, Rc::clone(&pause)),
                 pods: Watch::new(self.api::<Pod>(), ours, Rc::clone(&pause)),
                 budgets: Watch::new(
@@ -244,30 +244,9 @@ impl<C: Clock + 'static> Kube<C> {
         Api::namespaced(self.own.clone(), &self.reference.namespace)
     }
 
-    /// What the cluster is described by: its resource, or the chart's StatefulSet.
-    fn clusters(&self) -> Api<DynamicObject> {
-        let resource = match self.platform() {
-            Platform::Chart => ApiResource::erase::<StatefulSet>(&()),
-            Platform::Operator(profile) => names::resource(profile.group),
-        };
-        Api::namespaced_with(self.own.clone(), &self.reference.namespace, &resource)
-    }
-
-    /// The label selector of the Jobs that hold back a step-down. The chart's are known
-    /// by their owner alone.
-    pub(super) fn job_selector(&self) -> String {
-        match self.platform() {
-            Platform::Chart => String::new(),
-            Platform::Operator(_) => names::job_selector(&self.reference),
-        }
-    }
-
     /// What the resource is called in messages.
     pub(super) fn what(&self) -> String {
-        let kind = match self.platform() {
-            Platform::Chart => "statefulset",
-            Platform::Operator(_) => "openbaocluster",
-        };
+        let kind = self.layout().resource.kind.to_lowercase();
         format!("{kind} {}", self.reference)
     }
 

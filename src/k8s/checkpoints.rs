@@ -1,18 +1,16 @@
 //! The port `Checkpoints`: the resource as a checkpoint.
 
-use std::rc::Rc;
-
 use jiff::Timestamp;
-use kube::{ResourceExt as _, core::DynamicObject};
-use serde_json::{Value, json};
+use serde_json::json;
 
-use super::{access, adapter::Kube, names::PAUSE_REQUESTED, workload::ownership};
+use super::{
+    access,
+    adapter::Kube,
+    layout::RunStore,
+    operator::{status, status_field_owners::Plane, status_writes::Told},
+    run_record::RunWrite,
+};
 use crate::{
-    k8s::{
-        chart::lease_record::{Notes, take_pause_request},
-        client::wire::{self, Patch, version_of},
-        operator::{status, status_field_owners::Plane, status_writes::Told},
-    },
     model::{
         cluster::Cluster, fact::Fact, halt::Halt, pause::PauseRequest, record::RunRecord,
         survey::Permission,
@@ -20,18 +18,16 @@ use crate::{
     ports::{Checkpoints, Clock, Freshness, PortError, Progress, WriteMode},
 };
 
-/// How often baoctl's last trace on the resource is removed: each time somebody may have
-/// written to it meanwhile.
-const TRIES: u32 = 5;
-
 impl<C: Clock + 'static> Checkpoints for Kube<C> {
     async fn cluster(&self, freshness: Freshness) -> Result<Cluster, PortError> {
         if let Some(cluster) = self.by_name.get() {
             return Ok(cluster.clone());
         }
-        if self.chart.get().is_some() {
-            let cluster = self.chart_cluster(freshness).await?;
-            return cluster.ok_or_else(|| PortError::NotFound(self.what()));
+        if let RunStore::Lease = self.layout().store {
+            let found = self.chart_set(freshness).await?;
+            let (set, chart) = found.ok_or_else(|| PortError::NotFound(self.what()))?;
+            let pods = self.pods(freshness).await?;
+            return self.chart_cluster(set, chart, pods, freshness).await;
         }
         let watched = match freshness {
             Freshness::Watched => self.watched_object().await,
@@ -68,15 +64,8 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
     ) -> Result<(), PortError> {
         let answered = cluster.pause_requested.as_ref();
         let answered = answered.filter(|request| Some(*request) == answers);
-        if cluster.chart.is_some() {
-            return self.note_beginning(record, answered, mode).await;
-        }
-        let mut annotations = self.record_annotation(cluster, record).await?;
-        if answered.is_some() {
-            annotations[PAUSE_REQUESTED] = Value::Null;
-        }
-        let body = body(cluster, Some(annotations), Some(json!({ "paused": true })));
-        self.patch_main(&body, mode).await
+        self.write_run(cluster, RunWrite::Begin { record, answered }, mode)
+            .await
     }
 
     async fn record(
@@ -85,11 +74,7 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
         record: &RunRecord,
         mode: WriteMode,
     ) -> Result<(), PortError> {
-        if cluster.chart.is_some() {
-            return self.note_run(record, mode).await;
-        }
-        let annotations = self.record_annotation(cluster, record).await?;
-        self.patch_main(&body(cluster, Some(annotations), None), mode)
+        self.write_run(cluster, RunWrite::Record(record), mode)
             .await
     }
 
@@ -101,8 +86,7 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
         mode: WriteMode,
     ) -> Result<(), PortError> {
         let spec = json!({ "version": version, "image": image });
-        self.patch_main(&body(cluster, None, Some(spec)), mode)
-            .await
+        self.patch_main(cluster, None, Some(spec), mode).await
     }
 
     async fn publish(
@@ -191,48 +175,8 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
         paused_before: Option<bool>,
         mode: WriteMode,
     ) -> Result<(), PortError> {
-        if cluster.chart.is_some() {
-            let run = cluster.run.known().and_then(Option::as_ref);
-            let holder = run.map(RunRecord::holder);
-            let over = |notes: &mut Notes| {
-                notes.remove(RunRecord::ANNOTATION);
-                true
-            };
-            return self.annotate(holder.as_deref(), over, mode).await;
-        }
-        if mode == WriteMode::Real {
-            self.remove_unmarked_account().await;
-        }
-        let object = self.object_of(cluster).await?;
-        let Some(patch) = ownership::relinquish(&object, paused_before) else {
-            return Ok(());
-        };
-        let mut stored = match self.patch_json(&patch, mode).await {
-            // A failed `test` of a JSON patch is answered like a malformed one:
-            // 422, not 409.
-            Err(error @ PortError::Invalid(_)) => {
-                let now = self.read_object().await?;
-                return Err(if version_of(&now) == cluster.resource_version.0 {
-                    error
-                } else {
-                    PortError::Conflict { what: self.what() }
-                });
-            }
-            stored => stored?,
-        };
-        // Putting a value back for `spec.paused` makes its writer the owner
-        // again. The operator, which goes on by then, may write at any moment.
-        for _ in 0..TRIES {
-            let patch = ownership::strip_only(&*stored).filter(|_| mode == WriteMode::Real);
-            let Some(patch) = patch else { return Ok(()) };
-            match self.patch_json(&patch, mode).await {
-                Err(PortError::Invalid(_) | PortError::Conflict { .. }) => {
-                    stored = self.read_object().await?;
-                }
-                ended => return ended.map(drop),
-            }
-        }
-        Err(PortError::Conflict { what: self.what() })
+        self.write_run(cluster, RunWrite::Remove { paused_before }, mode)
+            .await
     }
 
     async fn request_pause(
@@ -240,17 +184,8 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
         cluster: &Cluster,
         request: &PauseRequest,
     ) -> Result<(), PortError> {
-        let text = to_text(request)?;
-        if cluster.chart.is_some() {
-            let request = |notes: &mut Notes| {
-                notes.insert(PAUSE_REQUESTED.to_owned(), text);
-                true
-            };
-            return self.annotate(None, request, WriteMode::Real).await;
-        }
-        let annotations = json!({ PAUSE_REQUESTED: text });
-        let body = body(cluster, Some(annotations), Some(json!({ "paused": true })));
-        self.patch_main(&body, WriteMode::Real).await
+        self.write_run(cluster, RunWrite::RequestPause(request), WriteMode::Real)
+            .await
     }
 
     async fn clear_pause(
@@ -258,14 +193,7 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
         cluster: &Cluster,
         paused: Option<Option<bool>>,
     ) -> Result<(), PortError> {
-        if cluster.chart.is_some() {
-            let seen = cluster.pause_requested.as_ref();
-            let over = |notes: &mut Notes| take_pause_request(notes, seen);
-            return self.annotate(None, over, WriteMode::Real).await;
-        }
-        let annotations = json!({ PAUSE_REQUESTED: null });
-        let spec = paused.map(|paused| json!({ "paused": paused }));
-        self.patch_main(&body(cluster, Some(annotations), spec), WriteMode::Real)
+        self.write_run(cluster, RunWrite::ClearPause { paused }, WriteMode::Real)
             .await
     }
 
@@ -283,66 +211,15 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    async fn record_annotation(
+    async fn write_run(
         &self,
         cluster: &Cluster,
-        record: &RunRecord,
-    ) -> Result<Value, PortError> {
-        let mut stored = None;
-        if matches!(cluster.run, Fact::Known(Some(_))) {
-            let object = self.object_of(cluster).await?;
-            stored = object.annotations().get(RunRecord::ANNOTATION).cloned();
-        }
-        let text = self.record_text(record, stored.as_ref());
-        Ok(json!({ RunRecord::ANNOTATION: text }))
-    }
-
-    async fn patch_main(&self, body: &Value, mode: WriteMode) -> Result<(), PortError> {
-        self.patch_with(Patch::Merge, body, mode).await.map(drop)
-    }
-
-    async fn patch_json(
-        &self,
-        body: &Value,
+        write: RunWrite<'_>,
         mode: WriteMode,
-    ) -> Result<Rc<DynamicObject>, PortError> {
-        match self.patch_with(Patch::Json, body, mode).await {
-            // A failed "test" is the outdated view; the server calls the whole
-            // patch unprocessable.
-            Err(PortError::Invalid(text)) if text.contains("test") => {
-                Err(PortError::Conflict { what: self.what() })
-            }
-            other => other,
+    ) -> Result<(), PortError> {
+        match self.layout().store {
+            RunStore::Resource => self.write_to_resource(cluster, write, mode).await,
+            RunStore::Lease => self.write_to_lease(cluster, write, mode).await,
         }
     }
-
-    async fn patch_with(
-        &self,
-        kind: Patch,
-        body: &Value,
-        mode: WriteMode,
-    ) -> Result<Rc<DynamicObject>, PortError> {
-        let path = self.cluster_path();
-        let stored: DynamicObject =
-            wire::patch(&self.own, &self.what(), &path, kind, body, mode).await?;
-        Ok(match mode {
-            WriteMode::Real => self.saw(stored),
-            WriteMode::DryRun => Rc::new(stored),
-        })
-    }
-}
-
-fn body(cluster: &Cluster, annotations: Option<Value>, spec: Option<Value>) -> Value {
-    let mut body = json!({ "metadata": { "resourceVersion": cluster.resource_version.0 } });
-    if let Some(annotations) = annotations {
-        body["metadata"]["annotations"] = annotations;
-    }
-    if let Some(spec) = spec {
-        body["spec"] = spec;
-    }
-    body
-}
-
-fn to_text(value: &impl serde::Serialize) -> Result<String, PortError> {
-    serde_json::to_string(value).map_err(|error| PortError::Other(error.to_string()))
 }

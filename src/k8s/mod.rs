@@ -9,6 +9,7 @@ mod checkpoints;
 mod client;
 mod clusters;
 mod job_state;
+mod layout;
 mod leases;
 mod listing;
 mod names;

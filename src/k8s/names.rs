@@ -8,6 +8,8 @@ use crate::model::{cluster::Cluster, names::ClusterRef, platform::ApiGroup};
 
 /// The container of a server pod.
 pub(super) const CONTAINER: &str = "openbao";
+/// The label selector of the operator's own pods.
+pub(super) const OPERATOR_LABEL: &str = "app.kubernetes.io/name=openbao-operator";
 /// The annotation that opens the admission lock to those who may.
 pub(super) const MAINTENANCE: &str = "openbao.org/maintenance";
 /// Says that the annotation above is baoctl's and goes with it.

@@ -5,10 +5,11 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::{
-    k8s::{adapter::Kube, client::errors::clean},
+    k8s::{adapter::Kube, client::errors::clean, layout::RunStore},
     model::{
         cluster::Cluster,
         fact::Fact,
+        pause::PauseRequest,
         record::RunRecord,
         record_supplement::{RecordSupplement, SnapshotSource},
         sanitize::sanitized,
@@ -16,6 +17,30 @@ use crate::{
     },
     ports::{Clock, Freshness, PortError},
 };
+
+/// A change to the stored run, which each `RunStore` implements.
+#[derive(Clone, Copy)]
+pub(super) enum RunWrite<'a> {
+    /// Stores the record, and removes the pause request that the run answers.
+    Begin {
+        record: &'a RunRecord,
+        answered: Option<&'a PauseRequest>,
+    },
+    Record(&'a RunRecord),
+    Remove {
+        paused_before: Option<bool>,
+    },
+    RequestPause(&'a PauseRequest),
+    /// Removes the pause request. `paused` is the value to restore in `spec.paused`, if any.
+    #[expect(clippy::option_option, reason = "the value can be absent")]
+    ClearPause {
+        paused: Option<Option<bool>>,
+    },
+}
+
+pub(super) fn pause_text(request: &PauseRequest) -> Result<String, PortError> {
+    serde_json::to_string(request).map_err(|error| PortError::Other(error.to_string()))
+}
 
 /// The longest text taken over as it is from a run record, which has file
 /// names: `PATH_MAX` on Linux.
@@ -76,14 +101,12 @@ fn sanitized_record(mut record: RunRecord) -> RunRecord {
 impl<C: Clock + 'static> Kube<C> {
     /// Reads the supplement of the cluster's unfinished run.
     pub(crate) async fn load_supplement(&self, cluster: &Cluster) -> Result<(), PortError> {
-        let text = if cluster.chart.is_some() {
-            let notes = self.notes(Freshness::Watched).await?;
-            notes.get(RunRecord::ANNOTATION).cloned()
-        } else {
-            let object = self.object_of(cluster).await?;
-            object.annotations().get(RunRecord::ANNOTATION).cloned()
+        let annotations = match self.layout().store {
+            RunStore::Resource => self.object_of(cluster).await?.annotations().clone(),
+            RunStore::Lease => (*self.notes(Freshness::Watched).await?).clone(),
         };
-        let stored = text.and_then(|text| serde_json::from_str(&text).ok());
+        let text = annotations.get(RunRecord::ANNOTATION);
+        let stored = text.and_then(|text| serde_json::from_str(text).ok());
         self.supplement
             .replace(supplement_of(&stored.unwrap_or_default()));
         Ok(())

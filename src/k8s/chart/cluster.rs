@@ -6,7 +6,7 @@ use std::rc::Rc;
 use k8s_openapi::api::{apps::v1::StatefulSet, coordination::v1::Lease, core};
 use kube::{Api, Client, ResourceExt, api::ListParams};
 
-use super::lease_record::Notes;
+use super::run_store::Notes;
 use crate::{
     k8s::{
         adapter::Kube,
@@ -35,26 +35,26 @@ use crate::{
 };
 
 impl<C: Clock + 'static> Kube<C> {
-    /// The cluster by the StatefulSet of its name; `None` where there is none of the
-    /// chart's.
-    pub(crate) async fn chart_cluster(
+    /// The StatefulSet with the cluster's name, if the chart created it.
+    pub(crate) async fn chart_set(
         &self,
         freshness: Freshness,
-    ) -> Result<Option<Cluster>, PortError> {
+    ) -> Result<Option<(Rc<StatefulSet>, Chart)>, PortError> {
         let name = &self.reference.name;
-        let Some(set) = self.statefulset(name, Pool::Voters, freshness).await? else {
-            return Ok(None);
-        };
-        let Some(chart) = chart(&set) else {
-            return Ok(None);
-        };
-        let pods = match self.chart.get() {
-            Some(_) => self.pods(freshness).await?,
-            None => self.list("pods", &chart.selector).await?.0,
-        };
+        let set = self.statefulset(name, Pool::Voters, freshness).await?;
+        Ok(set.and_then(|set| chart(&set).map(|chart| (set, chart))))
+    }
+
+    pub(crate) async fn chart_cluster(
+        &self,
+        set: Rc<StatefulSet>,
+        chart: Chart,
+        pods: Vec<Rc<core::v1::Pod>>,
+        freshness: Freshness,
+    ) -> Result<Cluster, PortError> {
         let workload = self.workloads.of(Rc::clone(&set), pods)?;
         let notes = self.notes(freshness).await?;
-        cluster_of(&set, chart, &self.reference, (&workload.pods, &notes)).map(Some)
+        cluster_of(&set, chart, &self.reference, (&workload.pods, &notes))
     }
 }
 

@@ -1,4 +1,4 @@
 //! Clusters of the Helm chart, which have no OpenBaoCluster.
 
 pub(super) mod cluster;
-pub(super) mod lease_record;
+pub(super) mod run_store;

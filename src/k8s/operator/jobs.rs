@@ -51,6 +51,11 @@ pub(crate) fn outcome(status: Option<&JobStatus>) -> Outcome {
     }
 }
 
+fn is_created_by(job: &Job, cron_job: &str) -> bool {
+    let mut owners = job.metadata.owner_references.iter().flatten();
+    owners.any(|owner| owner.kind == "CronJob" && owner.name == cron_job)
+}
+
 /// URL path of a Job.
 pub(crate) fn path(namespace: &str, name: &str) -> String {
     format!("/apis/batch/v1/namespaces/{namespace}/jobs/{name}")
@@ -60,29 +65,23 @@ impl<C: Clock + 'static> Kube<C> {
     /// Names of the unfinished ones.
     pub(crate) async fn unfinished_jobs(&self) -> Result<Vec<String>, PortError> {
         self.watches.catch_up().await;
+        let layout = self.layout();
+        let cron_job = layout.snapshot_cron_job.as_ref();
         let jobs = if let Some(jobs) = self.watches.read(|kinds| kinds.jobs.copy.list()) {
             jobs
         } else {
-            self.list::<Job>("jobs", &self.job_selector()).await?.0
+            self.list::<Job>("jobs", &layout.job_selector).await?.0
         };
         let mut unfinished: Vec<String> = jobs
             .iter()
             .filter(|job| outcome(job.status.as_ref()) == Outcome::Running)
             // A hook that baoctl runs is none of the operator's doing.
             .filter(|job| !job.annotations().contains_key(HookJob::RUN))
-            .filter(|job| self.chart.get().is_none() || self.is_snapshot(job))
+            .filter(|job| cron_job.is_none_or(|name| is_created_by(job, name)))
             .map(|job| sanitized(&job.name_any(), 253))
             .collect();
         unfinished.sort();
         Ok(unfinished)
-    }
-
-    /// Whether a Job was made by the chart's CronJob that takes snapshots
-    /// (`docs/facts/chart.md` H7).
-    fn is_snapshot(&self, job: &Job) -> bool {
-        let agent = format!("{}-snapshot", self.reference.name);
-        let mut owners = job.metadata.owner_references.iter().flatten();
-        owners.any(|owner| owner.kind == "CronJob" && owner.name == agent)
     }
 
     /// Runs the executor until it has ended: the one call of this adapter that

@@ -13,6 +13,7 @@ pub(super) mod locked_objects;
 pub(super) mod profile;
 pub(super) mod public_service;
 mod references;
+mod run_store;
 pub(super) mod schema;
 pub(super) mod status;
 pub(super) mod status_field_owners;

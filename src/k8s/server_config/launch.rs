@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// The key of the configuration in the chart's ConfigMap (`docs/facts/chart.md` H4).
-pub(in crate::k8s) const CHART_KEY: &str = "extraconfig-from-values.hcl";
+pub(super) const CHART_KEY: &str = "extraconfig-from-values.hcl";
 /// The chart's start script copies that key here, and passes the copy to the server.
 pub(super) const CHART_COPY: &str = "/tmp/storageconfig.hcl";
 /// The words that the script replaces in the copy with the variable of the same name.
@@ -30,18 +30,34 @@ const CHART_PLACEHOLDERS: [&str; 6] = [
     "RAFT_ADDR",
 ];
 
-/// The ConfigMap that the platform generates, by name.
+/// What generates the servers' ConfigMap.
 #[derive(Clone, Copy)]
-pub(super) enum Generated<'a> {
-    /// The operator renders this one file and controls the server's arguments.
-    Operator(&'a str),
+pub(in crate::k8s) enum Generated {
+    /// The operator renders one file and controls the server's arguments.
+    Operator,
     /// The chart lets the user add more files.
-    Chart(&'a str),
+    Chart,
+}
+
+impl Generated {
+    pub(in crate::k8s) const fn key(self) -> &'static str {
+        match self {
+            Self::Operator => CONFIG,
+            Self::Chart => CHART_KEY,
+        }
+    }
+
+    /// The operator never changes the Raft path or the node ID, and it rewrites the ConfigMap
+    /// without a restart after a blue/green upgrade.
+    pub(super) const fn changes_need_restart(self) -> bool {
+        matches!(self, Self::Chart)
+    }
 }
 
 /// How one server is started.
 pub(super) struct Launch<'a> {
-    pub(super) generated: Generated<'a>,
+    pub(super) generated: Generated,
+    pub(super) config_map: &'a str,
     pub(super) name: &'a str,
     /// The current pod of that name.
     pub(super) pod: Option<&'a Pod>,
@@ -86,14 +102,15 @@ impl Launch<'_> {
         let env = Environment::of(self.container, (self.name, self.pod), |reference| {
             self.read(&reference.source, reference.optional, sources, &mut found)
         });
+        let name = self.config_map;
         match self.generated {
-            Generated::Operator(name) => {
+            Generated::Operator => {
                 let projection = Projection::whole(Source::ConfigMap(name.to_owned()));
                 let render =
                     |text: &str| text.replace("$${", "${").replace("${HOSTNAME}", self.name);
                 self.merge(&[projection], CONFIG, sources, &mut found, render);
             }
-            Generated::Chart(name) => {
+            Generated::Chart => {
                 for path in self.config_paths(&env) {
                     if path == CHART_COPY {
                         self.merge_copy(name, &env, sources, &mut found);

@@ -21,10 +21,10 @@ use k8s_openapi::api::{
 use kube::{ResourceExt, api::AttachParams};
 use tokio::io::AsyncReadExt as _;
 
-pub(super) use self::launch::CHART_KEY;
+pub(super) use self::launch::Generated;
 pub(crate) use self::syntax::parse as parse_config;
 use self::{
-    launch::{CHART_COPY, Generated, Launch},
+    launch::{CHART_COPY, Launch},
     sources::Sources,
 };
 use super::{adapter::Kube, names::CONTAINER};
@@ -57,10 +57,7 @@ impl<C: Clock + 'static> Kube<C> {
         let template = statefulsets::server(&set).ok_or_else(missing)?;
         let pods = self.pods(Freshness::Watched).await?;
         let config_map = cluster.config_map();
-        let generated = match cluster.chart {
-            Some(_) => Generated::Chart(&config_map),
-            None => Generated::Operator(&config_map),
-        };
+        let generated = self.layout().config;
         let names: Vec<PodName> = workload.pod_names().collect();
         let volumes: Vec<_> = names.iter().map(|name| volumes_of(&set, name)).collect();
         let mut launches = Vec::new();
@@ -68,6 +65,7 @@ impl<C: Clock + 'static> Kube<C> {
             let pod = pods.iter().find(|pod| pod.name_any() == name.as_str());
             let next = Launch {
                 generated,
+                config_map: &config_map,
                 name: name.as_str(),
                 pod: pod.map(AsRef::as_ref),
                 container: template,
@@ -75,9 +73,7 @@ impl<C: Clock + 'static> Kube<C> {
                 started: None,
                 copy: None,
             };
-            // The operator never changes the Raft path or the node ID, and it rewrites the
-            // ConfigMap without a restart after a blue/green upgrade.
-            let started = cluster.chart.as_ref().and_then(|_| started(workload, name));
+            let started = started(workload, name).filter(|_| generated.changes_need_restart());
             launches.push((running(&next, started), next));
         }
         let mut sources = Sources::new();

@@ -4,7 +4,7 @@ use k8s_openapi::api::core::v1::PodSpec;
 use serde_json::{Value, json};
 
 use super::{
-    launch::Description,
+    launch::{CHART_KEY, Description},
     sources::{Contents, Source},
     *,
 };
@@ -73,7 +73,8 @@ impl Case {
     fn describe(&self) -> Description {
         let spec: PodSpec = serde_json::from_value(self.spec.clone()).expect("a pod spec");
         let launch = Launch {
-            generated: Generated::Chart("bao-config"),
+            generated: Generated::Chart,
+            config_map: "bao-config",
             name: "bao-1",
             pod: None,
             container: &spec.containers[0],

@@ -24,7 +24,6 @@ use crate::{
 };
 
 const MAX_LOG_BYTES: i64 = 4 << 20;
-const OPERATOR_LABEL: &str = "app.kubernetes.io/name=openbao-operator";
 
 /// One run of a container.
 struct Log {
@@ -50,8 +49,8 @@ impl<C: Clock + 'static> Kube<C> {
                 Err(error) => parts.push(("servers".to_owned(), Err(error.clone()))),
             }
         }
-        if self.chart.get().is_none() {
-            match self.operator_pods(limit).await {
+        if let Some(selector) = self.layout().operator_selector {
+            match self.operator_pods(selector, limit).await {
                 Ok(pods) => wanted.extend(logs_of("operator", &pods, |_| true)),
                 Err(error) => parts.push(("operator".to_owned(), Err(error))),
             }
@@ -70,18 +69,20 @@ impl<C: Clock + 'static> Kube<C> {
         parts
     }
 
-    async fn operator_pods(&self, limit: Duration) -> Result<Vec<Value>, PortError> {
+    async fn operator_pods(
+        &self,
+        selector: &str,
+        limit: Duration,
+    ) -> Result<Vec<Value>, PortError> {
         // Access to the operator's namespace is more common than access to all namespaces.
         let path = match within(self.clock.as_ref(), limit, find_operator(&self.own)).await {
             Ok(account) => format!("/api/v1/namespaces/{}/pods", account.namespace),
             Err(_) => "/api/v1/pods".to_owned(),
         };
-        let path = selected(&path, OPERATOR_LABEL);
+        let path = selected(&path, selector);
         let pods = self.objects_at(PODS, &path, limit).await?;
         if pods.is_empty() {
-            return Err(PortError::Other(format!(
-                "no pod has the label {OPERATOR_LABEL}"
-            )));
+            return Err(PortError::Other(format!("no pod has the label {selector}")));
         }
         Ok(pods)
     }

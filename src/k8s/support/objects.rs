@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::Parts;
 use crate::{
-    k8s::{adapter::Kube, client::wire, names},
+    k8s::{adapter::Kube, client::wire, layout::RunStore, names},
     model::cluster::Cluster,
     ports::{Clock, PortError, within},
 };
@@ -53,7 +53,7 @@ impl<C: Clock + 'static> Kube<C> {
             .map(|(resource, path)| (resource, selected(&path, &selector)));
         let mut reads = Vec::from(labelled);
         reads.extend(WHOLE_NAMESPACE.map(all));
-        if cluster.chart.is_none() {
+        if let RunStore::Resource = self.layout().store {
             reads.push(("openbaoclusters", self.cluster_path()));
         }
         reads.push(("leases", self.lease_path()));

@@ -1,5 +1,4 @@
-//! The run record and the request for a pause where no resource could hold them: on the
-//! lease `baoctl-<cluster>`, which is nobody's but baoctl's.
+//! Stores the run record and the pause request in annotations of the Lease `baoctl-<cluster>`.
 
 use std::{collections::BTreeMap, rc::Rc};
 
@@ -8,8 +7,14 @@ use kube::ResourceExt;
 use serde_json::json;
 
 use crate::{
-    k8s::{adapter::Kube, client::wire, names::PAUSE_REQUESTED, operator::cluster::pause_of},
-    model::{pause::PauseRequest, record::RunRecord},
+    k8s::{
+        adapter::Kube,
+        client::wire,
+        names::PAUSE_REQUESTED,
+        operator::cluster::pause_of,
+        run_record::{RunWrite, pause_text},
+    },
+    model::{cluster::Cluster, pause::PauseRequest, record::RunRecord},
     ports::{Clock, Freshness, PortError, WriteMode},
 };
 
@@ -41,61 +46,29 @@ impl<C: Clock + 'static> Kube<C> {
         wire::get(&self.own, &what, &path).await
     }
 
-    /// Writes the record of a run that holds the lease.
-    pub(crate) async fn note_run(
+    /// Changes the annotations of the Lease as it was just read, so that no concurrent write is
+    /// lost. A run may change its record only while it holds the Lease.
+    pub(in crate::k8s) async fn write_to_lease(
         &self,
-        record: &RunRecord,
+        cluster: &Cluster,
+        write: RunWrite<'_>,
         mode: WriteMode,
     ) -> Result<(), PortError> {
-        let holder = (mode == WriteMode::Real).then(|| record.holder());
-        let change = |notes: &mut Notes| {
-            self.store_record(notes, record);
-            true
-        };
-        self.annotate(holder.as_deref(), change, mode).await
-    }
-
-    /// The same at its beginning, which answers this request for a pause, and no later one.
-    pub(crate) async fn note_beginning(
-        &self,
-        record: &RunRecord,
-        answered: Option<&PauseRequest>,
-        mode: WriteMode,
-    ) -> Result<(), PortError> {
-        let holder = (mode == WriteMode::Real).then(|| record.holder());
-        let change = |notes: &mut Notes| {
-            let is_answered = take_pause_request(notes, answered);
-            if is_answered {
-                self.store_record(notes, record);
+        let run = match write {
+            RunWrite::Begin { record, .. } | RunWrite::Record(record) => {
+                (mode == WriteMode::Real).then_some(record)
             }
-            is_answered
+            RunWrite::Remove { .. } => cluster.run.known().and_then(Option::as_ref),
+            RunWrite::RequestPause(_) | RunWrite::ClearPause { .. } => None,
         };
-        self.annotate(holder.as_deref(), change, mode).await
-    }
-
-    fn store_record(&self, notes: &mut Notes, record: &RunRecord) {
-        let text = self.record_text(record, notes.get(RunRecord::ANNOTATION));
-        notes.insert(RunRecord::ANNOTATION.to_owned(), text);
-    }
-
-    /// Changes what the lease carries, exactly as it was read a moment before: whoever
-    /// writes it in between is not written over. With `holder`, only a lease of that run's.
-    /// `change` says whether what was decided on still stands there; if not, it has changed
-    /// nothing, and nothing is written.
-    pub(crate) async fn annotate(
-        &self,
-        holder: Option<&str>,
-        change: impl FnOnce(&mut Notes) -> bool,
-        mode: WriteMode,
-    ) -> Result<(), PortError> {
         let what = self.lease_what();
         let stored = self.stored_lease().await?;
         let held_by = |lease: &Lease| lease.spec.as_ref()?.holder_identity.clone();
-        if let Some(run) = holder {
+        if let Some(run) = run {
             let held = stored.as_ref().and_then(held_by);
             // The last part is the process's own.
             let held = held.as_deref().and_then(|held| held.rsplit_once('/'));
-            if held.is_none_or(|(held, _)| held != run) {
+            if held.is_none_or(|(held, _)| held != run.holder()) {
                 return Err(PortError::Conflict { what });
             }
         }
@@ -112,10 +85,29 @@ impl<C: Clock + 'static> Kube<C> {
             },
             spec: None,
         });
-        if !change(lease.metadata.annotations.get_or_insert_default()) {
+        let notes = lease.metadata.annotations.get_or_insert_default();
+        let is_pause_unchanged = match write {
+            RunWrite::Begin { answered, .. } => take_pause_request(notes, answered),
+            RunWrite::ClearPause { .. } => {
+                take_pause_request(notes, cluster.pause_requested.as_ref())
+            }
+            RunWrite::Record(_) | RunWrite::Remove { .. } | RunWrite::RequestPause(_) => true,
+        };
+        if !is_pause_unchanged {
             self.saw_notes(Some(&lease));
             return Err(PortError::Conflict { what });
         }
+        match write {
+            RunWrite::Begin { record, .. } | RunWrite::Record(record) => {
+                let text = self.record_text(record, notes.get(RunRecord::ANNOTATION));
+                notes.insert(RunRecord::ANNOTATION.to_owned(), text)
+            }
+            RunWrite::Remove { .. } => notes.remove(RunRecord::ANNOTATION),
+            RunWrite::RequestPause(request) => {
+                notes.insert(PAUSE_REQUESTED.to_owned(), pause_text(request)?)
+            }
+            RunWrite::ClearPause { .. } => None,
+        };
         lease.metadata.managed_fields = None;
         let body = json!(lease);
         let stored: Lease = if is_new {
@@ -131,7 +123,7 @@ impl<C: Clock + 'static> Kube<C> {
 }
 
 /// Takes this request for a pause out of the notes. False where another one stands there.
-pub(crate) fn take_pause_request(notes: &mut Notes, request: Option<&PauseRequest>) -> bool {
+fn take_pause_request(notes: &mut Notes, request: Option<&PauseRequest>) -> bool {
     let stands = notes.get(PAUSE_REQUESTED).map(|text| pause_of(text));
     if stands.as_ref() != request {
         return false;

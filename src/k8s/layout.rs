@@ -1,0 +1,70 @@
+//! Where a cluster's objects are on each platform. The adapter asks this instead of the platform.
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use kube::{core::ApiResource, runtime::watcher};
+
+use super::{names, server_config::Generated};
+use crate::model::{
+    chart::Chart,
+    names::ClusterRef,
+    platform::{OperatorProfile, Platform},
+};
+
+/// The object that holds the run record and the pause request.
+#[derive(Clone, Copy)]
+pub(super) enum RunStore {
+    /// The OpenBaoCluster.
+    Resource,
+    /// baoctl's own Lease, because Helm and GitOps tools overwrite the StatefulSet.
+    Lease,
+}
+
+pub(super) struct Layout {
+    pub(super) platform: Platform,
+    pub(super) store: RunStore,
+    /// The kind of the object that represents the cluster.
+    pub(super) resource: ApiResource,
+    /// The label selector of the pods.
+    pub(super) selector: String,
+    pub(super) statefulsets: watcher::Config,
+    /// The label selector of the Jobs that can delay a step-down.
+    pub(super) job_selector: String,
+    /// If set, only the Jobs of this CronJob count (`docs/facts/chart.md` H7).
+    pub(super) snapshot_cron_job: Option<String>,
+    /// The label selector of the operator's own pods.
+    pub(super) operator_selector: Option<&'static str>,
+    pub(super) config: Generated,
+}
+
+impl Layout {
+    pub(super) fn operator(cluster: &ClusterRef, profile: OperatorProfile) -> Self {
+        let selector = names::selector(cluster);
+        Self {
+            platform: Platform::Operator(profile),
+            store: RunStore::Resource,
+            resource: names::resource(profile.group),
+            statefulsets: watcher::Config::default().labels(&selector),
+            selector,
+            job_selector: names::job_selector(cluster),
+            snapshot_cron_job: None,
+            operator_selector: Some(names::OPERATOR_LABEL),
+            config: Generated::Operator,
+        }
+    }
+
+    pub(super) fn chart(cluster: &ClusterRef, chart: &Chart) -> Self {
+        let name = &cluster.name;
+        Self {
+            platform: Platform::Chart,
+            store: RunStore::Lease,
+            resource: ApiResource::erase::<StatefulSet>(&()),
+            selector: chart.selector.clone(),
+            // The StatefulSet has fewer labels than its pods.
+            statefulsets: watcher::Config::default().fields(&format!("metadata.name={name}")),
+            job_selector: String::new(),
+            snapshot_cron_job: Some(format!("{name}-snapshot")),
+            operator_selector: None,
+            config: Generated::Chart,
+        }
+    }
+}
