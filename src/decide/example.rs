@@ -9,7 +9,7 @@ use super::{
     example_parts::{address, cluster, node, peer, pod, target},
     observed::history::History,
     operator::published_progress,
-    strategy::rolling,
+    strategy,
     world::World,
 };
 use crate::model::{
@@ -21,6 +21,7 @@ use crate::model::{
     observation::Observation,
     raft::Membership,
     record::RunRecord,
+    record_supplement::RecordSupplement,
     workload::{Pod, UpdateStrategy, Workload},
 };
 
@@ -234,7 +235,7 @@ impl Example {
 
     /// The decision now.
     pub(super) fn decide(&mut self) -> Decision {
-        let decision = rolling::decide(&self.world());
+        let decision = strategy::decide(&self.world(), &RecordSupplement::default());
         if let Decision::Wait { blockers } = &decision {
             self.history.wait(blockers, self.now);
         }

@@ -128,7 +128,7 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
             _ => run.resume_command(&cluster.reference),
         },
     );
-    if run.follows_template() || run.is_restart() {
+    if run.kind().only_evicts() {
         let template = observed.voters.known().and_then(|it| it.image.as_ref());
         let is_set_back = template.is_some() && template == run.from_image.as_ref();
         if is_set_back && !irreversible::is_known_reversible(run, observed) {

@@ -19,6 +19,20 @@ pub use super::{
         leaderless, may_disrupt, quorum,
     },
     steps::{cr_only, next_pod, order_choice, preparing, statefulset_step},
-    strategy::{rolling, safe_point},
+    strategy::safe_point,
     waiting::{merge_blockers, requeue, timeouts},
 };
+
+/// The next step of a run.
+pub mod rolling {
+    use crate::{
+        decide::{Decision, strategy, world::World},
+        model::record_supplement::RecordSupplement,
+    };
+
+    /// Decides on the next step.
+    #[must_use]
+    pub fn decide(world: &World<'_>) -> Decision {
+        strategy::decide(world, &RecordSupplement::default())
+    }
+}

@@ -85,7 +85,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         run_state.halted_on = Some(halted_on);
         let last_word = async {
             // Without a resource there is no status to write it to.
-            if run_state.history.begun && !halt.is_by_another() && !self.run.follows_template() {
+            if run_state.history.begun
+                && !halt.is_by_another()
+                && self.run.kind().replaces_operator()
+            {
                 self.publish(ownership, &halt, observed).await?;
                 let is_untouched = observed
                     .cluster

@@ -16,7 +16,7 @@ use crate::{
         operator::operation_lock::is_only_locked,
         safety::{irreversible, leader_candidates},
         steps::{hung_step_down, no_old_leader},
-        strategy::{rolling, safe_point},
+        strategy::{self, safe_point},
         waiting::{requeue, timeouts},
         world::World,
     },
@@ -203,7 +203,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
 
     fn apply_rules(&self, run_state: &RunState, observed: &Observation) -> Decision {
         let world = self.world(run_state, observed);
-        rolling::decide_with(&world, &run_state.supplement.borrow())
+        strategy::decide(&world, &run_state.supplement.borrow())
     }
 
     async fn decide(&self, run_state: &mut RunState, observed: &mut Observation) -> Decision {
@@ -217,14 +217,14 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if !pods.is_empty() {
             observed.candidates = Box::pin(candidates(self.ports, observed, &pods)).await;
             leader_candidates::remember(&mut run_state.history, observed);
-            decision = rolling::decide(&self.world(run_state, observed));
+            decision = self.apply_rules(run_state, observed);
         }
         if matches!(&decision, Decision::Halt(halt) if halt.reason == HaltReason::NoLeader) {
             let listed = Box::pin(listed(&self.ports.kube, observed)).await;
             let now = self.ports.clock.monotonic();
             if listed.is_some_and(|listed| learn(&mut run_state.history, listed, observed.at, now))
             {
-                decision = rolling::decide(&self.world(run_state, observed));
+                decision = self.apply_rules(run_state, observed);
             }
         }
         if run_state.verifier.is_some() {

@@ -23,7 +23,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     pub(super) async fn operator_quiet(&self, run_state: &mut RunState, observed: &Observation) {
         if run_state.history.operator_quiet
             || !run_state.history.begun
-            || self.run.follows_template()
+            || !self.run.kind().replaces_operator()
         {
             return;
         }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     blue_green::{BlueGreenSpec, BlueGreenStatus},
-    chart::Chart,
+    chart::{Chart, TemplateOwner},
     fact::Fact,
     names::{ClusterRef, ResourceVersion},
     pause::PauseRequest,
@@ -63,6 +63,11 @@ impl Cluster {
             Some(_) => Platform::Chart,
             None => Platform::Operator(self.operator),
         }
+    }
+
+    /// The tool that writes the pod template of a Helm chart cluster, if it is known.
+    pub(crate) fn template_owner(&self) -> Option<&TemplateOwner> {
+        self.chart.as_ref()?.owner.as_ref()
     }
 
     /// The ConfigMap with the servers' configuration: of the voters' revision,

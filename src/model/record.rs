@@ -9,7 +9,7 @@ use super::{
     intent::Order,
     names::{ClusterRef, PodRef},
     revision::Revision,
-    run_kind::RunKind,
+    run_kind::{RunKind, TargetSource},
     service::TrackedService,
     upgrade_line::{Opening, UpgradeLine},
     version::Version,
@@ -190,7 +190,7 @@ impl RunRecord {
                 Some(until) => until.flag(),
             },
             image: Some(self.target.image.as_str())
-                .filter(|_| !matches!(self.kind(), RunKind::ChartRollout | RunKind::ChartRestart)),
+                .filter(|_| self.kind().target_source() != TargetSource::Template),
             waivers: &self.waivers,
             snapshot: self.snapshot_wanted.as_deref(),
         };

@@ -1,6 +1,7 @@
-//! The kinds of run. The stored record has no field for the kind, so it is derived.
+//! The kinds of run, and what each can do. The stored record has no field for the kind, so it is
+//! derived. `decide::strategy` selects a module by kind; other code asks for a capability.
 
-use super::record::RunRecord;
+use super::{cluster::Cluster, record::RunRecord};
 
 /// What a run does, and on which platform.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,7 +22,47 @@ pub(crate) enum RunKind {
     ChartRestart,
 }
 
+/// Where the target of a run is declared.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum TargetSource {
+    /// The run writes it to the OpenBaoCluster's spec.
+    Spec,
+    /// The user writes it to the pod template before the run, usually with Helm.
+    Template,
+    /// The run writes it to the pod template.
+    SetImage,
+}
+
 impl RunKind {
+    pub(crate) const fn target_source(self) -> TargetSource {
+        match self {
+            Self::Rolling | Self::CrOnly | Self::Restart | Self::BlueGreen => TargetSource::Spec,
+            Self::ChartRollout | Self::ChartRestart => TargetSource::Template,
+            Self::ChartSetImage => TargetSource::SetImage,
+        }
+    }
+
+    /// The run pauses an operator, holds its lock and reports in its status.
+    pub(crate) const fn replaces_operator(self) -> bool {
+        matches!(self.target_source(), TargetSource::Spec)
+    }
+
+    /// The StatefulSet has the `RollingUpdate` strategy at rest, so the run must hold pods back.
+    /// Otherwise it has `OnDelete`, and a partition would release pods.
+    pub(crate) const fn uses_partition(self) -> bool {
+        matches!(self, Self::Rolling | Self::CrOnly | Self::Restart)
+    }
+
+    /// Kubernetes does not replace the pods, so each one is evicted.
+    pub(crate) const fn only_evicts(self) -> bool {
+        self.is_restart() || matches!(self, Self::ChartRollout | Self::ChartSetImage)
+    }
+
+    /// The run adds and removes Raft members. Every other run replaces the pods in place.
+    pub(crate) const fn changes_membership(self) -> bool {
+        matches!(self, Self::BlueGreen)
+    }
+
     pub(crate) const fn is_on_chart(self) -> bool {
         matches!(
             self,
@@ -35,6 +76,11 @@ impl RunKind {
 }
 
 impl RunRecord {
+    /// Whether an operator is running although this run needs it paused.
+    pub(crate) fn is_unpaused(&self, cluster: &Cluster) -> bool {
+        self.kind().replaces_operator() && cluster.spec.paused != Some(true)
+    }
+
     pub(crate) const fn kind(&self) -> RunKind {
         let restarts = !self.restarts.is_empty();
         // Only a chart run pins the revision of a template that others write.

@@ -324,23 +324,22 @@
     let begun = has_begun(run, cluster) && !bugs::has(Bug::RevertForBeginning);
     if declared || (expected && !begun) {
 
-- file: src/decide/strategy/rolling.rs
+- file: src/decide/strategy/mod.rs
   rule: |
     timeouts::bounded(next(world, supplement), world)
   wrong: |
     timeouts::bounded(crate::decide::wrong::mutate(next(world, supplement), world), world)
 
-- file: src/decide/strategy/rolling.rs
+- file: src/decide/strategy/operator_rolling.rs
   rule: |
-    if !follows && let Some(decision) = prepare(world, cluster) {
+    if let Some(decision) = prepare(world, cluster) {
   wrong: |
     let untouched = world
         .observed
         .voters
         .known()
         .is_some_and(|voters| !world.run.target.is_image(voters.image.as_deref()));
-    if !follows
-        && !(untouched && bugs::has(Bug::ActsBeforeRecord))
+    if !(untouched && bugs::has(Bug::ActsBeforeRecord))
         && let Some(decision) = prepare(world, cluster)
     {
 

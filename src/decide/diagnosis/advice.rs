@@ -432,9 +432,7 @@ impl Halted<'_> {
             return Vec::new();
         };
         // The chart's StatefulSet must stay at OnDelete.
-        let replace = if run.follows_template() {
-            self.kubectl("delete pod").arg(&pod.pod.name)
-        } else {
+        let replace = if run.kind().uses_partition() {
             let held = json!({ "spec": { "updateStrategy": {
                 "type": "RollingUpdate", "rollingUpdate": { "partition": pod.ordinal },
             } } });
@@ -442,6 +440,8 @@ impl Halted<'_> {
             self.kubectl("patch statefulset")
                 .arg(set)
                 .merge_patch(&held)
+        } else {
+            self.kubectl("delete pod").arg(&pod.pod.name)
         };
         let (from, to) = (&run.from, &run.target.version);
         let description = format!(
@@ -543,8 +543,7 @@ impl Halted<'_> {
         }
         // The operator's own strategy holds every pod of a blue/green cluster.
         let seen = observed.cluster.known().zip(observed.voters.known());
-        if run.blue_green.is_none()
-            && !run.follows_template()
+        if run.kind().uses_partition()
             && seen
                 .is_some_and(|(cluster, voters)| !replaced_by_unpausing(cluster, voters).is_empty())
         {

@@ -4,7 +4,7 @@ use crate::{
     decide::{facts::versions::is, safety::irreversible},
     model::{
         command::Command, names::ClusterRef, next_step::NextStep, observation::Observation,
-        record::RunRecord, version::Version,
+        record::RunRecord, run_kind::TargetSource, version::Version,
     },
 };
 
@@ -29,8 +29,8 @@ fn rolling(run: &RunRecord, cluster: &ClusterRef, version: &Version) -> Command 
 }
 
 /// Whether the user, and not the run, has to change the template.
-const fn is_template_the_users(run: &RunRecord) -> bool {
-    run.follows_template() && run.template_image.is_none()
+fn is_template_the_users(run: &RunRecord) -> bool {
+    run.kind().target_source() == TargetSource::Template
 }
 
 /// Continues at the same version with another image.
@@ -69,7 +69,7 @@ pub fn how_to_go_back(run: &RunRecord, on: &str, resume: &str) -> String {
         format!("baoctl upgrade rollback {on}")
     } else if run.template_image.is_some() {
         format!("baoctl upgrade rolling {on} --set-image --to {from}")
-    } else if run.follows_template() {
+    } else if is_template_the_users(run) {
         format!("put the template back to {from}, then {resume}")
     } else {
         format!("baoctl upgrade rolling {on} --to {from}")
@@ -101,7 +101,9 @@ pub(crate) fn as_asked_for(
     cluster: &ClusterRef,
 ) -> Option<NextStep> {
     let asked = &observed.cluster.known()?.spec.version;
-    let is_back = !run.follows_template() && run.from != run.target.version && is(asked, &run.from);
+    let is_back = run.kind().target_source() == TargetSource::Spec
+        && run.from != run.target.version
+        && is(asked, &run.from);
     let is_open = irreversible::shut_by(&run.from, run, observed).is_none();
     (is_back && is_open).then(|| back(run, cluster, " to the version that the spec now names"))
 }
@@ -110,7 +112,7 @@ pub(crate) fn as_asked_for(
 pub(crate) fn when_to_go_on(run: &RunRecord, observed: &Observation) -> String {
     let asked = observed.cluster.known();
     let asked = asked.and_then(|cluster| cluster.spec.version.parse().ok());
-    if !run.follows_template() {
+    if run.kind().target_source() == TargetSource::Spec {
         "Then run".to_owned()
     } else if asked.is_none_or(|asked| is_on_the_way(run, &asked)) {
         "To continue with the current template".to_owned()

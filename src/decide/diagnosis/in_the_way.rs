@@ -14,6 +14,7 @@ use crate::{
         observation::Observation,
         raft::Membership,
         record::RunRecord,
+        run_kind::TargetSource,
     },
 };
 
@@ -34,7 +35,9 @@ pub(crate) fn obstacles(
     };
     let mut lines = Vec::new();
     // What others ask for is what such a run goes on to.
-    if !run.follows_template() && pinned_target::asks_for_another(run, cluster) {
+    if run.kind().target_source() == TargetSource::Spec
+        && pinned_target::asks_for_another(run, cluster)
+    {
         lines.push(NextStep::run(
             format!(
                 "To set the spec back to the run's target, {}",

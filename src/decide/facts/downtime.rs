@@ -18,7 +18,7 @@ pub(crate) fn is_accepted(run: &RunRecord) -> bool {
 /// two replicas never allows an eviction (`docs/facts/chart.md` H8).
 pub(crate) fn needs_deletion(run: &RunRecord, observed: &Observation) -> bool {
     let never = observed.budget.as_ref().is_some_and(|it| it.never_allows);
-    never && is_unavoidable(run) && run.follows_template()
+    never && is_unavoidable(run) && !run.kind().uses_partition()
 }
 
 /// How baoctl removes a voter's pod.

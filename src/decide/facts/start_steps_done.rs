@@ -1,7 +1,13 @@
 //! What of a run's beginning has been done: a plan holds what is left.
 
 use super::versions::is;
-use crate::model::{cluster::Cluster, fact::Fact, observation::Observation, record::RunRecord};
+use crate::model::{
+    cluster::Cluster,
+    fact::Fact,
+    observation::Observation,
+    record::{RunRecord, TemplateImage},
+    workload::Workload,
+};
 
 /// Whether something can be seen on the resource.
 pub(crate) fn seen(observed: &Observation, what: impl FnOnce(&Cluster) -> bool) -> bool {
@@ -20,8 +26,18 @@ pub(crate) fn is_locked(run: &RunRecord, observed: &Observation) -> bool {
 pub(crate) fn is_recorded(run: &RunRecord, observed: &Observation) -> bool {
     seen(observed, |cluster| {
         let stored = cluster.run.known().and_then(Option::as_ref);
-        (run.follows_template() || cluster.spec.paused == Some(true)) && stored == Some(run)
+        !run.is_unpaused(cluster) && stored == Some(run)
     })
+}
+
+/// The run's own image stands in the template, and the revision that came of it is not
+/// pinned yet. Admission may have stored it otherwise than it was asked for, and the answer
+/// that said so may be lost: then baoctl's entry among the managers shows whose it is.
+pub(crate) fn has_set_its_image(run: &RunRecord, voters: &Workload) -> bool {
+    let has_moved = || run.target.revision.as_ref() != Some(&voters.update_revision);
+    run.template_image == Some(TemplateImage::Pending)
+        && (run.target.is_image(voters.image.as_deref())
+            || voters.is_managed_by_baoctl && has_moved())
 }
 
 /// No run stands on the resource.

@@ -1,6 +1,6 @@
 //! Who un-paused the operator while this process drove.
 
-use crate::model::{fact::Fact, observation::Observation};
+use crate::model::observation::Observation;
 
 /// Somebody set `spec.paused` to false, or removed it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -13,8 +13,8 @@ impl Unpaused {
     /// `None` while it is paused, and where a run needs no pause.
     pub(crate) fn seen(observed: &Observation) -> Option<Self> {
         let cluster = observed.cluster.known()?;
-        let needs_pause = matches!(&cluster.run, Fact::Known(Some(run)) if !run.follows_template());
-        (needs_pause && cluster.spec.paused != Some(true)).then(|| Self {
+        let run = cluster.run.known()?.as_ref()?;
+        run.is_unpaused(cluster).then(|| Self {
             by: cluster.unpaused_by.clone(),
         })
     }

@@ -202,14 +202,13 @@ pub fn is_under_way(run: &RunRecord, cluster: &Cluster) -> bool {
 /// The same, whether somebody asks the run to stop or not.
 #[must_use]
 pub fn is_driven_by(run: &RunRecord, cluster: &Cluster) -> bool {
-    let paused = cluster.spec.paused == Some(true);
-    (run.follows_template() || paused) && is_held_by(run, cluster)
+    !run.is_unpaused(cluster) && is_held_by(run, cluster)
 }
 
 /// The same, whether the operator keeps off or not: the record and the lock are the run's.
 #[must_use]
 pub fn is_held_by(run: &RunRecord, cluster: &Cluster) -> bool {
-    (run.follows_template() || is_locked_by(run, cluster))
+    (!run.kind().replaces_operator() || is_locked_by(run, cluster))
         && matches!(&cluster.run, Fact::Known(Some(stored)) if stored == run)
 }
 

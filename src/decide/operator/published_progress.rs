@@ -76,8 +76,7 @@ fn passes_at_once(blocker: &Blocker, world: &World<'_>) -> bool {
 /// Keeps `status.upgrade` in step with what is seen. Each value is written once
 /// by a process: whoever rewrites it afterwards is not fought with.
 pub(crate) fn publish(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
-    // Where nobody keeps a status its pods tell.
-    if world.run.follows_template() || is_completed(world.run, cluster) {
+    if is_completed(world.run, cluster) {
         return None;
     }
     let (partition, completed) = progress(world)?;

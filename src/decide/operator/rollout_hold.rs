@@ -28,6 +28,7 @@ use crate::{
         blocker::Blocker,
         names::Pool,
         node::NodeView,
+        run_kind::TargetSource,
         workload::{Pod, UpdateStrategy, Workload},
     },
 };
@@ -65,11 +66,12 @@ pub fn old_again<'a>(world: &World<'a>, workload: &'a Workload) -> impl Iterator
 pub(crate) fn is_on_delete_at_rest(world: &World<'_>, kind: Pool) -> bool {
     let cluster = world.observed.cluster.known();
     let coloured = cluster.is_some_and(|cluster| cluster.spec.blue_green);
-    world.run.follows_template() || (world.run.is_restart() && kind == Pool::Voters && coloured)
+    !world.run.kind().replaces_operator()
+        || (world.run.is_restart() && kind == Pool::Voters && coloured)
 }
 
 fn was_new(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
-    if world.run.follows_template() {
+    if world.run.kind().target_source() != TargetSource::Spec {
         // That it was changed, and not when, is why the run is there.
         return false;
     }

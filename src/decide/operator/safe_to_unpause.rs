@@ -26,7 +26,7 @@ use crate::{
 /// it is replaced once more by whoever goes on.
 #[must_use]
 pub fn before_leaving(world: &World<'_>) -> Option<Action> {
-    if world.run.blue_green.is_some() || world.run.follows_template() {
+    if !world.run.kind().uses_partition() {
         // `OnDelete` is those sets' own strategy: a hold would be the one thing that
         // could release a pod.
         return None;

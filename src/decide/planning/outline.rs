@@ -19,6 +19,7 @@ use crate::{
     },
     model::{
         action::ReleaseBy,
+        cluster::Cluster,
         intent::{DriverChange, Order},
         names::{ClusterRef, PodName, Pool},
         observation::Observation,
@@ -118,17 +119,14 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str, kept_claims: &[St
     if run.cr_only {
         draft.prepare(Vec::new());
     }
-    if run.follows_template() {
-        draft.write("remove the run record", on_lease(&reference));
-        let chart = observed
-            .cluster
-            .known()
-            .and_then(|cluster| cluster.chart.as_ref());
-        if let Some(change) = chart.and_then(|chart| chart.values_to_change(run)) {
-            draft.say(change);
-        }
-    } else {
+    if run.kind().replaces_operator() {
         draft.finish();
+    } else {
+        draft.write("remove the run record", on_lease(&reference));
+        let owner = observed.cluster.known().and_then(Cluster::template_owner);
+        if let Some(owner) = owner.filter(|_| run.kind() == RunKind::ChartSetImage) {
+            draft.say(owner.values_to_change(&run.target.image));
+        }
     }
     let has_passed_it = irreversible::shut_by(&run.from, run, observed).is_some();
     let led_by_the_new = leader.is_some_and(|leader| draft.is_done(leader));
@@ -319,7 +317,7 @@ impl Draft<'_> {
                 text: format!("replace {pod}{downtime}{how}"),
                 writes: Some(if is_deleted {
                     format!("pod/{pod} deletion")
-                } else if run.follows_template() || run.is_restart() {
+                } else if run.kind().only_evicts() {
                     format!("pod/{pod} eviction")
                 } else if evicted {
                     format!("pod/{pod} eviction, {statefulset} OnDelete until the pod is recreated")

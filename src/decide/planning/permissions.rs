@@ -52,6 +52,7 @@ pub(crate) fn permissions_with(
     } else {
         Purpose::Rolling
     };
+    let is_on_lease = resource.platform() == Platform::Chart;
     let holds = |condition: &Condition| match condition {
         Condition::PortForward => access.port_forward,
         Condition::Login => access.jwt && !access.has_spare_token,
@@ -60,8 +61,8 @@ pub(crate) fn permissions_with(
         Condition::Hook => resource.spec.blue_green_spec.pre_promotion_hook.is_some(),
         Condition::Releases => !run.cr_only,
         Condition::StepDownJob => access.step_down_job,
-        Condition::Operated => resource.platform() != Platform::Chart,
-        Condition::OnTheLease => resource.platform() == Platform::Chart,
+        Condition::Operated => !is_on_lease,
+        Condition::OnTheLease => is_on_lease,
         Condition::SetsImage => run.template_image.is_some(),
         Condition::DeletesPods => removal == ReleaseBy::Deletion,
     };

@@ -1,8 +1,9 @@
 //! Checks of what a run that follows others' template needs beside the rest.
 
 use crate::model::{
-    chart::{Chart, TemplateOwner},
+    chart::TemplateOwner,
     check_id,
+    cluster::Cluster,
     finding::Finding,
     node::NodeView,
     record::TemplateImage,
@@ -28,7 +29,7 @@ pub const CHECKS: &[(&str, &str)] = &[
 ];
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
-    if !preflight.run.follows_template() {
+    if !preflight.run.kind().is_on_chart() {
         return;
     }
     let observed = &preflight.survey.observed;
@@ -40,7 +41,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     findings.push(of_set(check_id::CHART_STRATEGY, strategy));
     findings.push(owner(
         preflight,
-        observed.cluster.known().and_then(|it| it.chart.as_ref()),
+        observed.cluster.known().and_then(Cluster::template_owner),
     ));
     findings.push(of_set(check_id::CHART_BEHIND, behind));
 }
@@ -58,9 +59,8 @@ fn strategy(_: &Preflight<'_>, set: &Workload) -> Finding {
     }
 }
 
-fn owner(preflight: &Preflight<'_>, chart: Option<&Chart>) -> Finding {
+fn owner(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Finding {
     const ID: &str = check_id::CHART_OWNER;
-    let owner = chart.and_then(|chart| chart.owner.as_ref());
     if preflight.run.template_image == Some(TemplateImage::Pending) {
         return not_overruled(preflight, owner);
     }

@@ -64,7 +64,7 @@ fn remedy(preflight: &Preflight<'_>, budget: &DisruptionBudget) -> NextStep {
             Command::kubectl(namespace, "describe pdb").arg(name),
         );
     }
-    let value = if preflight.run.follows_template() {
+    let value = if preflight.run.kind().is_on_chart() {
         " (the Helm chart's value is server.ha.disruptionBudget.maxUnavailable)"
     } else {
         ""

@@ -11,6 +11,7 @@ use crate::{
         finding::Finding,
         names::{PodName, Pool},
         node::{Health, NodeView},
+        run_kind::TargetSource,
         server_config::{SHAMIR, Server},
         waiver::Waiver,
     },
@@ -242,7 +243,7 @@ fn versions_uniform(preflight: &Preflight<'_>) -> Finding {
         .remedy("Wait for the operator to reconcile the status"),
         _ if preflight.resuming
             || preflight.intent.take_over
-            || preflight.run.follows_template() =>
+            || preflight.run.kind().target_source() != TargetSource::Spec =>
         {
             Finding::skipped(
                 ID,

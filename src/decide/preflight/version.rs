@@ -16,6 +16,7 @@ use crate::{
         finding::{Finding, Verdict},
         next_step::NextStep,
         record_supplement::RecordSupplement,
+        run_kind::TargetSource,
         version::Version,
         waiver::Waiver,
     },
@@ -108,7 +109,7 @@ fn downgrade(preflight: &Preflight<'_>, supplement: &RecordSupplement) -> Findin
     const ID: &str = check_id::VERSION_NO_DOWNGRADE;
     let run = preflight.run;
     let (from, to) = (&run.from, &run.target.version);
-    if !run.follows_template() || run.template_image.is_some() {
+    if run.kind().target_source() != TargetSource::Template {
         return Finding::fail(ID, format!("{to} is older than {from}"))
             .steps(by_snapshot(preflight, supplement, to));
     }

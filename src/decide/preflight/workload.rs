@@ -90,7 +90,7 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
         .remedy("Wait for the scaling to finish");
     }
     // Where pods go by eviction alone they go one at a time.
-    if !workload.ordered_ready && !preflight.run.follows_template() {
+    if !workload.ordered_ready && preflight.run.kind().replaces_operator() {
         return Finding::fail(
             ID,
             format!(
@@ -122,7 +122,7 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
         )
         .remedy("Set maxUnavailable to 1. Otherwise, one step would replace several pods at once"),
         // So the operator makes every StatefulSet of a colour.
-        UpdateStrategy::OnDelete if has_colours || preflight.run.follows_template() => {
+        UpdateStrategy::OnDelete if has_colours || !preflight.run.kind().replaces_operator() => {
             Finding::pass(ID, format!("{}, OnDelete", workload.name))
         }
         UpdateStrategy::RollingUpdate { partition: 0, .. } => {

@@ -11,10 +11,7 @@ use super::{
     way_forward::turned_forward,
 };
 use crate::{
-    decide::{
-        diagnosis::{another_target, in_the_way::obstacles},
-        safety::irreversible,
-    },
+    decide::diagnosis::in_the_way::obstacles,
     model::{
         blue_green::BlueGreenPhase,
         blue_green_run::{BlueGreenRun, Until},
@@ -33,9 +30,6 @@ pub(super) fn chosen(
     stored: Option<&RunRecord>,
     beginning: &Beginning<'_>,
 ) -> Result<RunChoice, Refusal> {
-    if beginning.cluster.chart.is_some() {
-        return Err(of_a_chart(goal, stored, beginning));
-    }
     if let ColourGoal::Declared { image, options } = goal {
         let version = beginning.declared_version(stored)?;
         let goal = ColourGoal::upgrade(Some(version), image.clone(), *options);
@@ -149,34 +143,6 @@ fn continued(
     }
 }
 
-/// What such a cluster has in its place.
-fn of_a_chart(goal: &ColourGoal, stored: Option<&RunRecord>, beginning: &Beginning<'_>) -> Refusal {
-    let cluster = &beginning.cluster.reference;
-    // Forward may be through the door that somebody wants to go back from.
-    let unfinished = stored.filter(|_| matches!(goal, ColourGoal::Abort | ColourGoal::Rollback));
-    let why = format!("{cluster} uses the Helm chart, and this command requires the operator");
-    let refusal = Refusal::new(why);
-    match unfinished {
-        Some(run) if !irreversible::is_known_reversible(run, beginning.observed) => {
-            let newest = another_target::newest(run);
-            let refusal = refusal.hint(format!(
-                "Do not set the template back to {}: if a {newest} server has been the leader, \
-                 no older server can lead",
-                run.from
-            ));
-            match run.abandoned {
-                Some(_) => refusal.steps(another_target::forward(run, cluster)),
-                None => refusal.run("To finish the upgrade", run.resume_command(cluster)),
-            }
-        }
-        Some(run) => refusal.steps([another_target::back(run, cluster, "")]),
-        None => refusal.run(
-            "To upgrade the pods to their template",
-            Command::baoctl("upgrade rolling", cluster),
-        ),
-    }
-}
-
 /// There is no record. A run that was killed before it wrote one may have left
 /// its lock.
 pub(super) fn none_under_way(cluster: &Cluster) -> Refusal {
@@ -271,7 +237,7 @@ fn begun(
         ));
     }
     let Some(from) = beginning.leaves(version, image)? else {
-        return RunChoice::there_already(beginning, version);
+        return RunChoice::there_already(beginning, version, beginning.name_image(version));
     };
     let image = beginning.image(image, &from, version);
     let green = Revision::of(&version.to_string(), &image, cluster.spec.replicas);

@@ -1,11 +1,12 @@
 //! What a request comes to.
 
-use crate::model::{command::Command, pause::PauseRequest, record::RunRecord, version::Version};
-
-use super::{
-    new_run::{Beginning, upgrade_subcommand},
-    pause::pause_to_end,
-    refusal::Refusal,
+use super::{new_run::Beginning, pause::pause_to_end, refusal::Refusal};
+use crate::{
+    decide::facts::versions::is_one_way,
+    model::{
+        next_step::NextStep, pause::PauseRequest, record::RunRecord, version::Version,
+        waiver::Waiver,
+    },
 };
 
 /// What a request comes to.
@@ -29,9 +30,9 @@ impl RunChoice {
     pub(super) fn there_already(
         beginning: &Beginning<'_>,
         version: &Version,
+        remedy: NextStep,
     ) -> Result<Self, Refusal> {
-        let cluster = beginning.cluster;
-        let reference = &cluster.reference;
+        let reference = &beginning.cluster.reference;
         let others = beginning.observed.nodes.iter().filter_map(|(pod, node)| {
             let running = node.version().filter(|running| *running != version)?;
             Some(format!("{pod} runs {running}"))
@@ -44,15 +45,7 @@ impl RunChoice {
             "{reference} has no change pending, but is not on {version}: {others}. Its image may \
              be pinned to the digest of another version. Nothing was changed"
         ));
-        Err(if cluster.chart.is_some() {
-            refusal.steps([beginning.change_to(version)])
-        } else {
-            let command = Command::baoctl(upgrade_subcommand(cluster), reference);
-            refusal.run(
-                format!("Replace IMAGE with an image that contains {version}, and run"),
-                command.flag("--to", version).words("--image IMAGE"),
-            )
-        })
+        Err(refusal.steps([remedy]))
     }
 
     /// The same choice for a run whose record was built from the cluster and is not stored yet.
@@ -76,6 +69,34 @@ impl RunChoice {
             Ok(Some(pause)) => Self::EndPause(pause),
             Ok(None) => Self::Nothing(why),
             Err(refusal) => Self::Nothing(format!("{why}; the pause stays: {}", refusal.message)),
+        }
+    }
+
+    /// A risk that the user accepted for one version is not accepted for another.
+    pub(super) fn with_waivers_that_apply(mut self, stored: Option<&RunRecord>) -> Self {
+        let (Self::Run { run, .. }, Some(stored)) = (&mut self, stored) else {
+            return self;
+        };
+        let to = &run.target.version;
+        let accepted = [&stored.from, &stored.target.version];
+        if !accepted.contains(&to) && stored.abandoned.as_ref() != Some(to) {
+            let is_irreversible = is_one_way(&run.from, to);
+            run.waivers.retain(|waiver| match waiver {
+                Waiver::AcceptOneWay => false,
+                Waiver::AllowNoSnapshot => !is_irreversible,
+                // A later release may have stored an id that this one does not know.
+                Waiver::IgnoreCheck(id) => !id.starts_with("version."),
+                Waiver::AllowDowntime | Waiver::WaitForUnseal | Waiver::NoToken => true,
+            });
+        }
+        self
+    }
+
+    /// A run that is not stored yet.
+    pub(super) fn new_run(run: RunRecord) -> Self {
+        Self::Run {
+            run: Box::new(run),
+            resumed: false,
         }
     }
 

@@ -2,6 +2,7 @@
 //! with another target.
 
 mod blue_green;
+mod chart;
 mod choice;
 pub(crate) mod declared;
 mod goal;
@@ -11,7 +12,6 @@ mod refusal;
 mod restart;
 mod rolling;
 mod set_image;
-mod stale_record;
 pub(crate) mod take_over;
 mod target_image;
 mod template;
@@ -31,8 +31,11 @@ pub(crate) use self::{
     blue_green::has_votes as green_has_votes, new_run::upgrade_subcommand, target_image::swap_tag,
 };
 
-use super::facts::{storage_type, versions::is_one_way};
-use crate::model::{fact::Fact, intent::DriverChange, record::RunRecord, waiver::Waiver};
+use super::facts::storage_type;
+use crate::model::{
+    command::Command, fact::Fact, intent::DriverChange, next_step::NextStep, platform::Platform,
+    record::RunRecord,
+};
 
 /// Looks at the resource and decides.
 ///
@@ -62,19 +65,13 @@ pub(crate) fn choose_with(
             return Err(
                 Refusal::new(format!("the run record cannot be read: {why}"))
                     .hint("If a newer baoctl started the run, resume it with that version")
-                    .run("To discard the record", stale_record::remove(cluster)),
+                    .run("To discard the record", refusal::remove_record(cluster)),
             );
         }
     };
-    if let Some(refusal) = stored.and_then(|run| stale_record::refusal(run, beginning)) {
-        return Err(refusal);
-    }
-    if driver_change.takes_over() && cluster.chart.is_some() && goal.may_begin() {
-        let why = format!(
-            "--take-over needs an operator, and {} uses the Helm chart",
-            cluster.reference
-        );
-        return Err(Refusal::usage(why).hint("Run the command again without --take-over"));
+    if cluster.platform() == Platform::Chart {
+        chart::check(goal, driver_change, stored, beginning)?;
+        return Ok(chart::chosen(goal, stored, beginning)?.with_waivers_that_apply(stored));
     }
     match declared::stage(cluster, beginning.observed) {
         Some(_) if driver_change.takes_over() => {
@@ -98,64 +95,56 @@ pub(crate) fn choose_with(
     }
 }
 
-/// Applies the goal to the unfinished run, if there is one.
+/// Applies the goal to an operator cluster and its unfinished run, if there is one.
 fn for_goal(
     goal: &Goal,
     stored: Option<&RunRecord>,
     beginning: &Beginning<'_>,
 ) -> Result<RunChoice, Refusal> {
-    let mut choice = by_strategy(goal, stored, beginning)?;
-    if let (RunChoice::Run { run, .. }, Some(stored)) = (&mut choice, stored) {
-        drop_waivers_of_other_target(run, stored);
-    }
-    Ok(choice)
-}
-
-/// A risk that the user accepted for one version is not accepted for another.
-fn drop_waivers_of_other_target(run: &mut RunRecord, stored: &RunRecord) {
-    let to = &run.target.version;
-    let mut accepted = stored
-        .abandoned
-        .iter()
-        .chain([&stored.from, &stored.target.version]);
-    if accepted.any(|version| version == to) {
-        return;
-    }
-    let is_irreversible = is_one_way(&run.from, to);
-    run.waivers.retain(|waiver| match waiver {
-        Waiver::AcceptOneWay => false,
-        Waiver::AllowNoSnapshot => !is_irreversible,
-        Waiver::IgnoreCheck(id) => !id.starts_with("version."),
-        Waiver::AllowDowntime | Waiver::WaitForUnseal | Waiver::NoToken => true,
-    });
-}
-
-fn by_strategy(
-    goal: &Goal,
-    stored: Option<&RunRecord>,
-    beginning: &Beginning<'_>,
-) -> Result<RunChoice, Refusal> {
-    let cluster = beginning.cluster;
-    match &target_image::in_current_variant(goal, cluster) {
-        Goal::Colours(goal) => blue_green::chosen(goal, stored, beginning),
-        Goal::To { version, image } if cluster.chart.is_some() => {
-            template::chosen(version.as_ref(), image.as_deref(), stored, beginning)
+    let reference = &beginning.cluster.reference;
+    let choice = match (
+        &target_image::in_current_variant(goal, beginning.cluster),
+        stored,
+    ) {
+        (Goal::Colours(goal), _) => blue_green::chosen(goal, stored, beginning)?,
+        (
+            Goal::To {
+                version: None,
+                image,
+            },
+            _,
+        ) => {
+            let version = beginning.declared_version(stored)?;
+            rolling::chosen(&version, image.as_deref(), stored, beginning)?.or_end_pause(beginning)
         }
-        Goal::To { version, image } => {
-            let Some(version) = version else {
-                let version = beginning.declared_version(stored)?;
-                let choice = rolling::chosen(&version, image.as_deref(), stored, beginning)?;
-                return Ok(choice.or_end_pause(beginning));
-            };
-            rolling::chosen(version, image.as_deref(), stored, beginning)
+        (
+            Goal::To {
+                version: Some(version),
+                image,
+            },
+            _,
+        ) => rolling::chosen(version, image.as_deref(), stored, beginning)?,
+        (Goal::SetImage { .. }, _) => {
+            let why = "--set-image applies to Helm chart clusters only";
+            let hint = "Omit the flag. On operator clusters, --to and --image always set the image";
+            return Err(Refusal::usage(why).hint(hint));
         }
-        Goal::SetImage { version, image } => {
-            set_image::chosen(version, image.as_deref(), stored, beginning)
+        (Goal::Restart, None) => {
+            let status = Command::baoctl("status", reference);
+            let status = NextStep::run("To see the operator's progress", status);
+            RunChoice::new_run(restart::begun(beginning, None, status)?)
         }
-        Goal::Restart => restart::chosen(stored, beginning),
-        Goal::Resume {
-            driver_change,
-            end_pause,
-        } => unfinished::chosen(*driver_change, *end_pause, stored, beginning),
-    }
+        (Goal::Restart, Some(run)) => {
+            restart::require(run, reference)?;
+            unfinished::chosen(DriverChange::None, false, stored, beginning)?
+        }
+        (
+            Goal::Resume {
+                driver_change,
+                end_pause,
+            },
+            _,
+        ) => unfinished::chosen(*driver_change, *end_pause, stored, beginning)?,
+    };
+    Ok(choice.with_waivers_that_apply(stored))
 }

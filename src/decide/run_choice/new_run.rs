@@ -44,11 +44,20 @@ impl Beginning<'_> {
 
     /// The step that changes the template of a Helm chart cluster, at its owner.
     pub(super) fn change_to(&self, target: impl std::fmt::Display) -> NextStep {
-        let owner = self.cluster.chart.as_ref().and_then(|it| it.owner.as_ref());
+        let owner = self.cluster.template_owner();
         let owner = owner.map_or_else(|| "the StatefulSet".to_owned(), ToString::to_string);
         NextStep::run(
             format!("Change the image to {target} in {owner}, then run"),
             Command::baoctl("upgrade rolling", &self.cluster.reference),
+        )
+    }
+
+    /// The step that upgrades an operator cluster with an image that the user names.
+    pub(super) fn name_image(&self, version: &Version) -> NextStep {
+        let command = Command::baoctl(upgrade_subcommand(self.cluster), &self.cluster.reference);
+        NextStep::run(
+            format!("Replace IMAGE with an image that contains {version}, and run"),
+            command.flag("--to", version).words("--image IMAGE"),
         )
     }
 
@@ -127,8 +136,7 @@ impl Beginning<'_> {
             }
             _ => cluster.spec.image.clone().or_else(|| old_image(observed)),
         };
-        let superseded =
-            declared.filter(|it| cluster.chart.is_none() && *it != from && *it != version);
+        let superseded = declared.filter(|it| *it != from && *it != version);
         RunRecord {
             v: RunRecord::FORMAT,
             id: id.to_owned(),

@@ -1,6 +1,7 @@
 //! Why there is nothing that a command may do.
 
 use crate::model::{
+    cluster::Cluster,
     command::Command,
     names::ClusterRef,
     next_step::{self, NextStep},
@@ -86,4 +87,15 @@ pub(super) fn unfinished_run(run: &RunRecord, cluster: &ClusterRef) -> Refusal {
 pub(super) fn parse(what: &str, text: &str) -> Result<Version, Refusal> {
     let parsed = text.parse();
     parsed.map_err(|error| Refusal::new(format!("{what} cannot be read: {error}")))
+}
+
+/// The command that removes the run record.
+pub(super) fn remove_record(cluster: &Cluster) -> Command {
+    let name = &cluster.reference.name;
+    let annotate = Command::kubectl(&cluster.reference.namespace, "annotate");
+    let command = match cluster.chart {
+        Some(_) => annotate.arg("lease").arg(format!("baoctl-{name}")),
+        None => annotate.arg("openbaocluster").arg(name),
+    };
+    command.arg(format!("{}-", RunRecord::ANNOTATION))
 }

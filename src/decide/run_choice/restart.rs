@@ -1,10 +1,13 @@
 //! Which restart this is: a new one, or the unfinished one.
 
+use super::{
+    new_run::Beginning,
+    refusal::{Refusal, parse, unfinished_run},
+};
 use crate::model::{
     cluster::Cluster,
-    command::Command,
-    intent::DriverChange,
-    names::Pool,
+    names::{ClusterRef, Pool},
+    next_step::NextStep,
     node::NodeView,
     observation::Observation,
     record::RunRecord,
@@ -12,48 +15,28 @@ use crate::model::{
     workload::{Pod, Workload},
 };
 
-use super::{
-    choice::RunChoice,
-    new_run::Beginning,
-    refusal::{Refusal, parse, unfinished_run},
-    unfinished,
-};
+/// Refuses `--restart` while an upgrade is unfinished.
+pub(super) fn require(run: &RunRecord, cluster: &ClusterRef) -> Result<(), Refusal> {
+    if run.is_restart() {
+        Ok(())
+    } else {
+        Err(unfinished_run(run, cluster))
+    }
+}
 
-/// Begins one where nothing else is under way and every pod is as its template has it: a pod
-/// that is behind would come back with more than a new process.
-pub(super) fn chosen(
-    stored: Option<&RunRecord>,
+/// The record of a new restart. Every pod must match its template, because the restart would
+/// otherwise apply a change; `if_changed` is the remedy. `version` overrides the status.
+pub(super) fn begun(
     beginning: &Beginning<'_>,
-) -> Result<RunChoice, Refusal> {
+    version: Option<&Version>,
+    if_changed: NextStep,
+) -> Result<RunRecord, Refusal> {
     let Beginning {
         cluster, observed, ..
     } = *beginning;
     let reference = &cluster.reference;
-    if let Some(run) = stored {
-        return if !run.is_restart() {
-            Err(unfinished_run(run, reference))
-        } else if has_become_an_upgrade(run, observed) {
-            let why = format!(
-                "the template of {reference} has changed since the restart started, so finishing it \
-                 would also apply that change"
-            );
-            Err(Refusal::new(why).run(
-                "To apply the current template",
-                Command::baoctl("resume", reference),
-            ))
-        } else {
-            unfinished::chosen(DriverChange::None, false, stored, beginning)
-        };
-    }
     if let Some(why) = not_at_rest(cluster, observed) {
-        let (description, subcommand) = match cluster.chart {
-            Some(_) => (
-                "To apply the template, which also restarts the pods",
-                "upgrade rolling",
-            ),
-            None => ("To see the operator's progress", "status"),
-        };
-        return Err(Refusal::new(why).run(description, Command::baoctl(subcommand, reference)));
+        return Err(Refusal::new(why).steps([if_changed]));
     }
     let voters = observed.workload(Pool::Voters).ok_or_else(|| {
         let why = observed.voters.unknown().unwrap_or_default();
@@ -65,9 +48,8 @@ pub(super) fn chosen(
     let running = cluster.status.current_version.as_ref().unwrap_or(asked);
     // An image that goes by its digest does not say it, and its server does.
     let told = observed.nodes.values().find_map(NodeView::version);
-    let version = match (running.parse::<Version>(), told) {
-        (Err(_), Some(told)) => told.clone(),
-        (Ok(_), Some(told)) if cluster.chart.is_some() => told.clone(),
+    let version = match (version, running.parse::<Version>(), told) {
+        (Some(version), ..) | (_, Err(_), Some(version)) => version.clone(),
         _ => parse("the running version", running)?,
     };
     let image = cluster.spec.image.clone().or_else(|| voters.image.clone());
@@ -76,26 +58,11 @@ pub(super) fn chosen(
         .image
         .clone()
         .filter(|image| *image != run.target.image);
-    if cluster.chart.is_some() {
-        run.target.revision = Some(voters.update_revision.clone());
-    }
     run.restarts = pods(observed).map(|(_, pod)| pod.pod.uid.clone()).collect();
     if !run.is_restart() {
         return Err(Refusal::new(format!("{reference} has no pod to restart")));
     }
-    Ok(RunChoice::Run {
-        run: Box::new(run),
-        resumed: false,
-    })
-}
-
-/// The run follows a template that is another one by now.
-fn has_become_an_upgrade(run: &RunRecord, observed: &Observation) -> bool {
-    let voters = observed.workload(Pool::Voters);
-    let is_other =
-        |voters: &Workload| run.target.revision.as_ref() != Some(&voters.update_revision);
-    // Somebody may have gone on with it as that already.
-    run.follows_template() && (run.from != run.target.version || voters.is_some_and(is_other))
+    Ok(run)
 }
 
 fn pods(observed: &Observation) -> impl Iterator<Item = (&Workload, &Pod)> {
@@ -131,11 +98,10 @@ fn not_at_rest(cluster: &Cluster, observed: &Observation) -> Option<String> {
 mod tests {
     use super::*;
     use crate::decide::example::Example;
+    use crate::decide::run_choice::{Goal, RunChoice, choose};
 
     fn begun(world: &Example) -> Result<RunChoice, Refusal> {
-        let beginning = world.beginning();
-        let stored = beginning.cluster.run.known().and_then(Option::as_ref);
-        chosen(stored, &beginning)
+        choose(&Goal::Restart, &world.beginning())
     }
 
     #[test]

@@ -29,13 +29,11 @@ pub(super) fn chosen(
         };
     }
     let Some(from) = beginning.leaves(version, image)? else {
-        return RunChoice::there_already(beginning, version);
+        return RunChoice::there_already(beginning, version, beginning.name_image(version));
     };
     let image = beginning.image(image, &from, version);
-    Ok(RunChoice::Run {
-        run: Box::new(beginning.run(from, version.clone(), image)),
-        resumed: false,
-    })
+    let run = beginning.run(from, version.clone(), image);
+    Ok(RunChoice::new_run(run))
 }
 
 /// Continues the run: to the same target, with a corrected image, back to the old version, or

@@ -9,7 +9,7 @@ use super::{
     template,
 };
 use crate::{
-    decide::steps::template::has_set_its_image,
+    decide::facts::start_steps_done::has_set_its_image,
     model::{
         command::Command,
         names::ClusterRef,
@@ -28,15 +28,10 @@ pub(super) fn chosen(
 ) -> Result<RunChoice, Refusal> {
     let cluster = beginning.cluster;
     let reference = &cluster.reference;
-    let Some(chart) = &cluster.chart else {
-        let why = "--set-image applies to Helm chart clusters only";
-        return Err(Refusal::usage(why)
-            .hint("Omit the flag. On operator clusters, --to and --image always set the image"));
-    };
     if let Some(run) = stored.filter(|run| run.is_restart()) {
         return Err(unfinished_run(run, reference));
     }
-    if let Some(owner) = chart.owner.as_ref().filter(|owner| owner.reverts()) {
+    if let Some(owner) = cluster.template_owner().filter(|owner| owner.reverts()) {
         let why = format!(
             "{owner} manages the template of {reference} and would revert the image during the upgrade"
         );

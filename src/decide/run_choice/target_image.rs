@@ -19,7 +19,6 @@ pub(super) fn in_current_variant(goal: &Goal, cluster: &Cluster) -> Goal {
         image: None,
         ..
     }) = &mut goal
-        && cluster.chart.is_none()
         && let Ok(current) = cluster.spec.version.parse()
     {
         *version = version.in_variant_of(&current);

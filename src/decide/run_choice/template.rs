@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use super::{choice::RunChoice, new_run::Beginning, refusal::Refusal};
 use crate::{
     decide::{
-        diagnosis::another_target, facts::image_version, safety::irreversible,
-        steps::template::has_set_its_image,
+        diagnosis::another_target, facts::image_version,
+        facts::start_steps_done::has_set_its_image, safety::irreversible,
     },
     model::{
         command::Command,
@@ -33,8 +33,7 @@ pub(super) fn chosen(
             "{reference} uses the Helm chart, so the StatefulSet's template sets the image"
         );
         let refusal = Refusal::new(why).steps([beginning.change_to(image)]);
-        let chart = beginning.cluster.chart.as_ref();
-        return Err(if chart.is_some_and(|chart| chart.owner.is_none()) {
+        return Err(if beginning.cluster.template_owner().is_none() {
             refusal.hint("Or add --set-image to let baoctl change the template")
         } else {
             refusal
@@ -62,16 +61,15 @@ pub(super) fn chosen(
     let (from, from_image) = match leaves(behind, &target.version, beginning)? {
         Some(from) => from,
         None if serves_whole(voters) => {
-            return RunChoice::there_already(beginning, &target.version);
+            let remedy = beginning.change_to(&target.version);
+            return RunChoice::there_already(beginning, &target.version, remedy);
         }
         // Who asks whether all is done is not told so while a pod is away: it may never
         // come back.
         None => (target.version.clone(), voters.image.clone()),
     };
-    Ok(RunChoice::Run {
-        run: Box::new(begun((from, from_image), target, beginning)),
-        resumed: false,
-    })
+    let run = begun((from, from_image), target, beginning);
+    Ok(RunChoice::new_run(run))
 }
 
 /// The StatefulSet, once its controller has seen its template.
@@ -121,6 +119,7 @@ pub(super) fn begun(
 ) -> RunRecord {
     let mut run = beginning.run(from, target.version.clone(), target.image.clone());
     run.from_image = from_image;
+    run.superseded = None;
     let cluster_id = run.target.cluster_id.take();
     run.target = PinnedTarget {
         cluster_id,

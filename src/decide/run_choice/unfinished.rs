@@ -8,7 +8,7 @@ use super::{
     new_run::Beginning,
     pause::pause_to_end,
     refusal::Refusal,
-    take_over, template,
+    take_over,
 };
 use crate::{
     decide::{
@@ -31,13 +31,6 @@ pub(super) fn chosen(
     beginning: &Beginning<'_>,
 ) -> Result<RunChoice, Refusal> {
     let cluster = beginning.cluster;
-    if let Some(run) = stored.filter(|run| run.follows_template()) {
-        if driver_change == DriverChange::None {
-            return template::chosen(None, None, Some(run), beginning);
-        }
-        let why = "this cluster has no operator to take the upgrade from or hand it to";
-        return Err(Refusal::new(why).run("To finish it", run.resume_command(&cluster.reference)));
-    }
     if let Some(run) = stored {
         let mut run = run.clone();
         // Whoever may write more finishes it so.

@@ -8,4 +8,3 @@ pub(crate) mod no_old_leader;
 pub mod order_choice;
 pub mod preparing;
 pub mod statefulset_step;
-pub(super) mod template;

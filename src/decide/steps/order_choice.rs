@@ -6,6 +6,7 @@ use crate::{
         action::{Action, Hold, ReleaseBy},
         intent::{Order, OrderChoice},
         record::RunRecord,
+        run_kind::RunKind,
         survey::{DryRun, Survey},
     },
 };
@@ -18,12 +19,11 @@ use crate::{
 /// partition with its tries.
 #[must_use]
 pub fn choose(choice: OrderChoice, run: &RunRecord, survey: &Survey) -> (Order, String) {
-    if run.follows_template() {
-        let why = "the pods of this StatefulSet are replaced only by eviction";
-        return (Order::LeaderLast, why.to_owned());
-    }
-    if run.is_restart() {
-        let why = "a restart replaces pods only by eviction";
+    if run.kind().only_evicts() {
+        let why = match run.kind() {
+            RunKind::Restart => "a restart replaces pods only by eviction",
+            _ => "the pods of this StatefulSet are replaced only by eviction",
+        };
         return (Order::LeaderLast, why.to_owned());
     }
     let leader = leadership::leader(&survey.observed)

@@ -33,6 +33,15 @@ pub enum Next {
     Decided(Decision),
 }
 
+/// The next step of the first pool that needs one. Read replicas come first.
+pub(crate) fn first(world: &World<'_>) -> Option<Decision> {
+    let mut pools = [Pool::ReadReplicas, Pool::Voters].into_iter();
+    pools.find_map(|kind| match next(world, kind) {
+        Next::Done => None,
+        Next::Decided(decision) => Some(decision),
+    })
+}
+
 /// Decides for one pool.
 #[must_use]
 pub fn next(world: &World<'_>, kind: Pool) -> Next {
@@ -187,7 +196,8 @@ fn pods(world: &World<'_>, workload: &Workload, kind: Pool) -> Next {
 /// The status at rest was written: what is left gives the resource back.
 fn is_completed(world: &World<'_>) -> bool {
     let cluster = world.observed.cluster.known();
-    !world.run.follows_template() && cluster.is_some_and(|cluster| is_at_rest(world, cluster))
+    world.run.kind().replaces_operator()
+        && cluster.is_some_and(|cluster| is_at_rest(world, cluster))
 }
 
 /// The pods of all pools that are verified on the target now.

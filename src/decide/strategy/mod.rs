@@ -1,4 +1,32 @@
-//! The decisions that cover every kind of run: its next step, and where it may stop.
+//! Selects the strategy for a kind of run, and decides where a run may stop.
 
-pub mod rolling;
+mod chart_rolling;
+mod common;
+mod operator_rolling;
 pub mod safe_point;
+
+use super::{Decision, blue_green, waiting::timeouts, world::World};
+use crate::model::{fact::Fact, record_supplement::RecordSupplement, run_kind::RunKind};
+
+/// The next step of a run. Every pass applies the rules in the same order to the current
+/// observation, so nothing remembers a position.
+pub(crate) fn decide(world: &World<'_>, supplement: &RecordSupplement) -> Decision {
+    timeouts::bounded(next(world, supplement), world)
+}
+
+fn next(world: &World<'_>, supplement: &RecordSupplement) -> Decision {
+    let cluster = match &world.observed.cluster {
+        Fact::Known(cluster) => cluster,
+        Fact::Unknown(why) => return Decision::unseen("the cluster resource", why),
+    };
+    match (world.run.kind(), &world.run.blue_green) {
+        (RunKind::ChartRollout | RunKind::ChartSetImage | RunKind::ChartRestart, _) => {
+            chart_rolling::next(world, cluster)
+        }
+        (_, Some(run)) => common::under_operator(world, cluster).unwrap_or_else(|| {
+            blue_green::next(world, cluster, run, supplement.kept_claims(world.run))
+        }),
+        (_, None) => common::under_operator(world, cluster)
+            .unwrap_or_else(|| operator_rolling::next(world, cluster)),
+    }
+}

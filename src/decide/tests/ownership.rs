@@ -9,7 +9,7 @@ use crate::{
         example::{Example, image, start},
         observed::operator_idle::acknowledged,
         operator::operation_lock::is_under_way,
-        strategy::rolling,
+        rolling,
         world::World,
     },
     model::{

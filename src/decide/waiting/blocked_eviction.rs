@@ -69,7 +69,7 @@ pub(crate) fn advice(
         command,
     )];
     // Below a partition, a deleted pod returns on the current revision.
-    if run.follows_template() || voters.current_revision == voters.update_revision {
+    if !run.kind().replaces_operator() || voters.current_revision == voters.update_revision {
         let command = Command::kubectl(namespace, "delete pod").args(broken);
         lines.push(NextStep::run(
             "Or delete the failed pods, which serve no clients",

@@ -1,12 +1,13 @@
-//! A run that brings the pods to a template that no operator writes: what comes before the
-//! pods, and after them. Nobody has to be kept from them, and nothing to be declared.
+//! Rolling upgrades, rollbacks and restarts of a Helm chart cluster.
 
-use super::{changed_record, preparing};
+use super::common;
 use crate::{
     decide::{
         Decision,
+        facts::start_steps_done::has_set_its_image,
         operator::operation_lock::{record_removed, stored_run},
         safety::gates,
+        steps::{changed_record, no_old_leader, preparing, statefulset_step},
         world::World,
     },
     model::{
@@ -23,9 +24,18 @@ use crate::{
     },
 };
 
+/// The next step. The record is removed once a single observation has verified every pod (S8).
+pub(super) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
+    before_the_pods(world, cluster)
+        .or_else(|| common::guards(world, cluster))
+        .or_else(|| no_old_leader::next(world))
+        .or_else(|| statefulset_step::first(world))
+        .unwrap_or(Decision::Act(Action::RemoveRecord))
+}
+
 /// The record, and a template that is still the one that was pinned (S9). `None` once the
 /// pods are next.
-pub(crate) fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let run = world.run;
     // Some upgrades of the chart need another StatefulSet over the same pods: it is deleted
     // without them, and made anew.
@@ -109,16 +119,6 @@ fn image_set(world: &World<'_>, voters: &Workload) -> Option<Decision> {
     }))
 }
 
-/// The run's own image stands in the template, and the revision that came of it is not
-/// pinned yet. Admission may have stored it otherwise than it was asked for, and the answer
-/// that said so may be lost: then baoctl's entry among the managers shows whose it is.
-pub(crate) fn has_set_its_image(run: &RunRecord, voters: &Workload) -> bool {
-    let has_moved = || run.target.revision.as_ref() != Some(&voters.update_revision);
-    run.template_image == Some(TemplateImage::Pending)
-        && (run.target.is_image(voters.image.as_deref())
-            || voters.is_managed_by_baoctl && has_moved())
-}
-
 /// Why no pod is let go here: under any strategy but `OnDelete` Kubernetes replaces them by
 /// itself, the leader like any other, as soon as the pod before is Ready.
 fn replaces_by_itself(run: &RunRecord, voters: &Workload) -> Option<Halt> {
@@ -133,11 +133,6 @@ fn replaces_by_itself(run: &RunRecord, voters: &Workload) -> Option<Halt> {
         voters.name, voters.strategy
     );
     Some(Halt::new(HaltReason::WorkloadChanged, what))
-}
-
-/// Every pod was verified in this one observation (S8).
-pub(crate) const fn after_the_pods() -> Decision {
-    Decision::Act(Action::RemoveRecord)
 }
 
 /// What has become of the template since the run was begun or resumed.

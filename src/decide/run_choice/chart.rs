@@ -1,0 +1,154 @@
+//! Chooses the run on a Helm chart cluster.
+
+use super::{
+    Beginning, ColourGoal, Goal, Refusal, RunChoice, refusal::remove_record, restart, set_image,
+    template, unfinished,
+};
+use crate::{
+    decide::{diagnosis::another_target, safety::irreversible},
+    model::{
+        command::Command, intent::DriverChange, next_step::NextStep, node::NodeView,
+        record::RunRecord,
+    },
+};
+
+/// Refuses a record of another cluster, and flags that need an operator.
+pub(super) fn check(
+    goal: &Goal,
+    driver_change: DriverChange,
+    stored: Option<&RunRecord>,
+    beginning: &Beginning<'_>,
+) -> Result<(), Refusal> {
+    if let Some(refusal) = stored.and_then(|run| of_another_cluster(run, beginning)) {
+        return Err(refusal);
+    }
+    if driver_change.takes_over() && goal.may_begin() {
+        let why = format!(
+            "--take-over needs an operator, and {} uses the Helm chart",
+            beginning.cluster.reference
+        );
+        return Err(Refusal::usage(why).hint("Run the command again without --take-over"));
+    }
+    Ok(())
+}
+
+pub(super) fn chosen(
+    goal: &Goal,
+    stored: Option<&RunRecord>,
+    beginning: &Beginning<'_>,
+) -> Result<RunChoice, Refusal> {
+    let reference = &beginning.cluster.reference;
+    match (goal, stored) {
+        (Goal::Colours(goal), _) => Err(needs_operator(goal, stored, beginning)),
+        (Goal::To { version, image }, _) => {
+            template::chosen(version.as_ref(), image.as_deref(), stored, beginning)
+        }
+        (Goal::SetImage { version, image }, _) => {
+            set_image::chosen(version, image.as_deref(), stored, beginning)
+        }
+        (Goal::Restart, None) => new_restart(beginning),
+        (Goal::Restart, Some(run)) => {
+            restart::require(run, reference)?;
+            if has_become_an_upgrade(run, beginning) {
+                let why = format!(
+                    "the template of {reference} has changed since the restart started, so \
+                     finishing it would also apply that change"
+                );
+                let resume = Command::baoctl("resume", reference);
+                return Err(Refusal::new(why).run("To apply the current template", resume));
+            }
+            template::chosen(None, None, stored, beginning)
+        }
+        (
+            Goal::Resume {
+                driver_change,
+                end_pause,
+            },
+            None,
+        ) => unfinished::chosen(*driver_change, *end_pause, None, beginning),
+        (Goal::Resume { driver_change, .. }, Some(run)) if *driver_change != DriverChange::None => {
+            let why = "this cluster has no operator to take the upgrade from or hand it to";
+            Err(Refusal::new(why).run("To finish it", run.resume_command(reference)))
+        }
+        (Goal::Resume { .. }, Some(_)) => template::chosen(None, None, stored, beginning),
+    }
+}
+
+fn new_restart(beginning: &Beginning<'_>) -> Result<RunChoice, Refusal> {
+    let apply = NextStep::run(
+        "To apply the template, which also restarts the pods",
+        Command::baoctl("upgrade rolling", &beginning.cluster.reference),
+    );
+    // The version in the status is only the image's tag.
+    let observed = beginning.observed;
+    let reported = observed.nodes.values().find_map(NodeView::version);
+    let mut run = restart::begun(beginning, reported, apply)?;
+    run.target.revision = observed.voters.known().map(|it| it.update_revision.clone());
+    run.superseded = None;
+    Ok(RunChoice::new_run(run))
+}
+
+/// The template changed during the restart, and a later command may already have applied it.
+fn has_become_an_upgrade(run: &RunRecord, beginning: &Beginning<'_>) -> bool {
+    let voters = beginning.observed.voters.known();
+    run.from != run.target.version
+        || voters.is_some_and(|it| run.target.revision.as_ref() != Some(&it.update_revision))
+}
+
+/// Why the run is not gone on with, where the StatefulSet and every node that answers are
+/// another cluster's. Its snapshot, its waivers and the versions that have led say nothing of
+/// this one. Nor is it dropped unasked: the nodes may have lost their volumes.
+fn of_another_cluster(run: &RunRecord, beginning: &Beginning<'_>) -> Option<Refusal> {
+    let cluster = beginning.cluster;
+    if cluster.uid == run.target.cluster_uid {
+        return None;
+    }
+    let pinned = run.target.cluster_id.as_ref()?;
+    let nodes = beginning.observed.nodes.values();
+    let mut ids = nodes.filter_map(|node| node.health.known()?.cluster_id.as_ref());
+    if ids.clone().any(|id| id == pinned) {
+        return None;
+    }
+    let why = format!(
+        "the unfinished run {} belongs to the OpenBao cluster {pinned}, but the servers of {} belong to {}",
+        run.id,
+        cluster.reference,
+        ids.next()?
+    );
+    Some(Refusal::new(why).run(
+        "If you reinstalled the cluster on purpose, discard that run",
+        remove_record(cluster),
+    ))
+}
+
+/// What such a cluster has in its place.
+fn needs_operator(
+    goal: &ColourGoal,
+    stored: Option<&RunRecord>,
+    beginning: &Beginning<'_>,
+) -> Refusal {
+    let cluster = &beginning.cluster.reference;
+    // Forward may be through the door that somebody wants to go back from.
+    let unfinished = stored.filter(|_| matches!(goal, ColourGoal::Abort | ColourGoal::Rollback));
+    let why = format!("{cluster} uses the Helm chart, and this command requires the operator");
+    let refusal = Refusal::new(why);
+    match unfinished {
+        Some(run) if !irreversible::is_known_reversible(run, beginning.observed) => {
+            let newest = another_target::newest(run);
+            let refusal = refusal.hint(format!(
+                "Do not set the template back to {}: if a {newest} server has been the leader, \
+                 no older server can lead",
+                run.from
+            ));
+            match run.abandoned {
+                Some(_) => refusal.steps(another_target::forward(run, cluster)),
+                None => refusal.run("To finish the upgrade", run.resume_command(cluster)),
+            }
+        }
+        Some(run) => refusal.steps([another_target::back(run, cluster, "")]),
+        None => refusal.run(
+            "To upgrade the pods to their template",
+            Command::baoctl("upgrade rolling", cluster),
+        ),
+    }
+}

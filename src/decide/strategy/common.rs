@@ -1,0 +1,80 @@
+//! The rules that come before the steps of a strategy.
+
+use crate::{
+    decide::{
+        Decision,
+        operator::{
+            operation_lock::{is_only_locked, own, quiet},
+            pinned_target::target_changed,
+            rendering,
+        },
+        safety::irreversible,
+        steps::{changed_record, cr_only, hung_step_down, no_old_leader},
+        world::World,
+    },
+    model::{
+        action::Action,
+        cluster::Cluster,
+        fact::Fact,
+        halt::{Halt, HaltReason},
+        record::RunRecord,
+    },
+};
+
+/// Takes control of the cluster from the operator, then applies the [`guards`].
+pub(super) fn under_operator(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+    if cluster.deleting || cluster.uid != world.run.target.cluster_uid {
+        return Some(Decision::Halt(Halt::new(
+            HaltReason::ClusterGone,
+            "the OpenBaoCluster is being deleted, or was replaced by another with the same name",
+        )));
+    }
+    let changed = || target_changed(world, cluster).map(Decision::Halt);
+    // Nothing is written for what has changed while a person was asked.
+    let is_new = !world.history.begun
+        && cluster.run == Fact::Known(None)
+        && !is_only_locked(world.run, cluster);
+    cr_only::next(world, cluster)
+        .or_else(|| is_new.then(changed).flatten())
+        .or_else(|| changed_record::decided_by(world, cluster))
+        .or_else(|| own(world, cluster))
+        .or_else(changed)
+        .or_else(|| quiet(world, cluster))
+        .or_else(|| guards(world, cluster))
+}
+
+/// Protects the point of no return, and ends an outage that the run caused.
+pub(super) fn guards(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+    learned(world)
+        .or_else(|| no_old_leader::during_rollback(world))
+        .or_else(|| irreversible::halt(world).map(Decision::Halt))
+        .or_else(|| rendering::meanwhile(world, cluster))
+        .or_else(|| irreversible::unknown(world))
+        .or_else(|| hung_step_down::next(world))
+}
+
+/// Facts that no later run could observe go into the record as soon as they are
+/// seen.
+fn learned(world: &World<'_>) -> Option<Decision> {
+    let run = world.run;
+    let stored = world.observed.cluster.known()?.run.known()?.as_ref();
+    if stored.is_some_and(|stored| stored.target.admitted_image != run.target.admitted_image) {
+        return Some(Decision::Act(Action::Record {
+            record: Box::new(run.clone()),
+        }));
+    }
+    let newest = irreversible::newest_leading(run, world.observed)?;
+    if run
+        .newest_active
+        .as_ref()
+        .is_none_or(|known| known < newest)
+    {
+        return Some(Decision::Act(Action::Record {
+            record: Box::new(RunRecord {
+                newest_active: Some(newest.clone()),
+                ..run.clone()
+            }),
+        }));
+    }
+    None
+}
