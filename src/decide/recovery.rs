@@ -229,8 +229,7 @@ fn has_discarded_green(run: &RunRecord, observed: &Observation) -> bool {
 /// Whether a pod of the target fails in a way that another image could fix.
 fn is_failing_on_target(pod: &Pod, run: &RunRecord, observed: &Observation) -> bool {
     let set = observed.set_of(&pod.pod.name);
-    pod_failure::may_be_mended_by_the_template(pod)
-        && set.is_some_and(|set| gates::is_new(pod, set, run))
+    pod_failure::new_template_may_fix(pod) && set.is_some_and(|set| gates::is_new(pod, set, run))
 }
 
 fn failing_pods(observed: &Observation) -> impl Iterator<Item = String> {

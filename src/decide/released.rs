@@ -1,38 +1,192 @@
-//! The paths under which earlier releases exported the rules. Only their callers use these.
+//! The paths and functions that only callers of earlier releases use.
+
+#![allow(
+    missing_docs,
+    clippy::wildcard_imports,
+    reason = "the hidden modules share the imports of this file"
+)]
 
 pub use super::{
-    diagnosis::{advice, another_target, in_the_way, restore_path},
-    facts::{
-        absence, leadership, limits, pod_failure, pod_state, server_log, start_steps_done, versions,
-    },
+    facts::{absence, leadership, limits, pod_state, server_log, start_steps_done},
     observed::{
         broken, catch_up_progress, caught_up, history, hook_seen, operator_idle, recent_commits,
         voters_from_logs,
     },
     operator::{
-        at_rest, hand_over, operation_lock, pinned_target, published_progress, rollout_hold,
-        safe_to_unpause,
+        at_rest, hand_over, operation_lock, published_progress, rollout_hold, safe_to_unpause,
     },
-    planning::{outline, permissions, planned_writes},
+    planning::planned_writes,
     safety::{
         cluster_health, gates, irreversible as one_way_door, leader_candidates as heirs,
-        leaderless, may_disrupt, quorum,
+        leaderless, may_disrupt,
     },
     steps::{cr_only, next_pod, order_choice, preparing, statefulset_step},
     strategy::safe_point,
     waiting::{merge_blockers, requeue, timeouts},
 };
 
-/// The next step of a run.
-pub mod rolling {
-    use crate::{
-        decide::{Decision, strategy, world::World},
-        model::record_supplement::RecordSupplement,
-    };
+use std::time::Duration;
 
-    /// Decides on the next step.
+use super::{Decision, world::World};
+use crate::model::{
+    action::ReleaseBy,
+    cluster::Cluster,
+    halt::Halt,
+    names::{ClusterRef, PodName},
+    next_step,
+    observation::Observation,
+    plan::Plan,
+    raft::Membership,
+    record::{RunRecord, SnapshotRecord},
+    record_supplement::RecordSupplement,
+    survey::{Permission, Survey},
+    version::Version,
+};
+
+pub mod advice {
+    use super::*;
+    use crate::decide::diagnosis::advice::Halted;
+
+    /// The next steps as text, one line each. `image_in_question` means that nothing points to
+    /// another container or to the server's environment as the cause.
+    #[must_use]
+    pub fn advice(
+        halt: &Halt,
+        image_in_question: bool,
+        cluster: &ClusterRef,
+        run: &RunRecord,
+        observed: &Observation,
+        start_timeout: Duration,
+    ) -> Vec<String> {
+        let halted = Halted {
+            halt,
+            image_in_question,
+            cluster,
+            run,
+            observed,
+        };
+        next_step::lines(&halted.next_steps(start_timeout))
+    }
+}
+
+pub mod another_target {
+    use super::*;
+
+    /// The rollback as text. `on` is `NAME -n NAMESPACE`, and `resume` the command that resumes.
+    #[must_use]
+    pub fn how_to_go_back(run: &RunRecord, on: &str, resume: &str) -> String {
+        let from = &run.from;
+        if run.kind().changes_membership() {
+            format!("baoctl upgrade rollback {on}")
+        } else if run.template_image.is_some() {
+            format!("baoctl upgrade rolling {on} --set-image --to {from}")
+        } else if run.follows_template() {
+            format!("put the template back to {from}, then {resume}")
+        } else {
+            format!("baoctl upgrade rolling {on} --to {from}")
+        }
+    }
+}
+
+pub mod in_the_way {
+    use super::*;
+    use crate::decide::diagnosis::in_the_way::{obstacles, promotion};
+
+    /// What to settle before an unfinished run goes on, one line each, with what to type.
+    /// `about` is the pod that is told of already.
+    #[must_use]
+    pub fn in_the_way(
+        about: Option<&PodName>,
+        run: &RunRecord,
+        observed: &Observation,
+    ) -> Vec<String> {
+        next_step::lines(&obstacles(about, run, observed))
+    }
+
+    /// How a pod gets its vote back; autopilot does it within its next round. It is asked for by
+    /// its id in the list, which need not be its name.
+    #[must_use]
+    pub fn give_vote(pod: &PodName, members: Option<&Membership>) -> String {
+        promotion(pod, members).to_string()
+    }
+}
+
+pub mod outline {
+    use super::*;
+    use crate::decide::planning::outline::outline_with;
+
+    /// Lays out what is left to do for a run.
+    #[must_use]
+    pub fn outline(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
+        outline_with(run, survey, order_reason, &RecordSupplement::default())
+    }
+}
+
+pub mod permissions {
+    use super::*;
+    pub use crate::decide::planning::permissions::*;
+
+    /// The verbs the run uses, each once, with what for.
+    #[must_use]
+    pub fn permissions(resource: &Cluster, access: &Access, run: &RunRecord) -> Vec<Permission> {
+        permissions_with(resource, access, run, ReleaseBy::Eviction)
+    }
+}
+
+pub mod pinned_target {
+    use super::*;
+    pub use crate::decide::operator::pinned_target::*;
+
+    /// The command that makes the resource ask for the run's target again.
+    #[must_use]
+    pub fn ask_for_target(run: &RunRecord, cluster: &ClusterRef) -> String {
+        patch_to_target(run, cluster).to_string()
+    }
+}
+
+pub mod pod_failure {
+    pub use crate::decide::facts::pod_failure::{
+        new_template_may_fix as may_be_mended_by_the_template, *,
+    };
+}
+
+pub mod quorum {
+    use super::*;
+    pub use crate::decide::safety::quorum::*;
+
+    /// The commands that remove voters without a pod.
+    #[must_use]
+    pub fn removals(membership: &Membership, observed: &Observation) -> Vec<String> {
+        next_step::lines(&removal_steps(membership, observed))
+    }
+}
+
+pub mod restore_path {
+    use super::*;
+    use crate::decide::diagnosis::restore_path::next_steps;
+
+    /// The steps to restore a snapshot, one line each.
+    #[must_use]
+    pub fn steps(
+        older: &Version,
+        snapshot: Option<&SnapshotRecord>,
+        cluster: &ClusterRef,
+    ) -> Vec<String> {
+        next_step::lines(&next_steps(older, snapshot, cluster))
+    }
+}
+
+pub mod rolling {
+    use super::*;
+    use crate::decide::strategy;
+
+    /// Decides on the next step of a run.
     #[must_use]
     pub fn decide(world: &World<'_>) -> Decision {
         strategy::decide(world, &RecordSupplement::default())
     }
+}
+
+pub mod versions {
+    pub use crate::decide::facts::versions::{has_point_of_no_return_ahead as door_ahead, *};
 }

@@ -26,7 +26,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Looks once more, and for a while where a leader may be on its way.
-    pub(super) async fn last_look(
+    pub(super) async fn final_observation(
         &mut self,
         end: &End,
         run_state: &mut RunState,
@@ -68,7 +68,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let timeout = end.last_timeout(run_state.ends_quickly);
         if run_state.halted_on.is_some() {
             let one_way = is_one_way(&self.run.from, &self.run.target.version);
-            let last = Box::pin(self.look(run_state, Freshness::Watched, one_way));
+            let last = Box::pin(self.observe(run_state, Freshness::Watched, one_way));
             within_or(clock, timeout, last, |why| blind(clock, why)).await
         } else {
             let last = Box::pin(observe_explained(

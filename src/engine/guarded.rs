@@ -170,7 +170,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         ownership: &Ownership,
     ) -> Result<(), Halt> {
         for _ in 0..CORRECTIONS {
-            let observed = self.look(run_state, Freshness::Fresh, true).await;
+            let observed = self.observe(run_state, Freshness::Fresh, true).await;
             let world = self.world(run_state, &observed);
             let Some(action) = irreversible::after_denied_step_down(&world) else {
                 break;

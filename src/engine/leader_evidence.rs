@@ -3,6 +3,7 @@
 use futures::future::join_all;
 
 use crate::{
+    decide::observed::voters_from_logs::{LISTS_MEMBERS, Listed, newest},
     decide::{
         facts::server_log::{NEWER_HAS_LED, shows_newer_leader},
         safety::irreversible,
@@ -32,4 +33,12 @@ pub(super) async fn log_lines(kube: &impl Workloads, observed: &Observation) -> 
     let pods = observed.candidates_for_leader();
     let logs = join_all(pods.map(|pod| kube.log_lines(pod, NEWER_HAS_LED))).await;
     logs.concat()
+}
+
+/// The newest list of members in the logs of the pods that may be among them.
+pub(super) async fn listed(kube: &impl Workloads, observed: &Observation) -> Option<Listed> {
+    let pods = observed.candidates_for_leader();
+    let logs = join_all(pods.map(|pod| kube.log_lines(pod, LISTS_MEMBERS))).await;
+    let names: Vec<_> = observed.possible_voters().collect();
+    newest(logs.iter().flatten().map(String::as_str), &names)
 }

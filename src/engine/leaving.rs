@@ -27,7 +27,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
         let one_way = is_one_way(&self.run.from, &self.run.target.version);
         for _ in 0..LOOKS {
-            let fresh = self.look(run_state, Freshness::Fresh, one_way).await;
+            let fresh = self.observe(run_state, Freshness::Fresh, one_way).await;
             // Un-paused or not: whoever asks to stop may be overtaken by who un-pauses.
             let ours = fresh
                 .cluster

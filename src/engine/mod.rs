@@ -19,9 +19,9 @@ mod leader_evidence;
 mod lease;
 mod lease_state;
 mod leaving;
-mod look;
 mod new_pods;
 mod observe;
+mod observe_run;
 mod outcome;
 mod pass;
 mod progress;
@@ -32,7 +32,6 @@ mod stopwatch;
 mod survey;
 mod unpaused;
 mod verification;
-mod voters_from_logs;
 mod with_deadlines;
 
 pub use emit::Events;

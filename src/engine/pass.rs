@@ -5,8 +5,8 @@ use std::{ops::ControlFlow, pin::pin, time::Duration};
 use futures::future::select;
 
 use super::{
-    Kube, leader_evidence::log_lines, lease::Ownership, observe::candidates, outcome::End,
-    reconcile::Engine, run_state::RunState, stop::StopReason, voters_from_logs::listed,
+    Kube, leader_evidence::listed, leader_evidence::log_lines, lease::Ownership,
+    observe::candidates, outcome::End, reconcile::Engine, run_state::RunState, stop::StopReason,
 };
 use crate::{
     decide::{
@@ -58,7 +58,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         } else {
             freshness
         };
-        let mut observed = self.look(run_state, freshness, one_way).await;
+        let mut observed = self.observe(run_state, freshness, one_way).await;
         let seen = clock.monotonic();
         match self.asked_to_stop(run_state, &observed, one_way).await {
             Some(End::Stopped { why, safe: true }) => {
@@ -87,7 +87,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         {
             // Decided on the watches' copy, or on what may be over; it must be decided
             // again on what the API server says now.
-            let mut fresh = self.look(run_state, Freshness::Fresh, one_way).await;
+            let mut fresh = self.observe(run_state, Freshness::Fresh, one_way).await;
             let again = self.decide(run_state, &mut fresh).await;
             if matches!(&again, Decision::Act(second) if second == action) {
                 match self.act(run_state, ownership, action.clone(), &fresh).await {
@@ -170,7 +170,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     ) -> ControlFlow<End, Freshness> {
         let stopped = self.stopped(run_state, ownership, StopReason::AtTheDoor);
         let stopped = stopped.await;
-        let observed = self.look(run_state, Freshness::Fresh, true).await;
+        let observed = self.observe(run_state, Freshness::Fresh, true).await;
         let record = Box::new(RunRecord {
             until_no_return: false,
             ..self.run.clone()

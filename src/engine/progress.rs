@@ -217,7 +217,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let world = self.world(run_state, observed);
         let found = observed.workloads().find_map(|workload| {
             let mut pods = rollout_hold::old_again(&world, workload);
-            (self.run.blue_green.is_none() && told.as_ref() != Some(&workload.update_revision))
+            (self.run.kind().replaces_pods() && told.as_ref() != Some(&workload.update_revision))
                 .then(|| pods.next())
                 .flatten()
                 .map(|_| workload)

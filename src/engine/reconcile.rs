@@ -128,8 +128,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 end
             }
         };
-        let last_look = Box::pin(self.last_look(&end, &mut run_state));
-        let (health, last) = match unless(last_look, stop.other_than(asked)).await {
+        let final_observation = Box::pin(self.final_observation(&end, &mut run_state));
+        let (health, last) = match unless(final_observation, stop.other_than(asked)).await {
             Some(seen) => seen,
             None => not_looked(clock, &run_state),
         };

@@ -158,7 +158,7 @@ impl Needs {
     fn of(run: &RunRecord) -> Self {
         Self {
             backends: !removed_plugins(&run.from, &run.target.version).is_empty(),
-            membership_changes: run.blue_green.is_some(),
+            membership_changes: run.kind().changes_membership(),
         }
     }
 

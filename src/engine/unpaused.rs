@@ -42,7 +42,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let endangered = (holds || becomes)
             && observed.cluster.known().is_some_and(is_paused)
             // The operator itself gives its colours this strategy.
-            && self.run.blue_green.is_none()
+            && self.run.kind().replaces_pods()
             // Giving the resource back un-pauses it.
             && !matches!(action, Action::Relinquish | Action::Unpause);
         if !endangered {

@@ -4,11 +4,6 @@ pub(crate) const KUBE_REACHABLE: &str = "kube.reachable";
 pub(crate) const KUBE_CLOCK_SKEW: &str = "kube.clock-skew";
 pub(crate) const KUBE_PERMISSIONS: &str = "kube.permissions";
 pub(crate) const KUBE_ADMISSION: &str = "kube.admission";
-pub(crate) const AUTH_LOGIN: &str = "auth.login";
-pub(crate) const AUTH_NOT_ROOT: &str = "auth.not-root";
-pub(crate) const AUTH_LIFETIME: &str = "auth.lifetime";
-pub(crate) const AUTH_CAPABILITIES: &str = "auth.capabilities";
-pub(crate) const AUTH_IDLE_ENTRY: &str = "auth.idle-entry";
 pub(crate) const CLUSTER_EXISTS: &str = "cluster.exists";
 pub(crate) const CLUSTER_INITIALIZED: &str = "cluster.initialized";
 pub(crate) const CLUSTER_PROFILE_SET: &str = "cluster.profile-set";
@@ -51,23 +46,6 @@ pub(crate) const CONFIG_CHANGES: &str = "config.changes";
 pub(crate) const CONFIG_SEAL: &str = "config.seal";
 pub(crate) const SERVICE_SELECTORS: &str = "service.selectors";
 pub(crate) const SERVICE_NOT_READY_ADDRESSES: &str = "service.not-ready-addresses";
-pub(crate) const BAO_UNSEALED: &str = "bao.unsealed";
-pub(crate) const BAO_AUTO_UNSEAL: &str = "bao.auto-unseal";
-pub(crate) const BAO_TLS: &str = "bao.tls";
-pub(crate) const BAO_VERSIONS_UNIFORM: &str = "bao.versions-uniform";
-pub(crate) const BAO_ONE_CLUSTER_ID: &str = "bao.one-cluster-id";
-pub(crate) const BAO_STANDBY_READS: &str = "bao.standby-reads";
-pub(crate) const BAO_STANDBY_FORWARDS: &str = "bao.standby-forwards";
-pub(crate) const RAFT_ONE_LEADER: &str = "raft.one-leader";
-pub(crate) const RAFT_VOTERS_ARE_PODS: &str = "raft.voters-are-pods";
-pub(crate) const RAFT_NO_STRANGERS: &str = "raft.no-strangers";
-pub(crate) const RAFT_QUORUM_MARGIN: &str = "raft.quorum-margin";
-pub(crate) const RAFT_IN_SYNC: &str = "raft.in-sync";
-pub(crate) const RAFT_ADDRESSES: &str = "raft.addresses";
-pub(crate) const RAFT_NODE_ID: &str = "raft.node-id";
-pub(crate) const RAFT_AUTOPILOT: &str = "raft.autopilot";
-pub(crate) const RAFT_NON_VOTER_LIST: &str = "raft.non-voter-list";
-pub(crate) const RAFT_SNAPSHOT_IN_PROGRESS: &str = "raft.snapshot-in-progress";
 pub(crate) const BACKUP_SNAPSHOT: &str = "backup.snapshot";
 pub(crate) const BACKUP_RECENT: &str = "backup.recent";
 pub(crate) const BACKUP_SPACE: &str = "backup.space";
@@ -79,3 +57,42 @@ pub(crate) const COLOURS_VOLUMES: &str = "colours.volumes";
 pub(crate) const COLOURS_ROOM: &str = "colours.room";
 pub(crate) const COLOURS_CERTIFICATE: &str = "colours.certificate";
 pub(crate) const COLOURS_HOOK: &str = "colours.hook";
+
+/// Declares ids and their list, for the rules that treat them alike.
+macro_rules! group {
+    ($group:ident: $($name:ident = $id:literal,)*) => {
+        $(pub(crate) const $name: &str = $id;)*
+        pub(crate) const $group: &[&str] = &[$($name),*];
+    };
+}
+
+group! { OF_TOKEN:
+    AUTH_LOGIN = "auth.login",
+    AUTH_NOT_ROOT = "auth.not-root",
+    AUTH_LIFETIME = "auth.lifetime",
+    AUTH_CAPABILITIES = "auth.capabilities",
+    AUTH_IDLE_ENTRY = "auth.idle-entry",
+}
+
+group! { OF_SERVERS:
+    BAO_UNSEALED = "bao.unsealed",
+    BAO_AUTO_UNSEAL = "bao.auto-unseal",
+    BAO_TLS = "bao.tls",
+    BAO_VERSIONS_UNIFORM = "bao.versions-uniform",
+    BAO_ONE_CLUSTER_ID = "bao.one-cluster-id",
+    BAO_STANDBY_READS = "bao.standby-reads",
+    BAO_STANDBY_FORWARDS = "bao.standby-forwards",
+}
+
+group! { OF_RAFT:
+    RAFT_ONE_LEADER = "raft.one-leader",
+    RAFT_VOTERS_ARE_PODS = "raft.voters-are-pods",
+    RAFT_NO_STRANGERS = "raft.no-strangers",
+    RAFT_QUORUM_MARGIN = "raft.quorum-margin",
+    RAFT_IN_SYNC = "raft.in-sync",
+    RAFT_ADDRESSES = "raft.addresses",
+    RAFT_NODE_ID = "raft.node-id",
+    RAFT_AUTOPILOT = "raft.autopilot",
+    RAFT_NON_VOTER_LIST = "raft.non-voter-list",
+    RAFT_SNAPSHOT_IN_PROGRESS = "raft.snapshot-in-progress",
+}

@@ -38,13 +38,6 @@ impl ColourParts {
     /// # Errors
     ///
     /// Blue's configuration does not have the operator's form.
-    #[must_use]
-    pub fn green_text(&self, cluster: &str, blue: &Revision) -> Option<Result<String, GreenError>> {
-        let config = self.blue_config.as_ref()?;
-        Some(green::config(&config.text, cluster, blue))
-    }
-
-    /// The same for this cluster's operator.
     pub(crate) fn green_text_for(
         &self,
         cluster: &Cluster,

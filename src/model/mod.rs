@@ -47,6 +47,7 @@ pub mod raft;
 pub mod record;
 pub(crate) mod record_supplement;
 pub(crate) mod redact;
+mod released;
 pub mod retention;
 pub mod revision;
 pub mod rights;

@@ -137,7 +137,7 @@ impl Observation {
         let run = self.cluster.known().and_then(|cluster| cluster.run.known());
         let run = run.and_then(Option::as_ref);
         let pinned = run
-            .filter(|run| run.blue_green.is_some())
+            .filter(|run| run.kind().changes_membership())
             .and_then(|run| run.target.cluster_id.as_ref());
         pinned.is_some_and(|pinned| {
             let health = self.node(&pod.pod.name).map(|node| &node.health);

@@ -131,13 +131,6 @@ impl RunRecord {
         self.abandoned.as_ref().unwrap_or(&self.from)
     }
 
-    /// Whether it brings the pods to a template that no operator writes. Of the cluster's
-    /// own objects it writes nothing, or the image in that template.
-    #[must_use]
-    pub const fn follows_template(&self) -> bool {
-        self.kind().is_on_chart()
-    }
-
     /// Whether it replaces pods that are as their template has them, and changes nothing
     /// else.
     #[must_use]
@@ -157,18 +150,13 @@ impl RunRecord {
         format!("baoctl/{}/{}", self.user, self.id)
     }
 
-    /// The command that begins it, for where nothing of it is left on the cluster.
-    #[must_use]
-    pub fn begin_line(&self, cluster: &ClusterRef, order: Option<&str>) -> String {
-        self.begin_command(cluster, order).to_string()
-    }
-
+    /// The command that starts the run again, if nothing of it is stored in the cluster.
     pub(crate) fn begin_command(&self, cluster: &ClusterRef, order: Option<&str>) -> Command {
         let until = self.blue_green.as_ref().map(|colours| colours.until);
         if self.took_over && self.abandoned.is_some() {
             return Command::baoctl("upgrade rollback", cluster).arg("--take-over");
         }
-        let is_redirected = self.superseded.is_some() && self.blue_green.is_none();
+        let is_redirected = self.superseded.is_some() && self.kind().replaces_pods();
         let line = UpgradeLine {
             opening: match self.kind() {
                 _ if self.took_over && !is_redirected => Opening::TakeOver {
@@ -181,7 +169,7 @@ impl RunRecord {
             },
             cluster,
             to: &self.target.version,
-            order: order.filter(|_| self.blue_green.is_none()),
+            order: order.filter(|_| self.kind().replaces_pods()),
             options: match until {
                 _ if self.took_over && is_redirected => "--take-over",
                 _ if self.took_over => "",
@@ -213,13 +201,7 @@ impl RunRecord {
         }
     }
 
-    /// What goes on with it, typed where it was begun: a snapshot that is still
-    /// to be taken is asked for again.
-    #[must_use]
-    pub fn resume_line(&self, cluster: &ClusterRef) -> String {
-        self.resume_command(cluster).to_string()
-    }
-
+    /// The command that continues the run. It repeats the flag of a pending snapshot.
     pub(crate) fn resume_command(&self, cluster: &ClusterRef) -> Command {
         if self.cr_only {
             // Until its last pod is new, the upgrade is the operator's.

@@ -58,7 +58,12 @@ impl RunKind {
         self.is_restart() || matches!(self, Self::ChartRollout | Self::ChartSetImage)
     }
 
-    /// The run adds and removes Raft members. Every other run replaces the pods in place.
+    /// The run restarts each voter on its own volume.
+    pub(crate) const fn replaces_pods(self) -> bool {
+        !self.changes_membership()
+    }
+
+    /// The run adds and removes Raft members.
     pub(crate) const fn changes_membership(self) -> bool {
         matches!(self, Self::BlueGreen)
     }

@@ -2,15 +2,15 @@
 //! it checkpoints on, a lease, and time. Adapters under `k8s` and `bao`
 //! implement these; none of them waits or retries, that is the engine's.
 
+mod blue_green;
 mod clock;
-mod colours;
 mod error;
 mod nodes;
 mod verify;
 mod within;
 
+pub use blue_green::Colours;
 pub use clock::Clock;
-pub use colours::Colours;
 pub use error::{PortError, dry_run_of};
 pub use nodes::BaoNodes;
 pub(crate) use verify::{Execution, VerifyCommand};

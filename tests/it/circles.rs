@@ -46,16 +46,27 @@ fn no_code_imports_through_a_released_path() {
     let mut released = BTreeSet::new();
     for (layer, file, code) in &sources {
         if file.ends_with("/released.rs") {
-            let names = use_statements(code).into_iter().map(|(_, name)| name);
+            let (aliases, shims) = code.split_once("\nuse ").unwrap_or((code, ""));
+            let modules = shims
+                .lines()
+                .filter_map(|line| line.strip_prefix("pub mod "));
+            let modules = modules.map(|name| name.trim_end_matches(" {").to_owned());
+            let names = use_statements(aliases).into_iter().map(|(_, name)| name);
+            let names = names.chain(modules);
             released.extend(names.map(|name| vec![layer.clone(), name]));
             released.insert(vec![layer.clone(), "released".to_owned()]);
         }
     }
     assert!(released.len() > 30, "{released:?}");
     let mut wrong = Vec::new();
-    for (layer, file, code) in &sources {
+    // Tests may call a released function.
+    for (layer, file, code) in sources.iter().filter(|it| !it.1.contains("/tests")) {
         let exports = format!("src/{layer}/mod.rs") == *file;
-        for path in paths(file, code) {
+        let product = code
+            .split("#[cfg(test)]\nmod tests {")
+            .next()
+            .unwrap_or(code);
+        for path in paths(file, product) {
             let is_export = exports && path.last().is_some_and(|name| name == "*");
             if !is_export && released.iter().any(|it| path.starts_with(it)) {
                 wrong.push(format!("{file}: {}", path.join("::")));

@@ -16,7 +16,7 @@ use crate::{
 fn all() -> impl Iterator<Item = &'static (&'static str, &'static str)> {
     preflight::CHECKS
         .iter()
-        .chain(preflight::colours::CHECKS)
+        .chain(preflight::blue_green::CHECKS)
         .chain(preflight::chart::CHECKS)
 }
 

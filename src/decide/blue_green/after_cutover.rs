@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use super::{
-    before_promotion, colours::Colours, cutover, hook, member, phase, replicas, retention, stopped,
+    before_promotion, colours::Colours, cutover, hook, member, phase, replicas, retention,
 };
 use crate::{
     decide::{
@@ -78,7 +78,7 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) 
                 revision: colours.falling.revision.clone(),
             });
         }
-        if !stopped::has_stopped(set) {
+        if !phase::has_stopped(set) {
             return stopping(set);
         }
     }

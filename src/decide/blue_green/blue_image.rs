@@ -18,8 +18,7 @@ pub(super) fn restored(world: &World<'_>, colours: &Colours<'_>) -> Option<Decis
     let (run, observed) = (world.run, world.observed);
     let is_wrong = |pod: &Pod| {
         gates::version_trouble(pod, run, observed).is_some()
-            || pod_failure::may_be_mended_by_the_template(pod)
-                && !run.target.is_image(pod.image.as_deref())
+            || pod_failure::new_template_may_fix(pod) && !run.target.is_image(pod.image.as_deref())
     };
     // A template whose image a working pod runs is correct, even if it is spelled differently.
     let mut working = blue.pods.iter().filter(|pod| pod.ready && !is_wrong(pod));

@@ -17,7 +17,6 @@ mod phase;
 mod public_service;
 mod replicas;
 mod retention;
-mod stopped;
 mod unsafe_to_stop;
 
 #[cfg(test)]

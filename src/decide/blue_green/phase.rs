@@ -4,9 +4,10 @@
 use crate::model::{
     action::Action,
     blue_green::{BlueGreenPhase, BlueGreenStatus},
+    workload::Workload,
 };
 
-use super::{before_promotion, colours::Colours, stopped::has_stopped};
+use super::{before_promotion, colours::Colours};
 use crate::decide::{Decision, world::World};
 
 /// The phase of the way forward, written before its first act.
@@ -88,4 +89,21 @@ pub(super) fn is_at_rest(colours: &Colours<'_>) -> bool {
         && (colours.back || colours.rising.set.is_some())
         && colours.falling.set.is_none_or(has_stopped)
         && colours.members_of(&colours.falling).next().is_none()
+}
+
+/// Whether the StatefulSet was scaled to 0 and has no pod left that Kubernetes would remove.
+///
+/// Under `OrderedReady` a pod that is not Ready goes only once none below it is not Ready
+/// either (`docs/facts/kubernetes.md` K30). Two such pods stay until their StatefulSet is
+/// deleted, which comes last: the resource names the other colour by then.
+pub(super) fn has_stopped(set: &Workload) -> bool {
+    let Some(highest) = set.pods.iter().max_by_key(|pod| pod.ordinal) else {
+        return set.replicas == 0;
+    };
+    let mut others = set.pods.iter().filter(|pod| pod.pod != highest.pod);
+    set.replicas == 0
+        && set.ordered_ready
+        && !highest.ready
+        && !highest.terminating
+        && others.any(|pod| !pod.ready || pod.terminating)
 }

@@ -27,7 +27,7 @@ use crate::{
         halt::{Halt, HaltReason},
         hook::HookJob,
         names::{ClusterRef, PodName},
-        next_step::{self, NextStep},
+        next_step::NextStep,
         observation::Observation,
         record::RunRecord,
     },
@@ -38,27 +38,6 @@ const LONGER: Duration = Duration::from_secs(30 * 60);
 
 const AFTER_THE_FIX: &str = "Fix the error above, then run";
 const THEN: &str = "Then run";
-
-/// The next steps as text, one line each. `image_in_question` means that nothing points to
-/// another container or to the server's environment as the cause.
-#[must_use]
-pub fn advice(
-    halt: &Halt,
-    image_in_question: bool,
-    cluster: &ClusterRef,
-    run: &RunRecord,
-    observed: &Observation,
-    start_timeout: Duration,
-) -> Vec<String> {
-    let halted = Halted {
-        halt,
-        image_in_question,
-        cluster,
-        run,
-        observed,
-    };
-    next_step::lines(&halted.next_steps(start_timeout))
-}
 
 /// A run that has halted, and what was observed afterwards.
 pub(crate) struct Halted<'a> {
@@ -99,7 +78,7 @@ impl Halted<'_> {
             return steps;
         }
         steps.extend(self.repair());
-        steps.extend(self.stranded());
+        steps.extend(self.no_old_leader());
         steps.extend(self.rollback());
         if matches!(
             halt.reason,
@@ -181,7 +160,7 @@ impl Halted<'_> {
                 })];
                 // In a blue/green upgrade, another image needs another green. Without a leader,
                 // only a rollback replaces a pod.
-                let keeps_image = run.blue_green.is_some() || run.is_restart();
+                let keeps_image = run.kind().changes_membership() || run.is_restart();
                 if !keeps_image && run.abandoned.is_none() && self.has_leader() {
                     steps.push(another_target::with_another_image(run, cluster));
                 }
@@ -244,7 +223,7 @@ impl Halted<'_> {
                         )));
                     }
                     // In a blue/green upgrade, only the awaited pod is known to need a promotion.
-                    run.blue_green.is_some().then(|| promotion(pod, members))
+                    run.kind().changes_membership().then(|| promotion(pod, members))
                 });
                 then(step.into_iter().collect(), THEN)
             }
@@ -409,7 +388,7 @@ impl Halted<'_> {
     }
 
     /// Every server is old, and none can lead because a new one has led before.
-    fn stranded(&self) -> Vec<NextStep> {
+    fn no_old_leader(&self) -> Vec<NextStep> {
         let Self {
             halt,
             run,
@@ -417,7 +396,7 @@ impl Halted<'_> {
             ..
         } = *self;
         let is_open =
-            run.blue_green.is_none() && irreversible::may_have_led(run, observed).is_some();
+            run.kind().replaces_pods() && irreversible::may_have_led(run, observed).is_some();
         if halt.reason == HaltReason::NoLeader && run.abandoned.is_some() && is_open {
             let note = NextStep::note(format!(
                 "If the logs contain \"failed to load response wrapping policy\", no {} server can \
@@ -427,7 +406,7 @@ impl Halted<'_> {
             let forward = another_target::forward(run, self.cluster);
             return [note].into_iter().chain(forward).collect();
         }
-        let pod = irreversible::stranded(run, observed);
+        let pod = irreversible::pod_to_end_outage(run, observed);
         let Some(pod) = pod.filter(|_| halt.reason == HaltReason::NoLeader) else {
             return Vec::new();
         };
@@ -475,7 +454,7 @@ impl Halted<'_> {
                 | HaltReason::CannotLead
         );
         // A faulty green can be removed, whatever is wrong with it.
-        let is_about_green = run.blue_green.is_some()
+        let is_about_green = run.kind().changes_membership()
             && matches!(
                 halt.reason,
                 HaltReason::ForeignNode
@@ -506,7 +485,7 @@ impl Halted<'_> {
         // A rollback recreates the pod too, so it would meet the same problem.
         let would_recur =
             halt.reason.is_of_the_surroundings() || is_replaced && !self.image_in_question;
-        let when = if would_recur && run.blue_green.is_none() {
+        let when = if would_recur && run.kind().replaces_pods() {
             " after the fix"
         } else {
             ""

@@ -61,21 +61,6 @@ pub(crate) fn back(run: &RunRecord, cluster: &ClusterRef, when: &str) -> NextSte
     NextStep::run(format!("To roll back{when}"), command)
 }
 
-/// The rollback as text. `on` is `NAME -n NAMESPACE`, and `resume` the command that resumes.
-#[must_use]
-pub fn how_to_go_back(run: &RunRecord, on: &str, resume: &str) -> String {
-    let from = &run.from;
-    if run.blue_green.is_some() {
-        format!("baoctl upgrade rollback {on}")
-    } else if run.template_image.is_some() {
-        format!("baoctl upgrade rolling {on} --set-image --to {from}")
-    } else if is_template_the_users(run) {
-        format!("put the template back to {from}, then {resume}")
-    } else {
-        format!("baoctl upgrade rolling {on} --to {from}")
-    }
-}
-
 /// Finishes the upgrade that a rollback gave up. Empty if the run is not a rollback.
 pub(crate) fn forward(run: &RunRecord, cluster: &ClusterRef) -> Vec<NextStep> {
     let step = |left: &Version| {

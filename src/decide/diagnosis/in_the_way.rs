@@ -7,24 +7,12 @@ use crate::{
         safety::quorum,
     },
     model::{
-        command::Command,
-        names::PodName,
-        next_step::{self, NextStep},
-        node::NodeView,
-        observation::Observation,
-        raft::Membership,
-        record::RunRecord,
-        run_kind::TargetSource,
+        command::Command, names::PodName, next_step::NextStep, node::NodeView,
+        observation::Observation, raft::Membership, record::RunRecord, run_kind::TargetSource,
     },
 };
 
-/// What to settle before an unfinished run goes on, one line each, with what to type.
-/// `about` is the pod that is told of already.
-#[must_use]
-pub fn in_the_way(about: Option<&PodName>, run: &RunRecord, observed: &Observation) -> Vec<String> {
-    next_step::lines(&obstacles(about, run, observed))
-}
-
+/// What to fix before an unfinished run can continue. `about` is a pod that was already reported.
 pub(crate) fn obstacles(
     about: Option<&PodName>,
     run: &RunRecord,
@@ -49,7 +37,7 @@ pub(crate) fn obstacles(
     if let Some(membership) = observed.membership.known() {
         lines.extend(quorum::removal_steps(membership, observed));
         // The colours have and lose their votes by the run itself.
-        if run.blue_green.is_none() {
+        if run.kind().replaces_pods() {
             lines.extend(without_vote(observed).map(|pod| promotion(&pod, Some(membership))));
         }
     }
@@ -69,13 +57,7 @@ pub(crate) fn obstacles(
     lines
 }
 
-/// How a pod gets its vote back; autopilot does it within its next round. It is asked for by
-/// its id in the list, which need not be its name.
-#[must_use]
-pub fn give_vote(pod: &PodName, members: Option<&Membership>) -> String {
-    promotion(pod, members).to_string()
-}
-
+/// Promotes a server by its Raft ID, which can differ from the name of its pod.
 pub(crate) fn promotion(pod: &PodName, members: Option<&Membership>) -> NextStep {
     let peer = members.and_then(|members| members.peer(pod));
     let id = peer.map_or(pod.as_str(), |peer| &peer.id);
@@ -106,6 +88,7 @@ mod tests {
     };
 
     use super::*;
+    use crate::decide::in_the_way::in_the_way;
 
     #[test]
     fn all_that_stops_the_next_run_is_named_with_what_to_type() {

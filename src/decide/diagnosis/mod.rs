@@ -1,8 +1,8 @@
 //! Why a cluster or a run is in trouble, and what the user can do next.
 
-pub mod advice;
-pub mod another_target;
+pub(crate) mod advice;
+pub(crate) mod another_target;
 pub(super) mod config_advice;
-pub mod in_the_way;
+pub(crate) mod in_the_way;
 pub(crate) mod login_advice;
-pub mod restore_path;
+pub(crate) mod restore_path;

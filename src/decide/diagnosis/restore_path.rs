@@ -6,28 +6,12 @@ use crate::{
     model::{
         command::Command,
         names::ClusterRef,
-        next_step::{self, NextStep},
+        next_step::NextStep,
         record::{RunRecord, SnapshotRecord},
         record_supplement::RecordSupplement,
         version::Version,
     },
 };
-
-/// The steps, each a line; the first says what is lost.
-///
-/// Tried on real servers (`tests/real`, scenario `restored`): a snapshot of 2.6.2
-/// that was restored by force into a new cluster of 2.6.2 with the same seal
-/// serves the old secrets and takes the old tokens. A standby that is sent a
-/// snapshot to restore seals itself (`docs/facts/openbao.md` O28), so the leader
-/// is named.
-#[must_use]
-pub fn steps(
-    older: &Version,
-    snapshot: Option<&SnapshotRecord>,
-    cluster: &ClusterRef,
-) -> Vec<String> {
-    next_step::lines(&next_steps(older, snapshot, cluster))
-}
 
 /// The run without its snapshot, if that was written by a version whose data the old one cannot
 /// use. Advice must not offer such a snapshot as a way to return.
@@ -40,6 +24,13 @@ pub(crate) fn restorable(run: &RunRecord, supplement: &RecordSupplement) -> RunR
     run
 }
 
+/// The first step says what is lost.
+///
+/// Tried on real servers (`tests/real`, scenario `restored`): a snapshot of 2.6.2
+/// that was restored by force into a new cluster of 2.6.2 with the same seal
+/// serves the old secrets and takes the old tokens. A standby that is sent a
+/// snapshot to restore seals itself (`docs/facts/openbao.md` O28), so the leader
+/// is named.
 pub(crate) fn next_steps(
     older: &Version,
     snapshot: Option<&SnapshotRecord>,
@@ -98,6 +89,7 @@ pub(crate) fn next_steps(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::decide::restore_path::steps;
 
     fn told(snapshot: Option<&SnapshotRecord>) -> String {
         let cluster = ClusterRef {

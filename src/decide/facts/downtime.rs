@@ -6,7 +6,7 @@ use crate::model::{
 
 /// Whether replacing a pod stops the cluster.
 pub(crate) fn is_unavoidable(run: &RunRecord) -> bool {
-    run.blue_green.is_none() && run.target.replicas <= 2
+    run.kind().replaces_pods() && run.target.replicas <= 2
 }
 
 /// Whether replacing a pod stops the cluster, and the user accepted that.

@@ -95,7 +95,7 @@ pub fn own(pod: &Pod) -> Option<Class> {
 /// container that gets another image is the one that fails, and not for an object
 /// that its configuration names.
 #[must_use]
-pub fn may_be_mended_by_the_template(pod: &Pod) -> bool {
+pub fn new_template_may_fix(pod: &Pod) -> bool {
     pod.unschedulable.is_none() && matches!(own(pod), Some(Class::Image | Class::CrashLoop))
 }
 
@@ -258,11 +258,11 @@ mod tests {
         let pull = waiting("ErrImagePull").container;
         pod.other_containers = vec![other(ContainerKind::Init, pull)];
         assert_eq!(class(&pod), Some(Class::Image));
-        assert!(!may_be_mended_by_the_template(&pod));
-        assert!(may_be_mended_by_the_template(&waiting("ErrImagePull")));
+        assert!(!new_template_may_fix(&pod));
+        assert!(new_template_may_fix(&waiting("ErrImagePull")));
         let mut homeless = waiting("ErrImagePull");
         homeless.unschedulable = Some("0/3 nodes are available".to_owned());
-        assert!(!may_be_mended_by_the_template(&homeless));
+        assert!(!new_template_may_fix(&homeless));
     }
 
     #[test]

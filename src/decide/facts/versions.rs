@@ -19,10 +19,9 @@ pub fn is_one_way(from: &Version, to: &Version) -> bool {
     from.line() < (2, 7) && to.line() >= (2, 7)
 }
 
-/// Whether a run has such a door before it: its pair has one, and no node was
-/// seen active beyond it yet.
+/// Whether the upgrade is irreversible and, by its record, has not passed its point of no return.
 #[must_use]
-pub fn door_ahead(run: &RunRecord) -> bool {
+pub fn has_point_of_no_return_ahead(run: &RunRecord) -> bool {
     let passed = run
         .newest_active
         .as_ref()

@@ -28,7 +28,7 @@ use crate::{
 /// Why this run is not the operator's to finish, if it is not.
 #[must_use]
 pub fn refused(run: &RunRecord, cluster: &Cluster) -> Option<&'static str> {
-    if run.blue_green.is_some() {
+    if run.kind().changes_membership() {
         Some("the operator might undo the phases of a blue/green upgrade that it did not start")
     } else if run.is_restart() {
         Some("the operator does not recognize a restart as unfinished work")

@@ -4,7 +4,7 @@ pub mod at_rest;
 pub mod hand_over;
 pub(crate) mod migration;
 pub mod operation_lock;
-pub mod pinned_target;
+pub(crate) mod pinned_target;
 pub mod published_progress;
 pub(crate) mod rendering;
 pub mod rollout_hold;

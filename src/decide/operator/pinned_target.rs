@@ -109,12 +109,6 @@ pub(crate) fn asks_for_another(run: &RunRecord, cluster: &Cluster) -> bool {
         || (has_begun(run, cluster) && !is_declared(run, cluster))
 }
 
-/// The command that makes the resource ask for the run's target again.
-#[must_use]
-pub fn ask_for_target(run: &RunRecord, cluster: &ClusterRef) -> String {
-    patch_to_target(run, cluster).to_string()
-}
-
 pub(crate) fn patch_to_target(run: &RunRecord, cluster: &ClusterRef) -> Command {
     let target = &run.target;
     let spec = json!({

@@ -43,7 +43,7 @@ pub fn fitting(world: &World<'_>, workload: &Workload, kind: Pool, old: &[&Pod])
         .iter()
         .any(|pod| pod.ordinal < partition && (is_new(pod) || was_new(world, workload, pod)));
     Some(
-        if kind == Pool::Voters && would_come_back_old && beyond_the_door(world) {
+        if kind == Pool::Voters && would_come_back_old && is_past_point_of_no_return(world) {
             Hold::OnDelete
         } else {
             Hold::Partition(partition)
@@ -92,7 +92,7 @@ fn was_new(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
 /// No node of the version the run came from can lead any more, by what was
 /// recorded; while one does all the same, the record is of a step-down that is
 /// still to be sent.
-fn beyond_the_door(world: &World<'_>) -> bool {
+fn is_past_point_of_no_return(world: &World<'_>) -> bool {
     let run = world.run;
     let target = &run.target.version;
     let old_leads = leadership::leader(world.observed)

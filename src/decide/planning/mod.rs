@@ -1,6 +1,6 @@
 //! What a run will do, for the plan and for preflight.
 
-pub mod outline;
+pub(crate) mod outline;
 pub(super) mod outline_blue_green;
-pub mod permissions;
+pub(crate) mod permissions;
 pub mod planned_writes;

@@ -33,13 +33,7 @@ use crate::{
     },
 };
 
-/// Lays out what is left to do for a run.
-#[must_use]
-pub fn outline(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
-    outline_with(run, survey, order_reason, &RecordSupplement::default())
-}
-
-/// The same, with the fields of the record that only this crate can read.
+/// Lists what is left to do for a run.
 pub(crate) fn outline_with(
     run: &RunRecord,
     survey: &Survey,

@@ -34,20 +34,14 @@ pub struct Access {
     pub has_spare_token: bool,
 }
 
-/// The verbs the run uses, each once, with what for.
-#[must_use]
-pub fn permissions(resource: &Cluster, access: &Access, run: &RunRecord) -> Vec<Permission> {
-    permissions_with(resource, access, run, ReleaseBy::Eviction)
-}
-
-/// The same for a run that removes pods in the given way.
+/// The Kubernetes permissions that the run needs, each with its reason.
 pub(crate) fn permissions_with(
     resource: &Cluster,
     access: &Access,
     run: &RunRecord,
     removal: ReleaseBy,
 ) -> Vec<Permission> {
-    let purpose = if run.blue_green.is_some() {
+    let purpose = if run.kind().changes_membership() {
         Purpose::BlueGreen
     } else {
         Purpose::Rolling

@@ -69,7 +69,7 @@ fn non_voter_list(preflight: &Preflight<'_>) -> Finding {
         }
     };
     // A run of this kind puts ids on the list, and takes them off.
-    if preflight.run.blue_green.is_some() && preflight.resuming {
+    if preflight.run.kind().changes_membership() && preflight.resuming {
         return Finding::skipped(ID, "the unfinished upgrade is changing the voters");
     }
     let listed = &autopilot.non_voters;

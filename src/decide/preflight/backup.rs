@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::{Preflight, if_applicable, is_door_ahead, judge};
+use super::{Preflight, if_applicable, is_before_point_of_no_return, judge};
 use crate::{
     decide::safety::irreversible,
     model::{
@@ -150,7 +150,7 @@ fn snapshot(preflight: &Preflight<'_>) -> Finding {
                 None => Finding::pass(ID, saved),
             }
         }
-        None if !demanded && !begun_with && !is_door_ahead(preflight) => {
+        None if !demanded && !begun_with && !is_before_point_of_no_return(preflight) => {
             Finding::new(ID, Verdict::Skipped, "no snapshot was requested")
         }
         None if waived => Finding::new(ID, Verdict::Ignored, format!("{demand}; waived")),

@@ -10,17 +10,16 @@ use crate::{
     },
 };
 
-// Each entry of these lists is a check id or the start of one.
-
 /// Checks that do not need the cluster's resource.
 const INDEPENDENT: &[&str] = &[
     check_id::KUBE_REACHABLE,
     check_id::CLUSTER_LEASE,
-    "service.",
+    check_id::SERVICE_SELECTORS,
+    check_id::SERVICE_NOT_READY_ADDRESSES,
     check_id::BACKUP_SPACE,
 ];
 
-/// Checks that need the voters' StatefulSet, in addition to those that need a leader.
+/// Checks that need the voters' StatefulSet, in addition to those of each server.
 const NEED_VOTERS: &[&str] = &[
     check_id::WORKLOAD_REPLICAS_READY,
     check_id::WORKLOAD_REVISIONS_CLEAN,
@@ -31,12 +30,14 @@ const NEED_VOTERS: &[&str] = &[
     check_id::WORKLOAD_STORAGE,
     check_id::VERSION_REMOVED_SEAL,
     check_id::VERSION_REMOVED_STORAGE,
-    "config.",
-    "bao.",
+    check_id::CONFIG_CHANGES,
+    check_id::CONFIG_SEAL,
     check_id::RAFT_ONE_LEADER,
     check_id::RAFT_QUORUM_MARGIN,
     check_id::RAFT_NODE_ID,
-    "chart.",
+    check_id::CHART_STRATEGY,
+    check_id::CHART_OWNER,
+    check_id::CHART_BEHIND,
     check_id::COLOURS_BLUE,
 ];
 
@@ -58,9 +59,8 @@ const NEED_LEADER: &[&str] = &[
     check_id::COLOURS_CERTIFICATE,
 ];
 
-/// Checks that need a login.
+/// Checks that need a login, in addition to those of the token.
 const NEED_LOGIN: &[&str] = &[
-    "auth.",
     check_id::BAO_STANDBY_FORWARDS,
     check_id::RAFT_VOTERS_ARE_PODS,
     check_id::RAFT_NO_STRANGERS,
@@ -84,27 +84,27 @@ pub(super) fn link(preflight: &Preflight<'_>, findings: &mut [Finding]) {
             });
         }
         block(check_id::CLUSTER_EXISTS, &|id: &str| {
-            !is_in(INDEPENDENT, id)
+            !INDEPENDENT.contains(&id)
         });
     }
     if observed.voters.unknown().is_some() {
         block(check_id::WORKLOAD_STATEFULSET, &|id: &str| {
-            is_in(NEED_VOTERS, id)
+            NEED_VOTERS.contains(&id) || check_id::OF_SERVERS.contains(&id)
         });
     }
     if let Some(cause) = servers {
-        block(cause, &|id: &str| is_in(NEED_SERVERS, id));
+        block(cause, &|id: &str| NEED_SERVERS.contains(&id));
     }
     if leadership::leader(observed).is_err() {
         block(check_id::RAFT_ONE_LEADER, &|id: &str| {
-            is_in(NEED_LEADER, id) || is_in(NEED_LOGIN, id)
+            NEED_LEADER.contains(&id) || needs_login(id)
         });
     }
     if survey.login.unknown().is_some() {
-        block(check_id::AUTH_LOGIN, &|id: &str| is_in(NEED_LOGIN, id));
+        block(check_id::AUTH_LOGIN, &needs_login);
     }
     if survey.login.known().is_some_and(Login::is_root) {
-        block(check_id::AUTH_NOT_ROOT, &|id: &str| is_in(NEED_LOGIN, id));
+        block(check_id::AUTH_NOT_ROOT, &needs_login);
     }
     // With a leader and a login, these two still need the standbys.
     if let Some(cause) = servers.filter(|_| survey.idle_entry.known().is_some()) {
@@ -131,8 +131,8 @@ fn unreachable_servers(preflight: &Preflight<'_>, findings: &[Finding]) -> Optio
     })
 }
 
-fn is_in(list: &[&str], id: &str) -> bool {
-    list.iter().any(|start| id.starts_with(*start))
+fn needs_login(id: &str) -> bool {
+    NEED_LOGIN.contains(&id) || check_id::OF_TOKEN.contains(&id)
 }
 
 /// Links the unevaluated findings that need `cause` to it, or to whatever blocks `cause`.

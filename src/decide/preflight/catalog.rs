@@ -1,5 +1,5 @@
 //! The checks of every run, and the platforms to which each applies. Blue/green and Helm chart
-//! runs add those of `colours` and `chart`.
+//! runs add those of `blue_green` and `chart`.
 
 use crate::model::{check_id, run_kind::RunKind};
 

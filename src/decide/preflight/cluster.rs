@@ -171,7 +171,7 @@ fn paused_by(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
 
 fn strategy(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     const ID: &str = check_id::CLUSTER_STRATEGY;
-    let coloured = preflight.run.blue_green.is_some();
+    let coloured = preflight.run.kind().changes_membership();
     let restarts = preflight.run.is_restart();
     if cluster.spec.blue_green && !coloured && !restarts {
         return Finding::fail(ID, "spec.upgrade.strategy is BlueGreen").run(
@@ -261,7 +261,7 @@ fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
         .as_ref()
         .filter(|status| !status.is_idle())
         .and_then(|status| status.phase.as_ref());
-    let ours = preflight.resuming && preflight.run.blue_green.is_some();
+    let ours = preflight.resuming && preflight.run.kind().changes_membership();
     if let Some(phase) = blue_green.filter(|_| ours) {
         return Finding::pass(
             ID,

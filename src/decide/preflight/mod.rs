@@ -5,10 +5,10 @@ mod access;
 mod autopilot;
 mod backup;
 mod blocked;
+pub mod blue_green;
 mod catalog;
 pub mod chart;
 mod cluster;
-pub mod colours;
 pub(super) mod config;
 mod disruption_budget;
 mod no_token;
@@ -20,6 +20,7 @@ mod per_pod;
 mod plugins;
 mod raft;
 mod refused_template;
+mod released;
 mod room;
 mod seal;
 pub(super) mod services;
@@ -29,6 +30,8 @@ mod version;
 mod workload;
 
 pub use catalog::CHECKS;
+#[doc(hidden)]
+pub use released::*;
 
 use super::safety::irreversible;
 use crate::model::{
@@ -83,12 +86,6 @@ pub(crate) struct Supplement {
 }
 
 /// Evaluates every check.
-#[must_use]
-pub fn check(preflight: &Preflight<'_>) -> Vec<Finding> {
-    check_with(preflight, &Supplement::default())
-}
-
-/// Evaluates every check, with the inputs that only this crate can provide.
 pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> Vec<Finding> {
     let mut findings = Vec::new();
     access::check(preflight, &mut findings);
@@ -102,7 +99,7 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
     findings.push(config::differences(preflight));
     findings.push(seal::unchanged(preflight));
     services::check(preflight, &mut findings);
-    colours::check(preflight, &supplement.record, &mut findings);
+    blue_green::check(preflight, &supplement.record, &mut findings);
     nodes::check(preflight, &mut findings);
     raft::check(preflight, &mut findings);
     findings.push(node_id::check(preflight));
@@ -134,7 +131,7 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
 /// Whether a door that opens one way has still to be passed. Who leads beyond it
 /// already is seen, where the record does not tell: after the operator's own
 /// upgrade.
-fn is_door_ahead(preflight: &Preflight<'_>) -> bool {
+fn is_before_point_of_no_return(preflight: &Preflight<'_>) -> bool {
     irreversible::is_ahead(preflight.run, &preflight.survey.observed)
 }
 
@@ -152,9 +149,9 @@ fn is_waited_for(finding: &Finding) -> bool {
     let waits = |ids: &[&str]| ids.contains(&finding.id.as_str());
     match finding.verdict {
         Verdict::Unknown => {
-            finding.id.starts_with("bao.")
-                || finding.id.starts_with("raft.")
-                || finding.id.starts_with("auth.")
+            waits(check_id::OF_SERVERS)
+                || waits(check_id::OF_RAFT)
+                || waits(check_id::OF_TOKEN)
                 || finding.id == check_id::COLOURS_CERTIFICATE
         }
         Verdict::Fail => waits(&[

@@ -10,7 +10,7 @@ use super::{
 const ID: &str = check_id::RAFT_NODE_ID;
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
-    if preflight.run.blue_green.is_some() {
+    if preflight.run.kind().changes_membership() {
         return Finding::skipped(ID, "the green servers join as new members");
     }
     judge_replaced(preflight, ID, |servers| {

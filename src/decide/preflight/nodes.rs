@@ -280,7 +280,7 @@ fn one_cluster_id(preflight: &Preflight<'_>) -> Finding {
 fn standby_reads(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = STANDBY_READS_CHECK;
     let run = preflight.run;
-    if run.target.replicas == 1 && run.blue_green.is_none() {
+    if run.target.replicas == 1 && run.kind().replaces_pods() {
         return Finding::pass(ID, "there is no standby");
     }
     let Some(next) = preflight

@@ -134,7 +134,7 @@ fn voters_are_pods(preflight: &Preflight<'_>) -> Finding {
     if let Some(finding) = deferred(preflight, ID) {
         return finding;
     }
-    if preflight.resuming && preflight.run.blue_green.is_some() {
+    if preflight.resuming && preflight.run.kind().changes_membership() {
         return Finding::skipped(ID, "the run manages the voters during a blue/green upgrade");
     }
     listed(preflight, ID, |membership, workload| {

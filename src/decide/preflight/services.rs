@@ -23,7 +23,8 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
 
 /// Whether a permission is used only to verify the Services. Older Roles lack it.
 pub(super) fn is_optional(preflight: &Preflight<'_>, permission: &Permission) -> bool {
-    is_used(permission) && (permission.resource == "services" || preflight.run.blue_green.is_none())
+    is_used(permission)
+        && (permission.resource == "services" || preflight.run.kind().replaces_pods())
 }
 
 fn is_used(permission: &Permission) -> bool {

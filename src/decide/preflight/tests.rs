@@ -3,7 +3,7 @@
 mod access;
 mod backup;
 mod blocked;
-mod colours;
+mod blue_green;
 mod configuration;
 mod consent;
 mod ownership_marks;

@@ -149,7 +149,7 @@ fn is_needed(preflight: &Preflight<'_>, login: &Login, need: &PathNeed) -> bool 
             .any(|it| it.path == CONFIGURATION && grants(login, it) == Some(true)),
         SNAPSHOT => preflight.intent.snapshot.is_some(),
         // A cluster that was initialized under RollingUpdate lacks the rest.
-        _ => preflight.run.blue_green.is_some(),
+        _ => preflight.run.kind().changes_membership(),
     }
 }
 
@@ -220,7 +220,8 @@ fn lifetime(preflight: &Preflight<'_>) -> Finding {
                 .map(|it| u64::from(it.replicas))
                 .sum();
             let soak = run.blue_green.as_ref().map_or(0, |it| it.soak_s);
-            let expected = expected_seconds(run.blue_green.is_some(), pods).saturating_add(soak);
+            let expected =
+                expected_seconds(run.kind().changes_membership(), pods).saturating_add(soak);
             // The estimate assumes that pods start within seconds.
             if left >= expected.saturating_mul(2) {
                 return Finding::pass(ID, format!("the token is valid for {left} s"));
@@ -244,7 +245,7 @@ fn creation(preflight: &Preflight<'_>) -> Vec<NextStep> {
     let Ok(leader) = leadership::leader(&preflight.survey.observed) else {
         return Vec::new();
     };
-    let purpose = if preflight.run.blue_green.is_some() {
+    let purpose = if preflight.run.kind().changes_membership() {
         Purpose::BlueGreen
     } else {
         Purpose::Rolling

@@ -1,6 +1,6 @@
 //! Checks of the pair of versions.
 
-use super::{Preflight, config::judge_replaced, is_door_ahead, plugins, seal};
+use super::{Preflight, config::judge_replaced, is_before_point_of_no_return, plugins, seal};
 use crate::{
     decide::{
         diagnosis::{another_target, restore_path},
@@ -47,7 +47,7 @@ pub(super) fn check(
                  leader"
             ),
         )
-        .steps(beyond_the_door(preflight, supplement))
+        .steps(after_point_of_no_return(preflight, supplement))
     } else {
         Finding::pass(
             check_id::VERSION_NO_DOWNGRADE,
@@ -161,7 +161,7 @@ fn one_way(preflight: &Preflight<'_>, from: &Version, to: &Version) -> Finding {
             "the run stops before the irreversible step, which you confirm when you continue",
         );
     }
-    if !is_door_ahead(preflight) {
+    if !is_before_point_of_no_return(preflight) {
         return Finding::pass(
             ID,
             format!(
@@ -196,7 +196,10 @@ fn one_way(preflight: &Preflight<'_>, from: &Version, to: &Version) -> Finding {
 }
 
 /// Forward to what was given up, or by a snapshot.
-fn beyond_the_door(preflight: &Preflight<'_>, supplement: &RecordSupplement) -> Vec<NextStep> {
+fn after_point_of_no_return(
+    preflight: &Preflight<'_>,
+    supplement: &RecordSupplement,
+) -> Vec<NextStep> {
     let run = preflight.run;
     let mut steps = another_target::forward(run, &preflight.intent.cluster);
     steps.extend(by_snapshot(preflight, supplement, &run.from));
@@ -218,7 +221,7 @@ fn by_snapshot(
 /// is no way on at all.
 pub(super) fn is_not_waived_by_id(preflight: &Preflight<'_>, finding: &Finding) -> bool {
     match finding.id.as_str() {
-        check_id::VERSION_ONE_WAY_PAIR => is_door_ahead(preflight),
+        check_id::VERSION_ONE_WAY_PAIR => is_before_point_of_no_return(preflight),
         check_id::VERSION_NO_DOWNGRADE => {
             let to = &preflight.run.target.version;
             irreversible::shut_by(to, preflight.run, &preflight.survey.observed).is_some()

@@ -33,7 +33,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
             || preflight.run.waivers.contains(&Waiver::AllowDowntime);
         match (workload.replicas, allowed) {
             // Green serves before blue goes.
-            _ if preflight.run.blue_green.is_some() => {
+            _ if preflight.run.kind().changes_membership() => {
                 Finding::pass(check_id::WORKLOAD_DOWNTIME, "the cluster stays available")
             }
             (1, false) => Finding::fail(
@@ -73,7 +73,7 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
             format!("{} has no container named openbao", workload.name),
         );
     }
-    let coloured = preflight.run.blue_green.is_some();
+    let coloured = preflight.run.kind().changes_membership();
     let cluster = preflight.survey.observed.cluster.known();
     let has_colours = cluster.is_some_and(|cluster| cluster.spec.blue_green);
     if coloured && preflight.resuming && workload.replicas == 0 {
@@ -191,7 +191,7 @@ fn revisions_clean(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
             "two revisions are expected during an unfinished upgrade",
         );
     }
-    if preflight.run.blue_green.is_some() {
+    if preflight.run.kind().changes_membership() {
         return Finding::skipped(
             ID,
             "the green StatefulSet is created from the template and replaces every pod",
@@ -369,7 +369,7 @@ fn lists_claims(permission: &Permission) -> bool {
 /// Returns `None` if skipping the check cannot lose data: other voters have a copy, and a
 /// server that restarts empty must catch up before the next pod is replaced.
 fn why_claims_are_required(preflight: &Preflight<'_>) -> Option<&'static str> {
-    if preflight.run.blue_green.is_some() {
+    if preflight.run.kind().changes_membership() {
         return Some("a blue/green upgrade must not start servers on leftover volumes");
     }
     let is_replaced = preflight.resuming && !is_the_only_copy(preflight);

@@ -59,7 +59,7 @@ impl Refusal {
 
 /// An unfinished run of one strategy is no run of the other.
 pub(super) fn of_other_strategy(run: &RunRecord, cluster: &ClusterRef) -> Refusal {
-    let strategy = if run.blue_green.is_some() {
+    let strategy = if run.kind().changes_membership() {
         "blue/green"
     } else {
         "rolling"

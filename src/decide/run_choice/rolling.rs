@@ -21,7 +21,7 @@ pub(super) fn chosen(
 ) -> Result<RunChoice, Refusal> {
     let cluster = beginning.cluster;
     if let Some(run) = stored {
-        return if run.blue_green.is_some() {
+        return if run.kind().changes_membership() {
             Err(of_other_strategy(run, &cluster.reference))
         } else {
             let forward = turned_forward(run, version, beginning);

@@ -38,7 +38,7 @@ pub(super) fn chosen(
         let asked = driver_change == DriverChange::FromOperatorLater;
         let is_recorded = cluster.run != Fact::Known(None);
         let refused = match driver_change {
-            _ if asked && run.blue_green.is_some() => {
+            _ if asked && run.kind().changes_membership() => {
                 Some("--cr-only applies to rolling upgrades only")
             }
             DriverChange::ToOperator => hand_over::refused(&run, cluster)

@@ -6,7 +6,7 @@ use crate::{
         Decision,
         facts::{
             leadership,
-            versions::{door_ahead, is_one_way},
+            versions::{has_point_of_no_return_ahead, is_one_way},
         },
         world::World,
     },
@@ -39,7 +39,7 @@ pub(crate) fn newest_leading<'a>(
     observed: &'a Observation,
 ) -> Option<&'a Version> {
     let voters = observed.voters.known();
-    let alone = voters.filter(|voters| voters.replicas == 1 && run.blue_green.is_none());
+    let alone = voters.filter(|voters| voters.replicas == 1 && run.kind().replaces_pods());
     let unsealed = |pod: &Pod| {
         let node = observed.node(&pod.pod.name)?;
         let health = node.health.known()?;
@@ -64,7 +64,7 @@ pub fn shut_by<'a>(
 /// Whether the run has yet to pass a point of no return. The record alone cannot answer this:
 /// the new version may have become leader while baoctl was not running.
 pub(crate) fn is_ahead(run: &RunRecord, observed: &Observation) -> bool {
-    door_ahead(run) && shut_by(&run.from, run, observed).is_none()
+    has_point_of_no_return_ahead(run) && shut_by(&run.from, run, observed).is_none()
 }
 
 /// Whether a snapshot taken now can replace the run's first one: the old version leads. A rollback
@@ -123,7 +123,7 @@ pub fn opens(action: &Action, run: &RunRecord, observed: &Observation) -> bool {
         Action::Record { record } => {
             let shuts = record.newest_active.as_ref().is_some_and(is_beyond);
             let is_shut = newest_leading(run, observed).is_some_and(is_beyond);
-            return door_ahead(run) && shuts && !is_shut;
+            return has_point_of_no_return_ahead(run) && shuts && !is_shut;
         }
         _ => return false,
     };
@@ -134,7 +134,7 @@ pub fn opens(action: &Action, run: &RunRecord, observed: &Observation) -> bool {
     let voters: Vec<&Pod> = observed.candidates_for_leader().collect();
     let alone = voters.iter().all(|pod| pod.pod.name == *leaves);
     // Restarting one of two voters forces an election, which the new server can win.
-    let forces_election = run.target.replicas == 2 && run.blue_green.is_none();
+    let forces_election = run.target.replicas == 2 && run.kind().replaces_pods();
     let mut leaders = leadership::claimants(observed).peekable();
     // What comes back new may be what a quorum lacks, and lead.
     let leaderless = leaders.peek().is_none();
@@ -142,7 +142,7 @@ pub fn opens(action: &Action, run: &RunRecord, observed: &Observation) -> bool {
     let another = voters
         .iter()
         .any(|pod| pod.pod.name != *leaves && is_new(pod));
-    door_ahead(run)
+    has_point_of_no_return_ahead(run)
         && ((restarts && (alone || leaderless || forces_election)) || (leads && another))
 }
 
@@ -165,7 +165,7 @@ pub(crate) fn after_denied_step_down(world: &World<'_>) -> Option<Action> {
 /// serves, all are of the old version, and none can lead: a new one led while
 /// nobody looked, and came back old. The partition brings a pod below it back so.
 #[must_use]
-pub(crate) fn stranded<'a>(run: &RunRecord, observed: &'a Observation) -> Option<&'a Pod> {
+pub(crate) fn pod_to_end_outage<'a>(run: &RunRecord, observed: &'a Observation) -> Option<&'a Pod> {
     let target = &run.target;
     let voters = observed.voters.known()?;
     let has_begun = target.is_image(voters.image.as_deref());
@@ -177,7 +177,7 @@ pub(crate) fn stranded<'a>(run: &RunRecord, observed: &'a Observation) -> Option
         })
     };
     let all = voters.pods.len() == voters.replicas as usize && voters.pods.iter().all(is_old);
-    let stranded = run.blue_green.is_none() && has_begun && all;
+    let stranded = run.kind().replaces_pods() && has_begun && all;
     let last = voters.pods.iter().max_by_key(|pod| pod.ordinal);
     last.filter(|_| stranded)
 }

@@ -154,7 +154,7 @@ pub(crate) fn suspect<'a>(reason: HaltReason, world: &World<'a>) -> Option<&'a P
     if !matches!(reason, HaltReason::StepDownFailed | HaltReason::NoLeader) {
         return None;
     }
-    let stranded = irreversible::stranded(world.run, world.observed);
+    let stranded = irreversible::pod_to_end_outage(world.run, world.observed);
     if let Some(pod) = stranded.filter(|_| reason == HaltReason::NoLeader) {
         return Some(&pod.pod.name);
     }

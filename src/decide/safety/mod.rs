@@ -8,6 +8,6 @@ pub mod leader_candidates;
 pub mod leaderless;
 pub mod may_disrupt;
 pub(crate) mod node_id;
-pub mod quorum;
+pub(crate) mod quorum;
 pub(crate) mod services;
 pub(crate) mod verification;

@@ -14,7 +14,7 @@ use crate::{
         command::Command,
         fact::Fact,
         names::PodName,
-        next_step::{self, NextStep},
+        next_step::NextStep,
         node::NodeView,
         observation::Observation,
         raft::{self, Membership},
@@ -89,11 +89,6 @@ pub fn strangers(membership: &Membership, observed: &Observation) -> Vec<String>
 /// What to type for each stranger, with what is known of it. Nothing where the other
 /// colour was not seen, or a server that answers is no member by any name: one of the
 /// strangers may be that one.
-#[must_use]
-pub fn removals(membership: &Membership, observed: &Observation) -> Vec<String> {
-    next_step::lines(&removal_steps(membership, observed))
-}
-
 pub(crate) fn removal_steps(membership: &Membership, observed: &Observation) -> Vec<NextStep> {
     let is_unlisted = |pod: PodName| {
         let serves = observed.node(&pod).is_some_and(NodeView::is_unsealed);

@@ -100,7 +100,7 @@ pub(crate) fn suspect<'a>(run: &RunRecord, observed: &'a Observation) -> Option<
     let set = observed
         .voters
         .known()
-        .filter(|_| run.blue_green.is_none())?;
+        .filter(|_| run.kind().replaces_pods())?;
     let answer = |pod: &Pod| observed.node(&pod.pod.name)?.leader.known();
     let (old, new): (Vec<&Pod>, Vec<&Pod>) =
         (set.pods.iter()).partition(|pod| !gates::is_new(pod, set, run));
@@ -153,7 +153,7 @@ fn not_due(world: &World<'_>, pod: &Pod, set: &Workload) -> Option<&'static str>
     if run.cr_only || world.driver_change == DriverChange::ToOperator {
         return Some("the operator replaces the pods in this run");
     }
-    if run.blue_green.is_none() {
+    if run.kind().replaces_pods() {
         let is_due = run.target.is_image(set.image.as_deref()) && !gates::is_new(pod, set, run);
         return (!is_due).then_some("it is not due for replacement yet");
     }

@@ -113,7 +113,7 @@ fn released(world: &World<'_>, workload: &Workload, kind: Pool, old: &[&Pod]) ->
 /// replacement could: one on the target's revision, where it is OpenBao's own
 /// container that fails, not a node, a volume, or another container. Below the partition it would come back as it is, for ever.
 fn replace_broken(world: &World<'_>, workload: &Workload, kind: Pool, pod: &Pod) -> Decision {
-    if !pod_failure::may_be_mended_by_the_template(pod) {
+    if !pod_failure::new_template_may_fix(pod) {
         return Decision::wait(pod_state::not_ready(pod));
     }
     let mut blockers = disturbing(world, workload, kind);

@@ -45,7 +45,7 @@ pub(crate) fn needs_logs(world: &World<'_>) -> bool {
 fn in_doubt<'w>(world: &World<'w>) -> Option<&'w Version> {
     let run = world.run;
     irreversible::may_have_led(run, world.observed)
-        .filter(|_| run.abandoned.is_some() && run.blue_green.is_none())
+        .filter(|_| run.abandoned.is_some() && run.kind().replaces_pods())
 }
 
 /// Keeps a rollback from removing the template that may be needed to end an outage. It waits until
@@ -93,7 +93,7 @@ pub(crate) fn warning(world: &World<'_>, decision: &Decision) -> Option<String> 
     };
     let (from, to) = (&world.run.from, &world.run.target.version);
     (next(world).as_ref() == Some(decision)).then(|| {
-        if irreversible::stranded(world.run, world.observed).is_none() {
+        if irreversible::pod_to_end_outage(world.run, world.observed).is_none() {
             return format!(
                 "the cluster still has no leader: the {from} voters, which can no longer lead, \
                  keep electing each other; upgrading {pod} to restore service"
@@ -120,7 +120,8 @@ fn candidate<'w>(world: &World<'w>) -> Option<(&'w Pod, &'w Workload)> {
     if !is_allowed || world.now.saturating_sub(since) < LEADERLESS_FOR {
         return None;
     }
-    let pod = irreversible::stranded(run, world.observed).or_else(|| electing_each_other(world))?;
+    let pod = irreversible::pod_to_end_outage(run, world.observed)
+        .or_else(|| electing_each_other(world))?;
     let set = world.observed.voters.known()?;
     // A server that does not respond may be the leader, and a released pod is about to stop.
     let is_idle = |pod: &Pod| {
@@ -143,7 +144,7 @@ fn electing_each_other<'w>(world: &World<'w>) -> Option<&'w Pod> {
         version.is_some_and(|it| is_one_way(it, &run.target.version))
     };
     let old = voters.pods.iter().filter(is_old);
-    let is_stuck = run.blue_green.is_none()
+    let is_stuck = run.kind().replaces_pods()
         && run.target.is_image(voters.image.as_deref())
         && irreversible::needs_new_leader(run, observed)
         && world.now.saturating_sub(since) >= LEADERLESS_FOR

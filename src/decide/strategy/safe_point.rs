@@ -27,7 +27,7 @@ pub fn safe_point(
     {
         return false;
     }
-    if run.blue_green.is_some() {
+    if run.kind().changes_membership() {
         return !blue_green::is_changing_over(run, observed);
     }
     let Some(voters) = observed.voters.known() else {

@@ -7,7 +7,7 @@ use super::{
     template::{perform, upgraded},
 };
 use crate::{
-    decide::{Decision, diagnosis::advice::advice, example::Example, observed::history::Refusal},
+    decide::{Decision, advice::advice, example::Example, observed::history::Refusal},
     model::{
         blocker::Blocker,
         budget::DisruptionBudget,

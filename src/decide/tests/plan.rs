@@ -4,7 +4,7 @@ use crate::{
     decide::{
         example::{Example, image},
         example_parts::survey,
-        planning::outline::outline,
+        outline::outline,
     },
     model::{
         fact::Fact,

@@ -2,7 +2,7 @@
 
 use super::codes;
 use crate::{
-    decide::{Decision, example::Example, safety::quorum},
+    decide::{Decision, example::Example, quorum},
     model::{
         action::Action,
         fact::Fact,

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::{
-    decide::{Decision, diagnosis::advice::advice, example::Example, facts::limits::START_TIMEOUT},
+    decide::{Decision, advice::advice, example::Example, facts::limits::START_TIMEOUT},
     model::{action::Action, fact::Fact, halt::HaltReason},
 };
 

@@ -49,7 +49,7 @@ pub(crate) fn advice(
     };
     let (namespace, name) = (&cluster.namespace, &budget.name);
     let broken: Vec<&str> = (voters.pods.iter())
-        .filter(|pod| pod_failure::may_be_mended_by_the_template(pod))
+        .filter(|pod| pod_failure::new_template_may_fix(pod))
         .filter(|pod| !gates::is_new(pod, voters, run))
         .map(|pod| pod.pod.name.as_str())
         .collect();

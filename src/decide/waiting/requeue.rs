@@ -39,7 +39,7 @@ pub(crate) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
     match blocker {
         Blocker::SteppingDown { .. } => {
             let asked = since_step_down(world).unwrap_or(TRANSFER_BEGINS);
-            let again = if world.run.blue_green.is_some() && asked < STEP_DOWN_IS_SLOW {
+            let again = if world.run.kind().changes_membership() && asked < STEP_DOWN_IS_SLOW {
                 RECHECK_CUTOVER
             } else {
                 RECHECK_LEADER

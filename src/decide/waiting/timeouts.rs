@@ -236,7 +236,7 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         Blocker::VotersAreNoPods { .. } => (MINUTE, HaltReason::VotersAreNoPods),
         // Every voter is up, so waiting adds none.
         Blocker::NoQuorumMargin { alive, voters, .. }
-            if alive == voters && world.run.blue_green.is_none() =>
+            if alive == voters && world.run.kind().replaces_pods() =>
         {
             (Duration::ZERO, HaltReason::NoQuorumMargin)
         }

@@ -2,9 +2,9 @@
 
 pub(super) mod account;
 pub(super) mod blue_green;
+pub(super) mod blue_green_port;
 pub(super) mod by_name;
 pub(super) mod cluster;
-pub(super) mod colours;
 mod earlier_claims;
 pub(super) mod hook;
 pub(super) mod job_spec;

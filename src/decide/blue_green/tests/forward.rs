@@ -5,7 +5,7 @@ use super::{
     stage::{Stage, file},
 };
 use crate::{
-    decide::{Decision, diagnosis::in_the_way::in_the_way, example::image},
+    decide::{Decision, example::image, in_the_way::in_the_way},
     model::{
         action::{Action, MemberChange},
         blue_green::BlueGreenPhase,

@@ -10,9 +10,9 @@ use crate::{
         blue_green::on_a_thread,
         cluster::{DONE, REFUSED},
     },
-    decide::planning::{
+    decide::{
         permissions::{Access, permissions},
-        planned_writes::writes,
+        planning::planned_writes::writes,
     },
     model::action::Action,
     sim::kubernetes::Kind,

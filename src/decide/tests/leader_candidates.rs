@@ -176,8 +176,8 @@ fn a_step_down_is_recorded_as_an_activation_before_it_is_sent() {
         panic!("a record")
     };
     assert_eq!(record.newest_active, "2.7.2".parse::<Version>().ok());
-    assert!(crate::decide::facts::versions::door_ahead(&world.run));
-    assert!(!crate::decide::facts::versions::door_ahead(&record));
+    assert!(crate::decide::facts::versions::has_point_of_no_return_ahead(&world.run));
+    assert!(!crate::decide::facts::versions::has_point_of_no_return_ahead(&record));
     world.run = *record;
     assert!(matches!(
         world.decide(),

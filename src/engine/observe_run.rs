@@ -1,4 +1,4 @@
-//! One look of a run: what is seen is observed, folded into the state of the run, and told.
+//! Observes the cluster during a run, updates the history and emits what changed.
 
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ const ENDPOINTS_AGE: Duration = Duration::from_millis(250);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Observes, folds what was seen into the state of the run, and tells what changed.
-    pub(super) async fn look(
+    pub(super) async fn observe(
         &mut self,
         run_state: &mut RunState,
         freshness: Freshness,
@@ -50,7 +50,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 .filter(|step_down| {
                     // How the cluster stands in the end, everybody is asked.
                     let cuts_over = run_state.halted_on.is_none()
-                        && self.run.blue_green.is_some()
+                        && self.run.kind().changes_membership()
                         && self.run.target.replicas > 1
                         && clock.monotonic().saturating_sub(step_down.at) < STEP_DOWN_IS_SLOW;
                     cuts_over || skips_hung_leader

@@ -158,7 +158,7 @@ fn all_old() -> Example {
 }
 
 fn stranded(world: &Example) -> Option<&str> {
-    let pod = irreversible::stranded(&world.run, &world.observed)?;
+    let pod = irreversible::pod_to_end_outage(&world.run, &world.observed)?;
     Some(pod.pod.name.as_str())
 }
 

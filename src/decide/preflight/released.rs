@@ -1,0 +1,10 @@
+//! What only callers of earlier releases use.
+
+pub use super::blue_green as colours;
+use super::{Finding, Preflight, Supplement, check_with};
+
+/// Evaluates every check.
+#[must_use]
+pub fn check(preflight: &Preflight<'_>) -> Vec<Finding> {
+    check_with(preflight, &Supplement::default())
+}
