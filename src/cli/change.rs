@@ -125,6 +125,21 @@ pub struct WaiverArgs {
 }
 
 impl WaiverArgs {
+    pub(crate) fn of(waivers: &[Waiver]) -> Self {
+        let mut flags = Self::default();
+        for waiver in waivers {
+            match waiver {
+                Waiver::IgnoreCheck(id) => flags.ignore_check.push(id.clone()),
+                Waiver::AllowDowntime => flags.allow_downtime = true,
+                Waiver::AllowNoSnapshot => flags.allow_no_snapshot = true,
+                Waiver::AcceptOneWay => flags.accept_one_way = true,
+                Waiver::WaitForUnseal => flags.wait_for_unseal = true,
+                Waiver::NoToken => flags.no_token = true,
+            }
+        }
+        flags
+    }
+
     /// The waivers that were given.
     #[must_use]
     pub fn waivers(&self) -> Vec<Waiver> {

@@ -65,7 +65,7 @@ impl BlueGreenArgs {
 const DECLARED_WORD: &str = "spec.version";
 const DECLARED: Version = Version::new(0, 0, 0);
 
-fn target(text: &str) -> Result<Version, String> {
+pub(crate) fn target(text: &str) -> Result<Version, String> {
     if text == DECLARED_WORD {
         return Ok(DECLARED);
     }

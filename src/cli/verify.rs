@@ -28,6 +28,16 @@ pub(crate) struct VerifyArgs {
     pub(crate) no_verify: bool,
 }
 
+impl Default for VerifyArgs {
+    fn default() -> Self {
+        Self {
+            verify: None,
+            verify_timeout: DEFAULT_TIMEOUT,
+            no_verify: false,
+        }
+    }
+}
+
 /// A shell command. It can contain secrets, so `Debug` does not print it.
 #[derive(Clone)]
 pub(crate) struct Script(String);

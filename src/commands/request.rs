@@ -1,4 +1,4 @@
-//! What a command line asks of a run.
+//! The input of an upgrade, from a command line or from an entry of a fleet file.
 
 use crate::{
     cli::{change::ChangeArgs, resume::ResumeArgs, target::TargetArgs, upgrade::UpgradeCommand},
@@ -11,10 +11,10 @@ use crate::{
 };
 
 /// What every command that changes a cluster has in common.
-pub(super) struct Request<'a> {
-    pub(super) target: &'a TargetArgs,
+pub(super) struct Request {
+    pub(super) target: TargetArgs,
     pub(super) screen: Screen,
-    pub(super) cluster: Option<&'a str>,
+    pub(super) cluster: Option<String>,
     pub(super) goal: Goal,
     pub(super) driver_change: DriverChange,
     pub(super) dry_run: bool,
@@ -22,36 +22,31 @@ pub(super) struct Request<'a> {
     /// Stop before the first act that cannot be undone; `None` goes by what was said when
     /// the run began.
     pub(super) until_no_return: Option<bool>,
-    pub(super) change: &'a ChangeArgs,
-    pub(super) ends_pause: EndsPause<'a>,
+    pub(super) change: ChangeArgs,
+    pub(super) ends_pause: EndsPause,
 }
 
 /// Which of the user's own pauses a run may end.
-#[derive(Clone, Copy)]
-pub(super) enum EndsPause<'a> {
+pub(super) enum EndsPause {
     /// Any, because the user has just started this command.
     Any,
     /// Only the one that existed when the user approved the run, which can be hours earlier.
-    Approved(Option<&'a PauseRequest>),
+    Approved(Option<PauseRequest>),
 }
 
-impl EndsPause<'_> {
-    pub(super) fn allows(self, pause: &PauseRequest) -> bool {
+impl EndsPause {
+    pub(super) fn allows(&self, pause: &PauseRequest) -> bool {
         match self {
             Self::Any => true,
-            Self::Approved(approved) => approved == Some(pause),
+            Self::Approved(approved) => approved.as_ref() == Some(pause),
         }
     }
 }
 
 /// `baoctl upgrade ...`.
-pub(super) fn of_upgrade<'a>(
-    target: &'a TargetArgs,
-    screen: Screen,
-    upgrade: &'a UpgradeCommand,
-) -> Request<'a> {
+pub(super) fn of_upgrade(target: &TargetArgs, screen: Screen, upgrade: &UpgradeCommand) -> Request {
     let mut order = OrderChoice::Auto;
-    let (cluster, goal, change) = match upgrade {
+    let (cluster, goal) = match upgrade {
         UpgradeCommand::Rolling(typed) => {
             order = typed.order.order.into();
             let image = typed.image.clone();
@@ -60,7 +55,7 @@ pub(super) fn of_upgrade<'a>(
                 Some(version) if typed.set_image => Goal::SetImage { version, image },
                 version => Goal::To { version, image },
             };
-            (&typed.cluster, goal, &typed.change)
+            (&typed.cluster, goal)
         }
         UpgradeCommand::BlueGreen(typed) => {
             let options = ColourOptions {
@@ -70,29 +65,21 @@ pub(super) fn of_upgrade<'a>(
                 delete_leftover_volumes: typed.delete_leftover_volumes,
             };
             let goal = ColourGoal::upgrade(typed.version().cloned(), typed.image.clone(), options);
-            (&typed.cluster, Goal::Colours(goal), &typed.change)
+            (&typed.cluster, Goal::Colours(goal))
         }
         UpgradeCommand::Promote(typed) => {
             let goal = ColourGoal::Promote {
                 until: typed.until.into(),
             };
-            (&typed.cluster, Goal::Colours(goal), &typed.change)
+            (&typed.cluster, Goal::Colours(goal))
         }
-        UpgradeCommand::Abort(typed) => (
-            &typed.cluster,
-            Goal::Colours(ColourGoal::Abort),
-            &typed.change,
-        ),
-        UpgradeCommand::Rollback(typed) => (
-            &typed.cluster,
-            Goal::Colours(ColourGoal::Rollback),
-            &typed.change,
-        ),
+        UpgradeCommand::Abort(typed) => (&typed.cluster, Goal::Colours(ColourGoal::Abort)),
+        UpgradeCommand::Rollback(typed) => (&typed.cluster, Goal::Colours(ColourGoal::Rollback)),
     };
     Request {
-        target,
+        target: target.clone(),
         screen,
-        cluster: cluster.as_deref(),
+        cluster: cluster.clone(),
         goal,
         driver_change: if upgrade.takes_over() {
             DriverChange::FromOperator
@@ -105,21 +92,17 @@ pub(super) fn of_upgrade<'a>(
             UpgradeCommand::Rolling(typed) => Some(typed.until_point_of_no_return),
             _ => None,
         },
-        change,
+        change: upgrade.change().clone(),
         ends_pause: EndsPause::Any,
     }
 }
 
 /// `baoctl resume`.
-pub(super) fn of_resume<'a>(
-    target: &'a TargetArgs,
-    screen: Screen,
-    typed: &'a ResumeArgs,
-) -> Request<'a> {
+pub(super) fn of_resume(target: &TargetArgs, screen: Screen, typed: &ResumeArgs) -> Request {
     Request {
-        target,
+        target: target.clone(),
         screen,
-        cluster: typed.cluster.as_deref(),
+        cluster: typed.cluster.clone(),
         goal: Goal::Resume {
             driver_change: typed.driver_change(),
             end_pause: typed.change.run.end_pause,
@@ -128,7 +111,7 @@ pub(super) fn of_resume<'a>(
         dry_run: false,
         order: typed.order.order.into(),
         until_no_return: None,
-        change: &typed.change,
+        change: typed.change.clone(),
         ends_pause: EndsPause::Any,
     }
 }

@@ -186,20 +186,13 @@ mod tests {
     use std::{env, fs};
 
     use super::*;
-    use crate::commands::{fleet::file::Entry, process::run_id::nonce};
+    use crate::commands::process::run_id::nonce;
 
     const API: &str = "https://kubernetes.default.svc";
 
     fn member(access: &str) -> Member {
         let entry = format!("{{ namespace: vault, name: bao, access: {{ {access} }} }}");
-        let entry: Entry = serde_yaml::from_str(&entry).expect(&entry);
-        Member {
-            id: entry.id().expect("a cluster"),
-            wave: 0,
-            entry,
-            line: 1,
-            is_alone: false,
-        }
+        Member::example(&entry)
     }
 
     fn is_refused(member: &Member, is_chart: bool) -> bool {

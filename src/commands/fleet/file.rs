@@ -15,6 +15,7 @@ use serde_yaml::Spanned;
 
 use super::values::{AsOperator, Connect, Image, Kind, Label, Name, Selector, Span, not_blank};
 use crate::{
+    cli::change::ChangeArgs,
     commands::preflight::check_ids,
     error::Error,
     input::{self, Limit},
@@ -150,9 +151,10 @@ pub(super) struct Entry {
     pub(super) access: Access,
 }
 
-/// Defines `Access`, whose fields are all optional and merge in the same way.
+/// Defines `Access`, whose fields are all optional and merge in the same way. Each row also sets
+/// the flag that the field stands for.
 macro_rules! access {
-    ($(#[doc = $doc:literal] $field:ident: $kind:ty,)*) => {
+    ($(#[doc = $doc:literal] $field:ident: $kind:ty => $set:expr,)*) => {
         /// How to reach a cluster, like the flags of the same names.
         #[derive(Debug, Clone, Default, Serialize, Deserialize)]
         #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -171,39 +173,47 @@ macro_rules! access {
             fn or(self, wave: Self) -> Self {
                 Self { $($field: self.$field.or(wave.$field),)* }
             }
+
+            pub(super) fn set_flags(self, change: &mut ChangeArgs) {
+                $(if let Some(value) = self.$field {
+                    let set: fn(&mut ChangeArgs, $kind) = $set;
+                    set(change, value);
+                })*
+            }
         }
     };
 }
 
 access! {
     /// True, or the operator's ServiceAccount as NAMESPACE/NAME.
-    as_operator: AsOperator,
+    as_operator: AsOperator => |to, it| to.lock.as_operator = it.account(),
     /// Like --maintenance-override.
-    maintenance_override: bool,
+    maintenance_override: bool => |to, it| to.lock.maintenance_override = it,
     /// A file with an OpenBao token, relative to the fleet file.
-    token_file: PathBuf,
+    token_file: PathBuf => |to, it| to.access.token_file = Some(it),
     /// Like --auth-mount.
-    auth_mount: String,
+    auth_mount: String => |to, it| (to.access.auth_mount, to.access.given.auth_mount) = (it, true),
     /// Like --auth-role.
-    auth_role: String,
+    auth_role: String => |to, it| to.access.auth_role = Some(it),
     /// Like --service-account.
-    service_account: Name,
+    service_account: Name => |to, it| to.access.service_account = Some(it.to_string()),
     /// A file with a JWT to log in with, relative to the fleet file.
-    jwt_file: PathBuf,
+    jwt_file: PathBuf => |to, it| to.access.jwt_file = Some(it),
     /// Like --jwt-audience.
-    jwt_audience: String,
+    jwt_audience: String =>
+        |to, it| (to.access.jwt_audience, to.access.given.jwt_audience) = (it, true),
     /// A file with CA certificates, relative to the fleet file.
-    ca_cert: PathBuf,
+    ca_cert: PathBuf => |to, it| to.access.ca_cert = Some(it),
     /// Like --tls-server-name.
-    tls_server_name: String,
+    tls_server_name: String => |to, it| to.access.tls_server_name = Some(it),
     /// A file with a client certificate, relative to the fleet file.
-    client_cert: PathBuf,
+    client_cert: PathBuf => |to, it| to.access.client_cert = Some(it),
     /// A file with its private key, relative to the fleet file.
-    client_key: PathBuf,
+    client_key: PathBuf => |to, it| to.access.client_key = Some(it),
     /// Like --allow-plain-http.
-    allow_plain_http: bool,
+    allow_plain_http: bool => |to, it| to.access.allow_plain_http = it,
     /// Like --connect.
-    connect: Connect,
+    connect: Connect => |to, it| to.access.connect = it.into(),
 }
 
 impl Access {
@@ -270,7 +280,7 @@ impl Entry {
 
     fn problem(&self) -> Option<String> {
         let access = &self.access;
-        let impersonates = access.as_operator.as_ref().is_some_and(AsOperator::is_on);
+        let operator = access.as_operator.as_ref().and_then(AsOperator::account);
         let unknown = self.waivers.iter().find_map(|waiver| match waiver {
             Waiver::IgnoreCheck(id) => check_ids::why_unknown(id),
             _ => None,
@@ -286,7 +296,7 @@ impl Entry {
             {
                 "context must be the name of a kubeconfig context"
             }
-            _ if impersonates && access.maintenance_override == Some(true) => {
+            _ if operator.is_some() && access.maintenance_override == Some(true) => {
                 "specify either asOperator or maintenanceOverride, not both"
             }
             _ if access.jwt_file.is_some() && access.service_account.is_some() => {

@@ -16,7 +16,7 @@ use super::{
     credentials,
     file::{Access, Fleet, Wave},
     member::{self, Member, Scope},
-    operations::{strategy_of, upgrade_of},
+    operations::strategy_of,
     real::RealClusters,
     values::{AsOperator, Connect},
     with_current_context,
@@ -24,9 +24,9 @@ use super::{
 use crate::{
     cli::{fleet::FleetManifestsArgs, reports::ReportArgs, target::TargetArgs},
     commands::{
-        connect::{api_server::connection, first_reads::FirstReads, session::KubeSession},
+        connect::api_server::connection,
         rbac::{self, Account},
-        shown,
+        shown, upgrade,
     },
     error::Error,
     model::{
@@ -296,19 +296,10 @@ async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, 
             token: None,
         });
     }
-    let cli =
-        clusters
-            .shared
-            .command(&member, FleetStrategy::Rolling, clusters.now(), "--dry-run")?;
-    let change = upgrade_of(&cli)?.change();
-    let reads = FirstReads::once(cli.target.request_timeout);
-    let kubernetes = KubeSession::open(
-        &cli.target,
-        Some(&member.id.cluster.name),
-        Some(&change.lock),
-        reads,
-    )
-    .await?;
+    let request = clusters
+        .shared
+        .request(&member, FleetStrategy::Rolling, clusters.now())?;
+    let kubernetes = upgrade::open(&request).await?;
     let cluster = kubernetes.cluster().await?;
     // The Jobs cannot read admission policies to find the account themselves.
     if let Some(operator) = &kubernetes.operator {
@@ -317,9 +308,9 @@ async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, 
     }
     let account = Account {
         operator: kubernetes.operator.map(|it| (it.namespace, it.name)),
-        maintenance: change.lock.maintenance_override,
+        maintenance: request.change.lock.maintenance_override,
         sets_image: member.sets_image(),
-        logs_in_as: change.access.service_account.clone(),
+        logs_in_as: request.change.access.service_account,
     };
     Ok(Located {
         member,

@@ -1,8 +1,7 @@
-//! The clusters that a fleet file selects, and the ordinary command line of each.
+//! The clusters that a fleet file selects, and the upgrade request of each.
 
 use std::{
-    collections::BTreeMap,
-    ffi::OsString,
+    collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
 };
 
@@ -13,18 +12,32 @@ use sha2::{Digest as _, Sha256};
 use super::{
     clusters::Clusters,
     file::{Entry, Fleet, invalid, line},
-    values::{AsOperator, Connect, Kind},
+    values::{Kind, Span},
 };
 use crate::{
-    cli::{Cli, target::TargetArgs},
+    cli::{
+        access::AccessArgs,
+        change::{ChangeArgs, LockArgs, RunArgs, StepDownArg, WaiverArgs},
+        colours,
+        reports::ReportArgs,
+        target::TargetArgs,
+        verify::VerifyArgs,
+    },
+    commands::request::{EndsPause, Request},
+    decide::{
+        facts::limits::{START_TIMEOUT, STEP_DOWN_TIMEOUT},
+        run_choice::{ColourGoal, ColourOptions, Goal},
+    },
     error::Error,
     model::{
         exit_code::ExitCode,
         fleet::{ClusterId, FleetStrategy},
+        intent::{DriverChange, OrderChoice},
         version::Version,
         waiver::Waiver,
         yaml::YamlError,
     },
+    ui::Screen,
 };
 
 /// Contexts often contain `/` and `:`. `_` separates the parts of a file name.
@@ -171,15 +184,40 @@ impl Entry {
         })
     }
 
+    fn change(&self, snapshot: Option<PathBuf>) -> ChangeArgs {
+        let mut change = ChangeArgs {
+            run: RunArgs {
+                yes: false,
+                timeout: None,
+                start_timeout: self.start_timeout.map_or(START_TIMEOUT, Span::rounded_up),
+                snapshot,
+                force: false,
+                end_pause: false,
+                step_down_via: StepDownArg::default(),
+                step_down_timeout: STEP_DOWN_TIMEOUT,
+            },
+            verify: VerifyArgs::default(),
+            waivers: WaiverArgs::of(&self.waivers),
+            lock: LockArgs::default(),
+            access: AccessArgs::default(),
+            reports: ReportArgs::default(),
+        };
+        // A token in the environment would be meant for one cluster only.
+        change.access.flags_only = true;
+        self.access.clone().set_flags(&mut change);
+        change
+    }
+
     fn is_chart(&self) -> bool {
         self.kind == Some(Kind::StatefulSet) || self.set_image
     }
 }
 
-/// What the command lines of all members have in common.
+/// What the requests of all members have in common.
 #[derive(Debug, Clone)]
 pub(in crate::commands) struct Shared {
     pub(super) target: TargetArgs,
+    pub(super) screen: Screen,
     pub(in crate::commands) to: Version,
     pub(super) snapshot_dir: PathBuf,
     /// Replaces `--kubeconfig` for members that have a context.
@@ -198,49 +236,72 @@ impl Shared {
             context: entry.context.clone().or_else(|| own.context.clone()),
             kubeconfig: remote.or_else(|| own.kubeconfig.clone()),
             namespace: entry.namespace.as_ref().map(ToString::to_string),
-            kind: entry
-                .kind
-                .and_then(|it| crate::cli::kind::KindArg::written(it.name())),
+            kind: entry.kind.map(Into::into),
             api_group: entry.api_group.or(own.api_group),
             ..own.clone()
         }
     }
 
-    /// The member's `baoctl upgrade` command. Nothing comes from the environment, where a token
-    /// would be meant for one cluster only.
-    pub(super) fn command(
+    /// The dry run of the member's upgrade.
+    pub(super) fn request(
         &self,
         member: &Member,
         strategy: FleetStrategy,
         now: Timestamp,
-        last: &str,
-    ) -> Result<Cli, Error> {
-        let mut words = [
-            "baoctl",
-            "upgrade",
-            strategy.name(),
-            &member.id.cluster.name,
-            last,
-        ]
-        .map(OsString::from)
-        .to_vec();
-        words.push(format!("--to={}", self.to).into());
-        words.extend(member.flags());
-        if member.takes_snapshot() {
-            words.push(flag("--snapshot", self.snapshot_file(member, now)));
+    ) -> Result<Request, Error> {
+        if let Some(why) = self.conflict(member, strategy) {
+            let Member { line, id, .. } = member;
+            let message = format!("the settings on line {line} do not apply to {id}: {why}");
+            return Err(Error::new(ExitCode::Usage, message));
         }
-        let mut cli = Cli::without_environment(&words).map_err(|error| {
-            let why = crate::commands::output::error_document::misuse(&error)
-                .body()
-                .message;
-            let message = format!(
-                "the settings on line {} do not apply to {}: {why}",
-                member.line, member.id
-            );
-            Error::new(ExitCode::Usage, message)
-        })?;
-        cli.target = self.target_of(&member.entry);
-        Ok(cli)
+        let (version, image) = (self.to.clone(), member.image());
+        let goal = match strategy {
+            FleetStrategy::Rolling if member.sets_image() => Goal::SetImage { version, image },
+            FleetStrategy::Rolling => Goal::To {
+                version: Some(version),
+                image,
+            },
+            FleetStrategy::BlueGreen => Goal::Colours(ColourGoal::upgrade(
+                Some(version),
+                image,
+                ColourOptions::DEFAULT,
+            )),
+        };
+        let snapshot = member
+            .takes_snapshot()
+            .then(|| self.snapshot_file(member, now));
+        Ok(Request {
+            target: self.target_of(&member.entry),
+            screen: self.screen,
+            cluster: Some(member.id.cluster.name.clone()),
+            goal,
+            driver_change: DriverChange::None,
+            dry_run: true,
+            order: OrderChoice::Auto,
+            until_no_return: (strategy == FleetStrategy::Rolling).then_some(false),
+            change: member.entry.change(snapshot),
+            ends_pause: EndsPause::Any,
+        })
+    }
+
+    /// What `baoctl upgrade` would refuse, beyond the checks of the file itself.
+    fn conflict(&self, member: &Member, strategy: FleetStrategy) -> Option<String> {
+        if strategy == FleetStrategy::BlueGreen {
+            let to = self.to.to_string();
+            if let Err(why) = colours::target(&to) {
+                return Some(format!("invalid value '{to}' for '--to <VERSION>': {why}"));
+            }
+            if member.sets_image() {
+                return Some("unexpected argument '--set-image' found".to_owned());
+            }
+        }
+        let mut seen = BTreeSet::new();
+        let mut waivers = member.waivers().iter();
+        let twice =
+            waivers.find(|it| !matches!(it, Waiver::IgnoreCheck(_)) && !seen.insert(*it))?;
+        Some(format!(
+            "the argument '{twice}' cannot be used multiple times"
+        ))
     }
 
     /// The time keeps a second attempt from meeting the file of the first.
@@ -271,14 +332,19 @@ fn shortened(name: String) -> String {
     format!("{hash:016x}-{end}")
 }
 
-/// One word, so that a value is never taken for a flag.
-fn flag(name: &str, value: impl Into<OsString>) -> OsString {
-    let mut word = OsString::from(format!("{name}="));
-    word.push(value.into());
-    word
-}
-
 impl Member {
+    #[cfg(test)]
+    pub(super) fn example(entry: &str) -> Self {
+        let entry: Entry = serde_yaml::from_str(entry).expect(entry);
+        Self {
+            id: entry.id().expect("a cluster"),
+            wave: 0,
+            entry,
+            line: 1,
+            is_alone: false,
+        }
+    }
+
     pub(in crate::commands) fn takes_snapshot(&self) -> bool {
         let waives = |it: &Waiver| matches!(it, Waiver::AllowNoSnapshot | Waiver::NoToken);
         !self.waivers().iter().any(waives)
@@ -314,75 +380,79 @@ impl Member {
         (access.as_operator, access.maintenance_override) = (None, None);
         member
     }
-
-    fn flags(&self) -> Vec<OsString> {
-        let (entry, access) = (&self.entry, &self.entry.access);
-        let texts = [
-            ("--image", self.image()),
-            ("--start-timeout", entry.start_timeout.map(String::from)),
-            ("--auth-mount", access.auth_mount.clone()),
-            ("--auth-role", access.auth_role.clone()),
-            (
-                "--service-account",
-                access.service_account.as_ref().map(ToString::to_string),
-            ),
-            ("--jwt-audience", access.jwt_audience.clone()),
-            ("--tls-server-name", access.tls_server_name.clone()),
-            (
-                "--connect",
-                access.connect.map(Connect::name).map(str::to_owned),
-            ),
-        ];
-        let files = [
-            ("--token-file", &access.token_file),
-            ("--jwt-file", &access.jwt_file),
-            ("--ca-cert", &access.ca_cert),
-            ("--client-cert", &access.client_cert),
-            ("--client-key", &access.client_key),
-        ];
-        let switches = [
-            ("--set-image", entry.set_image),
-            (
-                "--maintenance-override",
-                access.maintenance_override == Some(true),
-            ),
-            ("--allow-plain-http", access.allow_plain_http == Some(true)),
-            (
-                "--as-operator",
-                matches!(access.as_operator, Some(AsOperator::Find(true))),
-            ),
-        ];
-        let mut words = Vec::new();
-        words.extend(
-            texts
-                .into_iter()
-                .filter_map(|(name, text)| Some(flag(name, text?))),
-        );
-        words.extend(
-            files
-                .into_iter()
-                .filter_map(|(name, file)| Some(flag(name, file.as_ref()?))),
-        );
-        words.extend(
-            switches
-                .into_iter()
-                .filter(|(_, is_on)| *is_on)
-                .map(|(name, _)| name.into()),
-        );
-        if let Some(AsOperator::Named(account)) = &access.as_operator {
-            words.push(flag("--as-operator", account.to_string()));
-        }
-        words.extend(entry.waivers.iter().map(|waiver| match waiver {
-            Waiver::IgnoreCheck(id) => flag("--ignore-check", id),
-            other => other.to_string().into(),
-        }));
-        words
-    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{
+        cli::{self, Cli},
+        commands::{output::screen, request::of_upgrade},
+    };
+
+    /// Compares the request of an entry with that of the command line that it stands for.
+    #[test]
+    fn an_entry_is_read_and_refused_like_its_flags() {
+        let login = "--auth-mount m --auth-role r --service-account s --jwt-audience a";
+        for (strategy, fields, flags) in [
+            (
+                "rolling",
+                "setImage: true, image: 'i:1', startTimeout: 1500ms",
+                "--set-image --image i:1 --start-timeout 2s",
+            ),
+            (
+                "rolling",
+                "access: { authMount: m, authRole: r, serviceAccount: s, jwtAudience: a }",
+                login,
+            ),
+            (
+                "bluegreen",
+                "access: { asOperator: a/b, connect: direct }",
+                "--as-operator=a/b --connect direct",
+            ),
+            ("bluegreen", "setImage: true", "--set-image"),
+            (
+                "rolling",
+                "waivers: [noToken, noToken]",
+                "--no-token --no-token",
+            ),
+        ] {
+            let parse = |flags: &str| {
+                let line = format!("baoctl upgrade {strategy} b -n a --to 2.7.2 --dry-run {flags}");
+                Cli::without_environment(
+                    &line.split_whitespace().map(Into::into).collect::<Vec<_>>(),
+                )
+            };
+            let base = parse("").expect("a command line");
+            let shared = Shared {
+                target: base.target,
+                screen: screen::of(&base.output),
+                to: Version::new(2, 7, 2),
+                snapshot_dir: PathBuf::new(),
+                remote_kubeconfig: None,
+            };
+            let member = Member::example(&format!("{{ namespace: a, name: b, {fields} }}"));
+            let strategy = serde_yaml::from_str(strategy).expect(strategy);
+            let request = shared.request(&member, strategy, Timestamp::UNIX_EPOCH);
+            let text = |it: Request| format!("{:?}", (it.goal, it.until_no_return, it.change));
+            match parse(&format!("{flags} --snapshot a_b_19700101T000000Z.snap")) {
+                Ok(Cli {
+                    target,
+                    command: cli::Command::Upgrade(typed),
+                    ..
+                }) => {
+                    let expected = of_upgrade(&target, shared.screen, &typed);
+                    assert_eq!(text(request.expect(fields)), text(expected));
+                }
+                other => {
+                    let expected = other.expect_err(flags).to_string();
+                    let message = request.err().expect(fields).body().message;
+                    let (_, why) = message.split_once(": ").expect("a cause");
+                    assert!(expected.contains(why), "{message}\n{expected}");
+                }
+            }
+        }
+    }
 
     #[test]
     fn a_long_snapshot_name_is_shortened_and_stays_unique() {

@@ -158,6 +158,7 @@ impl FleetRun {
     pub(super) fn shared(&self, target: &TargetArgs, snapshot_dir: &Path) -> Shared {
         Shared {
             target: target.clone(),
+            screen: self.screen.quiet(),
             to: self.fleet.to.clone(),
             snapshot_dir: snapshot_dir.to_owned(),
             remote_kubeconfig: None,
@@ -181,7 +182,6 @@ impl FleetRun {
         })?;
         Ok(RealClusters {
             shared: self.shared(target, snapshot_dir),
-            screen: self.screen,
             tokens: RefCell::default(),
         })
     }

@@ -1,7 +1,7 @@
 //! The single-cluster commands of a fleet. Real and simulated clusters differ only in their
 //! [`Connector`].
 
-use std::{cell::RefCell, io, rc::Rc, sync::Arc};
+use std::{io, sync::Arc};
 
 use secrecy::SecretString;
 use tracing::Instrument as _;
@@ -13,11 +13,11 @@ use super::{
 };
 use crate::{
     bao::{Transport, UnrevokedToken},
-    cli::{Cli, Command, target::TargetArgs, upgrade::UpgradeCommand},
+    cli::target::TargetArgs,
     commands::{
         connect::session::{KubeSession, Session},
         output::{carried_flags::CarriedFlags, recording::Recording},
-        request::{self, EndsPause, Request},
+        request::{EndsPause, Request},
         status,
         upgrade::{Invocation, execute},
     },
@@ -29,11 +29,11 @@ use crate::{
     error::Error,
     event::Event,
     model::{
-        cluster::Cluster, exit_code::ExitCode, fact::Fact, fleet::FleetStrategy,
-        next_step::NextStep, observation::Observation,
+        cluster::Cluster, fact::Fact, fleet::FleetStrategy, next_step::NextStep,
+        observation::Observation,
     },
     ports::Clock,
-    ui::{Renderer, Screen, document::Document},
+    ui::{Renderer, document::Document},
 };
 
 /// Opens the connections to a cluster.
@@ -53,7 +53,7 @@ pub(in crate::commands) trait Connector {
     /// Connects to Kubernetes and the servers.
     async fn connect(
         &self,
-        request: &Request<'_>,
+        request: &Request,
     ) -> Result<Session<Self::Transport, Self::Clock>, Error>;
 
     /// The token with which this process authenticates to Kubernetes, if it uses one.
@@ -68,20 +68,18 @@ pub(in crate::commands) struct Operations<'a, C> {
     pub(in crate::commands) connector: &'a C,
     pub(in crate::commands) shared: &'a Shared,
     pub(in crate::commands) member: &'a Member,
-    pub(in crate::commands) screen: Screen,
 }
 
 /// A token that a health check could not revoke, with the UID of the cluster that issued it.
 pub(in crate::commands) type KeptToken = Option<(String, UnrevokedToken)>;
 
-/// Forwards the events of one command and keeps its result.
-struct Capture {
+/// Records one upgrade, and forwards its events to the fleet's progress output.
+struct MemberOutput {
     events: EventSink,
     recording: Option<Recording>,
-    result: Rc<RefCell<Option<Document>>>,
 }
 
-impl Renderer for Capture {
+impl Renderer for MemberOutput {
     fn event(&mut self, event: &Event) -> io::Result<()> {
         if let Some(recording) = &mut self.recording {
             recording.event(event);
@@ -94,15 +92,7 @@ impl Renderer for Capture {
         if let Some(recording) = &mut self.recording {
             recording.close(result);
         }
-        self.result.replace(Some(result.clone()));
         Ok(())
-    }
-}
-
-pub(super) fn upgrade_of(cli: &Cli) -> Result<&UpgradeCommand, Error> {
-    match &cli.command {
-        Command::Upgrade(upgrade) => Ok(upgrade),
-        _ => Err(Error::new(ExitCode::Unexpected, "not an upgrade")),
     }
 }
 
@@ -125,8 +115,7 @@ impl<C: Connector> Operations<'_, C> {
     pub(in crate::commands) async fn check(&self) -> Result<Checked, Error> {
         let (kubernetes, cluster) = self.cluster().await?;
         let found = self.found(&kubernetes, &cluster).await?;
-        let cli = self.command(Some(&cluster), found.strategy, "--dry-run")?;
-        let request = self.request(&cli)?;
+        let request = self.request(Some(&cluster), found.strategy)?;
         let (_stopper, never) = Stop::new();
         let mut from = None;
         let dry_run = async {
@@ -134,10 +123,10 @@ impl<C: Connector> Operations<'_, C> {
             // The dry run reuses the token of this observation, and revokes it.
             let observed = Box::pin(status::observed(&session)).await;
             from = fleet::from_version(&observed).cloned();
-            self.run(request, &session, Box::new(|_, _| ()), &never)
+            self.run(&request, &session, Box::new(|_, _| ()), &never)
                 .await
         };
-        let document = self.document(&cli, Box::pin(dry_run)).await;
+        let document = self.document(&request, Box::pin(dry_run)).await;
         let planned = || match &document {
             Document::UpgradePlan(plan) => Some(plan.plan.as_ref()?.from.clone()),
             _ => None,
@@ -158,19 +147,18 @@ impl<C: Connector> Operations<'_, C> {
     ) -> Document {
         // The upgrade itself retries a failed read, and reports it.
         let cluster = self.cluster().await.ok().map(|(_, cluster)| cluster);
-        let cli = match self.command(cluster.as_ref(), approved.strategy, "--yes") {
-            Ok(cli) => cli,
+        let mut request = match self.request(cluster.as_ref(), approved.strategy) {
+            Ok(request) => request,
             Err(error) => return failure(&error),
         };
+        request.dry_run = false;
+        request.change.run.yes = true;
+        request.ends_pause = EndsPause::Approved(approved.pause.clone());
         let upgrade = async {
-            let request = Request {
-                ends_pause: EndsPause::Approved(approved.pause.as_ref()),
-                ..self.request(&cli)?
-            };
             let session = self.connect(&request).await?;
-            self.run(request, &session, events, stop).await
+            self.run(&request, &session, events, stop).await
         };
-        self.document(&cli, Box::pin(upgrade)).await
+        self.document(&request, Box::pin(upgrade)).await
     }
 
     /// Observes the cluster for the gate. `token` replaces the login, and receives the token to
@@ -189,10 +177,8 @@ impl<C: Connector> Operations<'_, C> {
     async fn observe(&self, kept: &mut KeptToken) -> Result<Observation, Error> {
         let now = self.connector.clock().wall();
         let member = self.member.observer();
-        let cli = self
-            .shared
-            .command(&member, FleetStrategy::Rolling, now, "--dry-run")?;
-        let session = self.connect(&self.request(&cli)?).await?;
+        let request = self.shared.request(&member, FleetStrategy::Rolling, now)?;
+        let session = self.connect(&request).await?;
         let uid = &session.cluster.uid;
         let token = kept.take().filter(|(issuer, _)| issuer == uid);
         let mut token = token.map(|(_, token)| token);
@@ -202,12 +188,9 @@ impl<C: Connector> Operations<'_, C> {
         Ok(observed)
     }
 
-    async fn connect(
-        &self,
-        request: &Request<'_>,
-    ) -> Result<Session<C::Transport, C::Clock>, Error> {
+    async fn connect(&self, request: &Request) -> Result<Session<C::Transport, C::Clock>, Error> {
         let session = self.connector.connect(request).await?;
-        credentials::check(self.connector, request.target, self.member, &session).await?;
+        credentials::check(self.connector, &request.target, self.member, &session).await?;
         Ok(session)
     }
 
@@ -227,7 +210,8 @@ impl<C: Connector> Operations<'_, C> {
         let strategy = strategy_of(cluster);
         let mut unfinished = None;
         if let Fact::Known(Some(run)) = &cluster.run {
-            let flags = CarriedFlags::typed(&self.command(None, strategy, "--dry-run")?);
+            let request = self.request(None, strategy)?;
+            let flags = CarriedFlags::of_change(&request.target, &request.change);
             let resume = run.resume_command(&cluster.reference);
             unfinished = Some(UnfinishedRun {
                 to: run.target.version.clone(),
@@ -249,14 +233,13 @@ impl<C: Connector> Operations<'_, C> {
         })
     }
 
-    /// The member's command with one more flag. `--image` always starts a run, so it is left out
-    /// once the cluster has that image.
-    fn command(
+    /// The dry run of the member's upgrade. An image always starts a run, so it is left out once
+    /// the cluster has that image.
+    fn request(
         &self,
         cluster: Option<&Cluster>,
         strategy: FleetStrategy,
-        flag: &str,
-    ) -> Result<Cli, Error> {
+    ) -> Result<Request, Error> {
         let mut member = self.member.clone();
         if let Some(cluster) = cluster
             && cluster.run == Fact::Known(None)
@@ -267,21 +250,12 @@ impl<C: Connector> Operations<'_, C> {
             image.take_if(|it| Some(it.to_string()) == cluster.spec.image);
         }
         let now = self.connector.clock().wall();
-        self.shared.command(&member, strategy, now, flag)
-    }
-
-    fn request<'a>(&self, cli: &'a Cli) -> Result<Request<'a>, Error> {
-        let upgrade = upgrade_of(cli)?;
-        Ok(request::of_upgrade(
-            &cli.target,
-            self.screen.quiet(),
-            upgrade,
-        ))
+        self.shared.request(&member, strategy, now)
     }
 
     async fn run(
         &self,
-        request: Request<'_>,
+        request: &Request,
         session: &Session<C::Transport, C::Clock>,
         events: EventSink,
         stop: &Stop,
@@ -291,28 +265,22 @@ impl<C: Connector> Operations<'_, C> {
         if let Some(refusal) = found.unfinished.and_then(|it| it.refusal(&self.member.id)) {
             return Ok(refusal);
         }
-        let result = Rc::default();
-        let capture = Box::new(Capture {
-            events,
-            recording: self.connector.recording(),
-            result: Rc::clone(&result),
-        });
-        let invocation = Invocation::new(&request, session, capture, stop.clone(), Arc::default());
-        Box::pin(execute(request, session, invocation)).await?;
-        let missing = || Error::new(ExitCode::Unexpected, "the command gave no result");
-        result.take().ok_or_else(missing)
+        let recording = self.connector.recording();
+        let output = Box::new(MemberOutput { events, recording });
+        let invocation = Invocation::new(request, session, output, stop.clone(), Arc::default());
+        Box::pin(execute(request, session, invocation)).await
     }
 
     /// The result of a command, or its error with the member's flags in each suggested command.
     async fn document(
         &self,
-        cli: &Cli,
+        request: &Request,
         command: impl Future<Output = Result<Document, Error>>,
     ) -> Document {
         let span = tracing::warn_span!("fleet", cluster = %self.member.id);
         command.instrument(span).await.unwrap_or_else(|error| {
             let mut body = error.body();
-            CarriedFlags::typed(cli).error(Some(&mut body));
+            CarriedFlags::of_change(&request.target, &request.change).error(Some(&mut body));
             failure(&error).with_error(body)
         })
     }

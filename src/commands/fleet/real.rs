@@ -9,7 +9,6 @@ use super::{
     clusters::{Checked, Clusters, EventSink, Found},
     member::{Member, Selected, Selection, Shared},
     operations::{Connector, KeptToken, Operations},
-    values::Kind,
 };
 use crate::{
     cli::target::TargetArgs,
@@ -32,12 +31,11 @@ use crate::{
     k8s,
     model::{exit_code::ExitCode, fleet::ClusterId, names::ClusterRef, platform::Platform},
     ports::Clock as _,
-    ui::{Screen, document::Document},
+    ui::document::Document,
 };
 
 pub(super) struct RealClusters {
     pub(super) shared: Shared,
-    pub(super) screen: Screen,
     pub(super) tokens: RefCell<BTreeMap<ClusterId, KeptToken>>,
 }
 
@@ -47,7 +45,6 @@ impl RealClusters {
             connector: self,
             shared: &self.shared,
             member,
-            screen: self.screen,
         }
     }
 }
@@ -69,7 +66,7 @@ impl Connector for RealClusters {
         KubeSession::open(target, Some(name), None, reads).await
     }
 
-    async fn connect(&self, request: &Request<'_>) -> Result<Session<Tls, SystemClock>, Error> {
+    async fn connect(&self, request: &Request) -> Result<Session<Tls, SystemClock>, Error> {
         Box::pin(upgrade::connect(request)).await
     }
 
@@ -106,11 +103,8 @@ impl Clusters for RealClusters {
         let listing = k8s::each_cluster(&client, &filter, keep).await;
         // A selector that could not see every kind would silently leave clusters out.
         if let Some(error) = listing.unwrap_or_else(|error| vec![error]).pop() {
-            let kinds = [Kind::OpenBaoCluster, Kind::StatefulSet]
-                .map(Kind::name)
-                .join(" or ");
-            let hint =
-                format!("To select only what you can list, set `namespace`, or `kind` to {kinds}");
+            let hint = "To select only what you can list, set `namespace`, or `kind` to \
+                        openbaocluster or statefulset";
             return Err(ApiServer::of(&connection).unread(error).hint(hint));
         }
         found.sort();

@@ -6,7 +6,7 @@ use regex::Regex;
 use serde::{Deserialize, Deserializer, Serialize, de::Error as _};
 
 use crate::{
-    cli::{self, change::OperatorAccount},
+    cli::{self, access::ConnectChoice, change::OperatorAccount, kind::KindArg},
     model::names::is_name,
 };
 
@@ -140,8 +140,11 @@ pub(super) enum AsOperator {
 }
 
 impl AsOperator {
-    pub(super) const fn is_on(&self) -> bool {
-        !matches!(self, Self::Find(false))
+    pub(super) fn account(&self) -> Option<OperatorAccount> {
+        match self {
+            Self::Find(is_on) => is_on.then_some(OperatorAccount::Find),
+            Self::Named(account) => account.0.parse().ok(),
+        }
     }
 }
 
@@ -162,9 +165,16 @@ impl TryFrom<String> for Span {
     }
 }
 
+impl Span {
+    /// Manifests and suggested commands have whole seconds, so every run uses those.
+    pub(super) fn rounded_up(self) -> Duration {
+        Duration::from_secs_f64(self.0.as_secs_f64().ceil())
+    }
+}
+
 impl From<Span> for String {
     fn from(span: Span) -> Self {
-        format!("{}s", span.0.as_secs_f64().ceil())
+        format!("{}s", span.rounded_up().as_secs())
     }
 }
 
@@ -186,11 +196,11 @@ pub(super) enum Kind {
     StatefulSet,
 }
 
-impl Kind {
-    pub(super) const fn name(self) -> &'static str {
-        match self {
-            Self::OpenBaoCluster => "openbaocluster",
-            Self::StatefulSet => "statefulset",
+impl From<Kind> for KindArg {
+    fn from(kind: Kind) -> Self {
+        match kind {
+            Kind::OpenBaoCluster => Self::OpenBaoCluster,
+            Kind::StatefulSet => Self::StatefulSet,
         }
     }
 }
@@ -204,11 +214,11 @@ pub(super) enum Connect {
     Direct,
 }
 
-impl Connect {
-    pub(super) const fn name(self) -> &'static str {
-        match self {
-            Self::PortForward => "port-forward",
-            Self::Direct => "direct",
+impl From<Connect> for ConnectChoice {
+    fn from(connect: Connect) -> Self {
+        match connect {
+            Connect::PortForward => Self::PortForward,
+            Connect::Direct => Self::Direct,
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Events on their way to the screen and into the result.
 
-use std::{fs, future::Future, io, pin::pin};
+use std::{fs, future::Future, io, mem, pin::pin};
 
 use futures::future::{Either, select};
 use tokio::sync::mpsc::Receiver;
@@ -91,35 +91,28 @@ impl Show {
         }
     }
 
-    /// Presents the result.
+    /// Completes the result, presents it and returns it.
     pub(crate) fn close<T: Transport, C: Clock + 'static>(
         mut self,
-        session: Option<&Session<T, C>>,
+        session: &Session<T, C>,
         code: ExitCode,
-    ) -> Result<ExitCode, Error> {
+    ) -> Result<Document, Error> {
         self.drain();
-        self.result.ended(code);
-        if let Some(session) = session {
-            self.result
-                .cluster
-                .get_or_insert_with(|| session.kubernetes.kube.reference().clone());
-            self.result.requests = requests(session);
-        }
-        self.result.peak_rss_kib = peak_rss_kib();
-        let document = Document::UpgradeResult(Box::new(self.result));
-        let document = self.carried_flags.document(document);
-        shown(self.renderer.close(&document), code)
+        let mut result = mem::replace(&mut self.result, UpgradeResult::new(code));
+        result.ended(code);
+        let cluster = session.kubernetes.kube.reference();
+        result.cluster.get_or_insert_with(|| cluster.clone());
+        result.requests = requests(session);
+        result.peak_rss_kib = peak_rss_kib();
+        self.close_with(Document::UpgradeResult(Box::new(result)))
     }
 
-    /// Presents another document instead.
-    pub(crate) fn close_with(
-        mut self,
-        document: Document,
-        code: ExitCode,
-    ) -> Result<ExitCode, Error> {
+    /// Presents and returns another document instead.
+    pub(crate) fn close_with(mut self, document: Document) -> Result<Document, Error> {
         self.drain();
         let document = self.carried_flags.document(document);
-        shown(self.renderer.close(&document), code)
+        shown(self.renderer.close(&document), document.exit_code())?;
+        Ok(document)
     }
 }
 

@@ -164,7 +164,7 @@ pub(super) const fn pause_ended(cluster: &Cluster) -> &'static str {
 /// pause alone has no right to more. `None` where there is more to do.
 pub(super) async fn end_lone_pause(
     kubernetes: &KubeSession<SystemClock>,
-    request: &Request<'_>,
+    request: &Request,
 ) -> Result<Option<ExitCode>, Error> {
     let Goal::Resume {
         driver_change: DriverChange::None,

@@ -120,10 +120,7 @@ impl Connector for Simulation {
         Ok(self.open_session().await?.kubernetes)
     }
 
-    async fn connect(
-        &self,
-        _: &Request<'_>,
-    ) -> Result<Session<WorldTransport, VirtualClock>, Error> {
+    async fn connect(&self, _: &Request) -> Result<Session<WorldTransport, VirtualClock>, Error> {
         self.open_session().await
     }
 
@@ -269,7 +266,6 @@ impl Simulation {
             connector: self,
             shared: &self.shared,
             member: &self.member,
-            screen: machine(Format::Json),
         }
     }
 

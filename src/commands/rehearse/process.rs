@@ -3,7 +3,6 @@
 
 use futures::future::{Either, select};
 use std::{cell::RefCell, ffi::OsString, pin::pin, rc::Rc, sync::Arc};
-use tokio::sync::mpsc::Receiver;
 
 use super::{
     command_line::{Purpose, command_line, printed},
@@ -26,7 +25,6 @@ use crate::{
     },
     engine::{Events, Stop},
     error::Error,
-    event::Event,
     k8s::{self, Access, Kube, RequestCounts},
     model::{exit_code::ExitCode, intent::StepDownVia, names::ClusterRef},
     sim::{
@@ -40,7 +38,7 @@ use crate::{
 pub(super) const USER: &str = "rehearsal";
 
 /// What the command line asks for.
-pub(super) fn request(cli: &Cli, screen: Screen) -> Result<Request<'_>, Error> {
+pub(super) fn request(cli: &Cli, screen: Screen) -> Result<Request, Error> {
     match &cli.command {
         Command::Upgrade(typed) => Ok(request::of_upgrade(&cli.target, screen, typed)),
         Command::Resume(typed) => Ok(request::of_resume(&cli.target, screen, typed)),
@@ -105,7 +103,7 @@ pub(super) async fn invoke(
         Cli::of(&words).map_err(|error| Error::new(ExitCode::Unexpected, error.to_string()))?;
     let request = request(&cli, screen)?;
     let session = open_session(world, scenario, &request).await?;
-    let (events, receiver): (Events, Receiver<Event>) = Events::channel();
+    let (events, receiver) = Events::channel();
     let verify = &request.change.verify;
     let invocation = Invocation {
         events,
@@ -120,21 +118,23 @@ pub(super) async fn invoke(
         verifier: (verify.verify.as_ref())
             .map(|_| simulated_verifier(world, verify.verify_timeout)),
     };
-    let work = Box::pin(execute(request, &session, invocation));
-    if told.borrow().screen.is_none() {
-        return work.await;
-    }
-    match select(work, pin!(show_strikes(world, told))).await {
-        Either::Left((ended, _)) => ended,
-        Either::Right((never, _)) => match never {},
-    }
+    let work = Box::pin(execute(&request, &session, invocation));
+    let result = if told.borrow().screen.is_none() {
+        work.await
+    } else {
+        match select(work, pin!(show_strikes(world, told))).await {
+            Either::Left((result, _)) => result,
+            Either::Right((never, _)) => match never {},
+        }
+    };
+    Ok(result?.exit_code())
 }
 
 /// The ports of the world, for this request.
 pub(super) async fn open_session(
     world: &Shared,
     scenario: &Scenario,
-    request: &Request<'_>,
+    request: &Request,
 ) -> Result<Session<WorldTransport, VirtualClock>, Error> {
     let cluster = &scenario.cluster;
     let clock = VirtualClock::start(world);

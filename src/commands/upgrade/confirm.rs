@@ -37,7 +37,7 @@ use crate::{
 /// Asks, and remembers what was accepted by typing it. No token is kept meanwhile: people
 /// may think for long, or leave with Ctrl-C. The next request logs in again.
 pub(super) async fn consent<T: Transport, C: Clock + 'static>(
-    request: &Request<'_>,
+    request: &Request,
     session: &Session<T, C>,
     record: &mut RunRecord,
     resumed: bool,
@@ -144,7 +144,7 @@ fn word(run: &RunRecord, irreversible: bool) -> Option<String> {
 }
 
 /// What to type for what was planned, with the same words on safety.
-pub(super) fn again(plan: &Plan, request: &Request<'_>) -> Command {
+pub(super) fn again(plan: &Plan, request: &Request) -> Command {
     let image = match &request.goal {
         Goal::To { image, .. }
         | Goal::SetImage { image, .. }
@@ -182,7 +182,7 @@ pub(super) fn again(plan: &Plan, request: &Request<'_>) -> Command {
 }
 
 /// The flags that one kind of upgrade takes.
-fn options(request: &Request<'_>) -> String {
+fn options(request: &Request) -> String {
     let mut flags: Vec<String> = Vec::new();
     if request.driver_change.takes_over() {
         flags.push("--take-over".to_owned());

@@ -1,4 +1,4 @@
-//! A rolling upgrade from the first look to the result: prepare, run, tell.
+//! `baoctl upgrade` and `baoctl resume`. Fleets and rehearsals also call [`execute`].
 
 mod after_stop;
 mod confirm;
@@ -33,11 +33,11 @@ use crate::{
     error::Error,
     model::exit_code::ExitCode,
     ports::Clock,
-    ui::{Renderer, background::Background},
+    ui::{Renderer, background::Background, document::Document},
 };
 
-/// Carries it out.
-pub(super) async fn run(request: Request<'_>) -> Result<ExitCode, Error> {
+/// Runs a request on a real cluster, with this process's screen and signals.
+pub(super) async fn run(request: Request) -> Result<ExitCode, Error> {
     let kubernetes = open(&request).await?;
     if let Some(code) = end_lone_pause(&kubernetes, &request).await? {
         return Ok(code);
@@ -48,7 +48,8 @@ pub(super) async fn run(request: Request<'_>) -> Result<ExitCode, Error> {
     let (screen, read) = Background::new(screen)?;
     let stop = signals::listen_from(Arc::clone(&begun), request.change.run.timeout)?;
     let invocation = Invocation::new(&request, &session, Box::new(screen), stop.clone(), begun);
-    let ended = Box::pin(execute(request, &session, invocation)).await;
+    let ended = Box::pin(execute(&request, &session, invocation)).await;
+    let ended = ended.map(|result| result.exit_code());
     match read_out(read, &stop, &session.kubernetes.clock).await {
         Some(written) => ended.and_then(|code| shown(written, code)),
         // An error would be told to nobody either, and wait for them as well.
@@ -57,11 +58,11 @@ pub(super) async fn run(request: Request<'_>) -> Result<ExitCode, Error> {
 }
 
 /// Connects to the cluster of a request, for a caller that owns the screen and the signals.
-pub(super) async fn connect(request: &Request<'_>) -> Result<Session<Tls, SystemClock>, Error> {
+pub(super) async fn connect(request: &Request) -> Result<Session<Tls, SystemClock>, Error> {
     open_session(request, open(request).await?).await
 }
 
-async fn open(request: &Request<'_>) -> Result<KubeSession<SystemClock>, Error> {
+pub(super) async fn open(request: &Request) -> Result<KubeSession<SystemClock>, Error> {
     let timeout = request.target.request_timeout;
     let first_reads = if request.dry_run {
         FirstReads::once(timeout)
@@ -70,11 +71,17 @@ async fn open(request: &Request<'_>) -> Result<KubeSession<SystemClock>, Error> 
     };
     let first_reads = first_reads.with_login_timeout(request.change.run.timeout);
     let lock = Some(&request.change.lock);
-    KubeSession::open(request.target, request.cluster, lock, first_reads).await
+    KubeSession::open(
+        &request.target,
+        request.cluster.as_deref(),
+        lock,
+        first_reads,
+    )
+    .await
 }
 
 async fn open_session(
-    request: &Request<'_>,
+    request: &Request,
     kubernetes: KubeSession<SystemClock>,
 ) -> Result<Session<Tls, SystemClock>, Error> {
     let step_down = request.change.run.step_down_via.into();
@@ -103,7 +110,7 @@ pub(super) struct Invocation {
 
 impl Invocation {
     pub(super) fn new<T, C>(
-        request: &Request<'_>,
+        request: &Request,
         session: &Session<T, C>,
         renderer: Box<dyn Renderer>,
         stop: Stop,
@@ -111,7 +118,7 @@ impl Invocation {
     ) -> Self {
         let (events, receiver) = Events::channel();
         let cluster = &session.cluster;
-        let flags = CarriedFlags::of_change(request.target, request.change)
+        let flags = CarriedFlags::of_change(&request.target, &request.change)
             .on(cluster.platform())
             .running(
                 &cluster.reference.namespace,
@@ -128,21 +135,22 @@ impl Invocation {
     }
 }
 
-/// Carries it out on a cluster that is reached, a real one or an embedded one.
+/// Runs a request on a real or simulated cluster. Returns the plan of a dry run, or else the
+/// result of the upgrade.
 pub(super) async fn execute<T: Transport, C: Clock + Clone + 'static>(
-    request: Request<'_>,
+    request: &Request,
     session: &Session<T, C>,
     invocation: Invocation,
-) -> Result<ExitCode, Error> {
+) -> Result<Document, Error> {
     let work = Box::pin(run_upgrade(request, session, invocation));
     session.leaving_no_token(work).await
 }
 
 async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
-    request: Request<'_>,
+    request: &Request,
     session: &Session<T, C>,
     invocation: Invocation,
-) -> Result<ExitCode, Error> {
+) -> Result<Document, Error> {
     let Invocation {
         events,
         mut show,
@@ -152,7 +160,7 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
         verifier,
     } = invocation;
     let prepared = {
-        let preparing = pin!(prepare(&request, session, &events, &mut show, &nonce));
+        let preparing = pin!(prepare(request, session, &events, &mut show, &nonce));
         match select(preparing, pin!(stop.asked())).await {
             Either::Left((prepared, _)) => prepared?,
             Either::Right((why, _)) => Prepared::Stopped(why),
@@ -169,13 +177,13 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
             } else {
                 ended.to_owned()
             });
-            return show.close(Some(session), ExitCode::Ok);
+            return show.close(session, ExitCode::Ok);
         }
-        Prepared::Over(code) => return show.close(Some(session), code),
-        Prepared::Planned(document, code) => return show.close_with(*document, code),
+        Prepared::Over(code) => return show.close(session, code),
+        Prepared::Planned(document) => return show.close_with(*document),
         Prepared::Stopped(why) => {
             show.result.message = Some(format!("{}: nothing was changed", why.text()));
-            return show.close(Some(session), why.exit_code());
+            return show.close(session, why.exit_code());
         }
     };
     begun.notify_one();
@@ -203,7 +211,7 @@ fn ended<T: Transport, C: Clock + 'static>(
     mut show: Show,
     session: &Session<T, C>,
     outcome: Outcome,
-) -> Result<ExitCode, Error> {
+) -> Result<Document, Error> {
     let code = outcome.exit_code();
     let cluster = session.kubernetes.kube.reference();
     if let End::Stopped { why, safe } = outcome.end {
@@ -237,5 +245,5 @@ fn ended<T: Transport, C: Clock + 'static>(
     show.result.snapshot = show.result.snapshot.take().or(outcome.run.snapshot);
     show.result.leader_moves = outcome.leader_moves;
     show.result.health = Some(outcome.health);
-    show.close(Some(session), code)
+    show.close(session, code)
 }

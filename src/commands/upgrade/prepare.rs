@@ -61,7 +61,7 @@ pub(super) enum Prepared {
     /// None; the result says why.
     Over(ExitCode),
     /// None, for only the plan was asked for.
-    Planned(Box<Document>, ExitCode),
+    Planned(Box<Document>),
     /// None: a signal came first.
     Stopped(StopReason),
 }
@@ -79,7 +79,7 @@ pub(super) struct Ready {
 /// Looks, judges, plans and asks. Nothing is written but a token, so that it can be given up
 /// anywhere.
 pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
-    request: &Request<'_>,
+    request: &Request,
     session: &Session<T, C>,
     events: &Events,
     show: &mut Show,
@@ -187,7 +187,7 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
 
 /// A pause of this user that the run may not end. Preflight refuses the pauses of other users.
 fn unapproved_pause<'a>(
-    request: &Request<'_>,
+    request: &Request,
     cluster: &'a Cluster,
     user: &str,
 ) -> Option<&'a PauseRequest> {
@@ -228,7 +228,7 @@ fn new_warnings(shown: &[Finding], mut findings: Vec<Finding>) -> Vec<Finding> {
 
 /// Without a CA, only a run continues, so that preflight can list what else is missing.
 fn choice<T, C>(
-    request: &Request<'_>,
+    request: &Request,
     session: &Session<T, C>,
     beginning: &Beginning<'_>,
 ) -> Result<RunChoice, Error> {
@@ -252,7 +252,7 @@ fn patience<T, C>(session: &Session<T, C>) -> Duration {
 }
 
 fn plan<T, C>(
-    request: &Request<'_>,
+    request: &Request,
     session: &Session<T, C>,
     record: &RunRecord,
     survey: &Survey,
@@ -276,7 +276,7 @@ fn plan<T, C>(
 
 /// The refusal of preflight, if any. A missing CA is an error that no waiver removes.
 fn refused<T, C>(
-    request: &Request<'_>,
+    request: &Request,
     session: &Session<T, C>,
     plan: &Plan,
     findings: &[Finding],
@@ -305,7 +305,7 @@ fn report_no_change(show: &mut Show, why: String, outdated: Option<OutdatedConfi
 }
 
 /// What the flags and the unfinished run ask for.
-fn intent(request: &Request<'_>, cluster: &Cluster, record: &RunRecord) -> Intent {
+fn intent(request: &Request, cluster: &Cluster, record: &RunRecord) -> Intent {
     Intent {
         cluster: cluster.reference.clone(),
         version: record.target.version.clone(),
@@ -349,7 +349,7 @@ async fn tell<T, C: Clock>(
 }
 
 fn planned(
-    request: &Request<'_>,
+    request: &Request,
     plan: Plan,
     findings: Vec<Finding>,
     refused: Option<Error>,
@@ -365,5 +365,5 @@ fn planned(
     if let Some(error) = refused {
         document = document.with_error(error.body());
     }
-    Prepared::Planned(Box::new(document), code)
+    Prepared::Planned(Box::new(document))
 }

@@ -186,7 +186,8 @@ impl Cluster {
         self.world.lock().oracle.begun_again();
         let process = Box::pin(async {
             let session = Box::pin(open_session(&self.world, &self.scenario, &request)).await?;
-            Box::pin(execute(request, &session, invocation)).await
+            let result = Box::pin(execute(&request, &session, invocation)).await;
+            result.map(|it| it.exit_code())
         });
         let Ended::With(result) = self.executor.play(process) else {
             panic!("{line} hangs");
