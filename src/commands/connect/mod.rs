@@ -3,7 +3,6 @@
 pub(super) mod api_server;
 mod bao_cli;
 mod credential;
-pub(super) mod first_observation;
 pub(super) mod first_reads;
 mod implicit_token;
 pub(super) mod lease_holder;

@@ -16,7 +16,6 @@ use super::{
     credentials,
     file::{Access, Fleet, Wave},
     member::{self, Member, Scope},
-    operations::strategy_of,
     real::RealClusters,
     values::{AsOperator, Connect},
     with_current_context,
@@ -25,6 +24,7 @@ use crate::{
     cli::{fleet::FleetManifestsArgs, reports::ReportArgs, target::TargetArgs},
     commands::{
         connect::api_server::connection,
+        preflight::strategy_of,
         rbac::{self, Account},
         shown, upgrade,
     },

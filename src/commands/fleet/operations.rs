@@ -17,6 +17,7 @@ use crate::{
     commands::{
         connect::session::{KubeSession, Session},
         output::{carried_flags::CarriedFlags, recording::Recording},
+        preflight::strategy_of,
         request::{EndsPause, Request},
         status,
         upgrade::{Invocation, execute},
@@ -93,16 +94,6 @@ impl Renderer for MemberOutput {
             recording.close(result);
         }
         Ok(())
-    }
-}
-
-/// The strategy of the unfinished run, or else of the spec.
-pub(super) fn strategy_of(cluster: &Cluster) -> FleetStrategy {
-    let run = cluster.run.known().and_then(Option::as_ref);
-    if run.map_or(cluster.spec.blue_green, |run| run.blue_green.is_some()) {
-        FleetStrategy::BlueGreen
-    } else {
-        FleetStrategy::Rolling
     }
 }
 

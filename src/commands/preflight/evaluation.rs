@@ -16,7 +16,7 @@ use crate::{
     engine,
     model::{
         fact::Fact, finding::Finding, intent::Intent, observation::Observation, record::RunRecord,
-        survey::Survey,
+        run_kind::RunKind, survey::Survey,
     },
     ports::{Clock, Freshness, PortError},
 };
@@ -50,6 +50,7 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
         let session = self.session;
         let clock = &session.kubernetes.clock;
         let began = clock.monotonic();
+        let is_blue_green = record.kind() == RunKind::BlueGreen;
         let mut order_reason = "chosen when the run started".to_owned();
         loop {
             let survey = engine::survey(session.ports(), observed, record, &session.access);
@@ -58,11 +59,11 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
                 Box::pin(complete_supplement(session, record, &survey.observed)).await
             {
                 // The run must not delete a claim whose origin is unknown.
-                if record.blue_green.is_some() {
+                if is_blue_green {
                     survey.observed.colour_parts = Fact::Unknown(error.to_string());
                 }
             }
-            if !self.resumed && record.blue_green.is_none() {
+            if !self.resumed && !is_blue_green {
                 (record.order, order_reason) =
                     order_choice::choose(self.intent.order, record, &survey);
             }

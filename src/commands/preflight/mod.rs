@@ -2,6 +2,7 @@
 
 pub(super) mod check_ids;
 pub(super) mod evaluation;
+pub(super) mod first_observation;
 pub(super) mod flags;
 pub(super) mod outdated_config;
 pub(super) mod refusal;
@@ -11,21 +12,18 @@ use std::time::Duration;
 
 use self::{
     evaluation::Checks,
+    first_observation::FirstObservation,
     flags::with_flags,
     outdated_config::OutdatedConfig,
     refusal::{refusal, warns},
 };
 use super::{
     connect::{
-        first_observation::first_observation,
         first_reads::FirstReads,
         session::{KubeSession, Session},
     },
     output::{carried_flags::CarriedFlags, reports},
-    process::{
-        run_id::{nonce, run_id},
-        signals,
-    },
+    process::{run_id::nonce, signals},
     shown,
 };
 use crate::{
@@ -43,8 +41,10 @@ use crate::{
     model::{
         cluster::Cluster,
         exit_code::ExitCode,
-        fact::Fact,
+        finding::Finding,
+        fleet::FleetStrategy,
         intent::{Intent, OrderChoice, StepDownVia},
+        run_kind::RunKind,
     },
     ports::Clock,
     ui::{
@@ -82,23 +82,16 @@ pub(super) async fn run(
         .open_session(cluster, access, StepDownVia::Direct)
         .await?;
     session.announce_credentials(screen);
-    let work = Box::pin(judged(target, screen, arguments, &session));
+    let work = Box::pin(async {
+        let report = report(&session, arguments, |it| goal(arguments, it.cluster)).await?;
+        let flags = CarriedFlags::of(target, Some(&arguments.lock), Some(&arguments.access));
+        let document = flags.on(session.cluster.platform()).document(report);
+        let mut shows = reports::beside(screen.quiet(), &arguments.reports);
+        shown(shows.close(&document), document.exit_code())
+    });
     session
         .leaving_no_token(signals::unless_stopped(work))
         .await
-}
-
-async fn judged<T: Transport, C: Clock + Clone + 'static>(
-    target: &TargetArgs,
-    screen: Screen,
-    arguments: &PreflightArgs,
-    session: &Session<T, C>,
-) -> Result<ExitCode, Error> {
-    let report = report(session, arguments, |it| goal(arguments, it.cluster)).await?;
-    let flags = CarriedFlags::of(target, Some(&arguments.lock), Some(&arguments.access));
-    let document = flags.on(session.cluster.platform()).document(report);
-    let mut shows = reports::beside(screen.quiet(), &arguments.reports);
-    shown(shows.close(&document), document.exit_code())
 }
 
 /// Runs the checks for the goal that `goal` picks from the cluster's state.
@@ -107,38 +100,31 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     arguments: &PreflightArgs,
     goal: impl FnOnce(&Beginning<'_>) -> Goal,
 ) -> Result<Document, Error> {
-    let observed = first_observation(session).await;
-    let user = session.kubernetes.user().await?;
-    let cluster = observed.cluster.known().unwrap_or(&session.cluster).clone();
-    let now = session.kubernetes.clock.wall();
-    let beginning = Beginning {
-        cluster: &cluster,
-        observed: &observed,
-        user: &user,
-        now,
-        id: &run_id(now, &nonce()),
-    };
-    let (mut run, resuming) = match choose(&goal(&beginning), &beginning)? {
-        RunChoice::Run { run, resumed } => (*run, resumed),
-        RunChoice::Nothing(_) | RunChoice::EndPause(_) => {
-            let outdated = Box::pin(OutdatedConfig::find(&session.kubernetes, &observed)).await;
-            let findings = outdated.iter().map(OutdatedConfig::finding);
-            let findings: Vec<_> = findings
-                .filter(|it| check_ids::is_asked_for(&it.id, &arguments.only))
-                .collect();
-            let code = if arguments.fail_on == FailOn::Warn && warns(&findings) {
+    let first = Box::pin(FirstObservation::take(session, &nonce())).await?;
+    let choice = choose(&goal(&first.beginning()), &first.beginning())?;
+    let (observed, cluster) = (first.observed, &first.cluster);
+    let document = |mut findings: Vec<Finding>, from, to| {
+        findings.retain(|finding| check_ids::is_asked_for(&finding.id, &arguments.only));
+        let refused = refusal(&findings);
+        let code = match &refused {
+            Some(error) => error.exit_code(),
+            None if arguments.fail_on == FailOn::Warn && warns(&findings) => {
                 ExitCode::PreflightWarned
-            } else {
-                ExitCode::Ok
-            };
-            let mut report = PreflightReport::new(code, findings);
-            report.cluster = Some(cluster.reference);
-            // They run it already.
-            let version = arguments.to.clone().or(cluster.spec.version.parse().ok());
-            report.from.clone_from(&version);
-            report.to = version;
-            return Ok(Document::PreflightReport(Box::new(report)));
-        }
+            }
+            None => ExitCode::Ok,
+        };
+        let mut report = PreflightReport::new(code, findings);
+        report.cluster = Some(cluster.reference.clone());
+        (report.from, report.to) = (from, to);
+        report.error = refused.map(|error| error.body());
+        Document::PreflightReport(Box::new(report))
+    };
+    let RunChoice::Run { mut run, resumed } = choice else {
+        let outdated = Box::pin(OutdatedConfig::find(&session.kubernetes, &observed)).await;
+        let findings = outdated.iter().map(OutdatedConfig::finding).collect();
+        // The cluster already runs the target.
+        let version = arguments.to.clone().or(cluster.spec.version.parse().ok());
+        return Ok(document(findings, version.clone(), version));
     };
     Box::pin(learn_from_logs(&session.ports().kube, &observed, &mut run)).await;
     let intent = Intent {
@@ -152,52 +138,43 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         take_over: false,
         end_pause: arguments.end_pause,
     };
-    with_flags(&mut run, &intent, (resuming, false), &observed, now);
+    with_flags(&mut run, &intent, (resumed, false), &observed, first.now);
     let checks = Checks {
         session,
         intent: &intent,
-        resumed: resuming,
+        resumed,
         invoker: Invoker {
-            user: &user,
+            user: &first.user,
             asked: false,
         },
     };
-    let evaluation = Box::pin(checks.evaluate(observed, &mut run, PATIENCE)).await;
-    let mut findings = evaluation.findings;
+    let findings = Box::pin(checks.evaluate(observed, &mut run, PATIENCE))
+        .await
+        .findings;
     check_ids::all_found(&findings, &arguments.only)?;
-    findings.retain(|finding| check_ids::is_asked_for(&finding.id, &arguments.only));
-    let refused = refusal(&findings);
-    let code = match &refused {
-        Some(error) => error.exit_code(),
-        None if arguments.fail_on == FailOn::Warn && warns(&findings) => ExitCode::PreflightWarned,
-        None => ExitCode::Ok,
-    };
-    let mut report = PreflightReport::new(code, findings);
-    report.cluster = Some(cluster.reference);
-    report.from = Some(run.from);
-    report.to = Some(run.target.version);
-    let mut document = Document::PreflightReport(Box::new(report));
-    if let Some(error) = refused {
-        document = document.with_error(error.body());
-    }
-    Ok(document)
+    Ok(document(findings, Some(run.from), Some(run.target.version)))
 }
 
-/// What the upgrade that is checked for would ask. Without a word on the strategy, it
-/// is that of the unfinished upgrade, or the one that the resource has.
+/// The goal of the upgrade to check.
 pub(super) fn goal(arguments: &PreflightArgs, cluster: &Cluster) -> Goal {
-    let own = match &cluster.run {
-        Fact::Known(Some(run)) => run.blue_green.is_some(),
-        Fact::Known(None) | Fact::Unknown(_) => cluster.spec.blue_green,
-    };
-    let coloured = arguments
-        .strategy
-        .map_or(own, |strategy| strategy == StrategyArg::BlueGreen);
     let image = arguments.image.clone();
     let version = arguments.to.clone();
-    if coloured {
-        Goal::Colours(ColourGoal::upgrade(version, image, ColourOptions::DEFAULT))
+    match (arguments.strategy, strategy_of(cluster)) {
+        (Some(StrategyArg::BlueGreen), _) | (None, FleetStrategy::BlueGreen) => {
+            Goal::Colours(ColourGoal::upgrade(version, image, ColourOptions::DEFAULT))
+        }
+        _ => Goal::To { version, image },
+    }
+}
+
+/// The strategy of the unfinished run, or else of the spec.
+pub(super) fn strategy_of(cluster: &Cluster) -> FleetStrategy {
+    let run = cluster.run.known().and_then(Option::as_ref);
+    if run.map_or(cluster.spec.blue_green, |run| {
+        run.kind() == RunKind::BlueGreen
+    }) {
+        FleetStrategy::BlueGreen
     } else {
-        Goal::To { version, image }
+        FleetStrategy::Rolling
     }
 }

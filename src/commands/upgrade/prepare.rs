@@ -1,4 +1,4 @@
-//! Everything before the first write: look, judge, plan, ask.
+//! The steps before the first write: observe, run preflight, plan and confirm.
 
 use std::time::Duration;
 
@@ -7,18 +7,17 @@ use crate::{
     bao::Transport,
     commands::{
         connect::{
-            first_observation::first_observation,
             first_reads::PATIENCE,
             session::{Session, refuse_migration},
         },
         output::show::Show,
         preflight::{
             evaluation::{Checks, Evaluation},
+            first_observation::FirstObservation,
             flags::with_flags,
             outdated_config::OutdatedConfig,
             refusal::{completed, refusal, refusal_with, without_trust},
         },
-        process::run_id::run_id,
         request::Request,
         verify,
     },
@@ -76,8 +75,7 @@ pub(super) struct Ready {
     pub(super) answers: Option<PauseRequest>,
 }
 
-/// Looks, judges, plans and asks. Nothing is written but a token, so that it can be given up
-/// anywhere.
+/// Changes nothing in the cluster, so it can be cancelled at any point.
 pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     request: &Request,
     session: &Session<T, C>,
@@ -89,19 +87,10 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     if !request.dry_run {
         session.kubernetes.kube.start_watches();
     }
-    let observed = first_observation(session).await;
-    let user = session.kubernetes.user().await?;
-    let cluster = observed.cluster.known().unwrap_or(&session.cluster).clone();
-    let now = session.kubernetes.clock.wall();
-    // A rehearsal's process has a nonce that is the same each time.
-    let beginning = Beginning {
-        cluster: &cluster,
-        observed: &observed,
-        user: &user,
-        now,
-        id: &run_id(now, nonce),
-    };
-    let (mut record, resumed) = match choice(request, session, &beginning)? {
+    let first = Box::pin(FirstObservation::take(session, nonce)).await?;
+    let choice = choice(request, session, &first.beginning())?;
+    let (observed, cluster, user) = (first.observed, first.cluster, first.user);
+    let (mut record, resumed) = match choice {
         RunChoice::Run { run, resumed } => (*run, resumed),
         RunChoice::Nothing(why) => {
             let outdated = Box::pin(OutdatedConfig::find(&session.kubernetes, &observed)).await;
@@ -131,7 +120,13 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     if overwrites {
         session.nodes.allow_overwriting();
     }
-    with_flags(&mut record, &intent, (resumed, overwrites), &observed, now);
+    with_flags(
+        &mut record,
+        &intent,
+        (resumed, overwrites),
+        &observed,
+        first.now,
+    );
     if let Some(stops) = request.until_no_return {
         record.until_no_return = stops;
     }

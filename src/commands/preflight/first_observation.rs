@@ -1,0 +1,70 @@
+//! The observation from which `preflight` and `upgrade` choose their run.
+
+use jiff::Timestamp;
+
+use crate::{
+    bao::Transport,
+    commands::{
+        connect::{
+            first_reads::{PATIENCE, PAUSE},
+            session::Session,
+        },
+        process::run_id::run_id,
+    },
+    decide::run_choice::Beginning,
+    engine,
+    error::Error,
+    model::{cluster::Cluster, observation::Observation},
+    ports::{Clock, Freshness},
+};
+
+pub(crate) struct FirstObservation {
+    pub(crate) observed: Observation,
+    /// From the observation, or else from when the session was opened.
+    pub(crate) cluster: Cluster,
+    pub(crate) user: String,
+    pub(crate) now: Timestamp,
+    run_id: String,
+}
+
+impl FirstObservation {
+    /// Retries while the pod template has no revision. `helm upgrade` returns before the
+    /// StatefulSet controller has seen its change, and until then every pod appears up to date.
+    pub(crate) async fn take<T: Transport, C: Clock + Clone + 'static>(
+        session: &Session<T, C>,
+        nonce: &str,
+    ) -> Result<Self, Error> {
+        let clock = &session.kubernetes.clock;
+        let began = clock.monotonic();
+        let observed = loop {
+            let observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
+            let waited = clock.monotonic().saturating_sub(began);
+            if observed.knows_the_template() || waited + PAUSE > PATIENCE {
+                break observed;
+            }
+            tracing::info!(
+                "the StatefulSet controller has not observed the template yet; retrying"
+            );
+            clock.sleep(PAUSE).await;
+        };
+        let user = session.kubernetes.user().await?;
+        let now = clock.wall();
+        Ok(Self {
+            cluster: observed.cluster.known().unwrap_or(&session.cluster).clone(),
+            observed,
+            user,
+            now,
+            run_id: run_id(now, nonce),
+        })
+    }
+
+    pub(crate) fn beginning(&self) -> Beginning<'_> {
+        Beginning {
+            cluster: &self.cluster,
+            observed: &self.observed,
+            user: &self.user,
+            now: self.now,
+            id: &self.run_id,
+        }
+    }
+}
