@@ -5,6 +5,7 @@ mod connect;
 mod fleet;
 mod output;
 mod pause;
+mod platform;
 mod preflight;
 mod process;
 mod rbac;

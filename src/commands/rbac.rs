@@ -4,6 +4,8 @@ use std::io::{self, Write};
 
 use super::{
     connect::{first_reads::FirstReads, session::KubeSession},
+    platform::Conventions,
+    process::clock::SystemClock,
     shown,
 };
 use crate::{
@@ -13,7 +15,7 @@ use crate::{
         cluster::Cluster,
         exit_code::ExitCode,
         names::{ClusterRef, is_name},
-        platform::{ApiGroup, Platform},
+        platform::ApiGroup,
         rights::{ClusterKind, Grants, Purpose, ReferenceKind, Subject},
     },
     ui::{Format, Screen, manifests, policy},
@@ -53,31 +55,26 @@ pub(super) async fn run(
             }
             Some(OperatorAccount::Find) | None => None,
         };
-        let typed = target.kind.map(ClusterKind::from);
-        let typed = arguments
-            .set_image
-            .then_some(ClusterKind::WrittenStatefulSet)
-            .or(typed);
-        let is_typed_chart = typed.is_some_and(|it| it != ClusterKind::OpenBaoCluster);
-        if is_typed_chart && purpose == Purpose::BlueGreen {
-            return Err(usage("a blue/green upgrade requires an OpenBaoCluster")
-                .hint("Omit --kind and --set-image"));
-        }
-        let (reference, live) = cluster(target, screen, arguments, is_typed_chart).await?;
-        let is_chart = live
+        let declared = ClusterKind::declared(target.kind.map(Into::into), arguments.set_image);
+        let (reference, live) = match declared {
+            ClusterKind::OpenBaoCluster => read(target, screen, arguments).await?,
+            _ if purpose == Purpose::BlueGreen => {
+                return Err(usage("a blue/green upgrade requires an OpenBaoCluster")
+                    .hint("Omit --kind and --set-image"));
+            }
+            // The Role of a chart cluster depends only on its name.
+            _ => match named(target, arguments)? {
+                Some(reference) => (reference, None),
+                None => (
+                    open(target, arguments).await?.kube.reference().clone(),
+                    None,
+                ),
+            },
+        };
+        let kind = live
             .as_ref()
-            .map_or(is_typed_chart, |it| it.platform() == Platform::Chart);
-        if is_chart && purpose == Purpose::BlueGreen {
-            let message = format!(
-                "a blue/green upgrade requires an OpenBaoCluster, but {reference} uses the Helm chart"
-            );
-            return Err(usage(&message));
-        }
-        if is_chart && arguments.maintenance_override {
-            return Err(usage(
-                "--maintenance-override applies only to an OpenBaoCluster",
-            ));
-        }
+            .map_or(declared, |it| Conventions::of(it).kind);
+        check_flags(kind, &reference, arguments)?;
         if let Some(name) = arguments.service_account.as_ref().filter(|it| !is_name(it)) {
             return Err(usage(&format!(
                 "--service-account: {name:?} is not a valid name"
@@ -98,7 +95,7 @@ pub(super) async fn run(
             let groups = target
                 .api_group
                 .map_or(ApiGroup::ALL.to_vec(), |it| vec![it]);
-            let cluster = (typed.unwrap_or_default(), &reference);
+            let cluster = (kind, &reference);
             account.grants(purpose, cluster, &groups, &arguments.subject)
         };
         match screen.format {
@@ -115,6 +112,20 @@ pub(super) async fn run(
     let mut out = io::stdout().lock();
     let written = out.write_all(&text).and_then(|()| out.flush());
     shown(written, ExitCode::Ok)
+}
+
+/// Refuses the flags that only an OpenBaoCluster supports.
+fn check_flags(kind: ClusterKind, cluster: &ClusterRef, arguments: &RbacArgs) -> Result<(), Error> {
+    match kind {
+        ClusterKind::OpenBaoCluster => Ok(()),
+        _ if Purpose::from(arguments.purpose) == Purpose::BlueGreen => Err(usage(&format!(
+            "a blue/green upgrade requires an OpenBaoCluster, but {cluster} uses the Helm chart"
+        ))),
+        _ if arguments.maintenance_override => Err(usage(
+            "--maintenance-override applies only to an OpenBaoCluster",
+        )),
+        _ => Ok(()),
+    }
 }
 
 /// How an account gets past the locks of a cluster.
@@ -135,13 +146,12 @@ pub(super) fn for_cluster(
     account: &Account,
     subjects: &[Subject],
 ) -> Grants {
-    let (kind, groups) = match cluster.platform() {
-        Platform::Chart if account.sets_image => {
-            (ClusterKind::WrittenStatefulSet, ApiGroup::ALL.to_vec())
-        }
-        Platform::Chart => (ClusterKind::StatefulSet, ApiGroup::ALL.to_vec()),
-        Platform::Operator(profile) => (ClusterKind::OpenBaoCluster, vec![profile.group]),
+    let conventions = Conventions::of(cluster);
+    let kind = match conventions.kind {
+        ClusterKind::StatefulSet if account.sets_image => ClusterKind::WrittenStatefulSet,
+        kind => kind,
     };
+    let groups = (conventions.api_groups)(cluster);
     let mut grants = account.grants(purpose, (kind, &cluster.reference), &groups, subjects);
     if cluster.operator.authorizes_references() && purpose != Purpose::Status {
         grants.allow_references(
@@ -180,32 +190,33 @@ impl Account {
     }
 }
 
-/// The cluster meant, and its live state if the Role depends on it and it can be read. A Role
-/// can be printed without a connection if the name and the namespace are given.
-async fn cluster(
+/// The cluster, if its name and namespace are given. A Role can then be printed offline.
+fn named(target: &TargetArgs, arguments: &RbacArgs) -> Result<Option<ClusterRef>, Error> {
+    let Some((namespace, name)) = target.namespace.clone().zip(arguments.cluster.clone()) else {
+        return Ok(None);
+    };
+    if let Some(wrong) = [&namespace, &name].into_iter().find(|it| !is_name(it)) {
+        return Err(usage(&format!("{wrong:?} is not a valid name")));
+    }
+    Ok(Some(ClusterRef { namespace, name }))
+}
+
+async fn open(
+    target: &TargetArgs,
+    arguments: &RbacArgs,
+) -> Result<KubeSession<SystemClock>, Error> {
+    let first_reads = FirstReads::once(target.request_timeout);
+    KubeSession::open(target, arguments.cluster.as_deref(), None, first_reads).await
+}
+
+/// The cluster, and its live state if that can be read.
+async fn read(
     target: &TargetArgs,
     screen: Screen,
     arguments: &RbacArgs,
-    is_chart: bool,
 ) -> Result<(ClusterRef, Option<Cluster>), Error> {
-    let typed = target.namespace.clone().zip(arguments.cluster.clone());
-    let typed = typed.map(|(namespace, name)| ClusterRef { namespace, name });
-    if let Some(typed) = &typed {
-        if let Some(wrong) = [&typed.namespace, &typed.name]
-            .into_iter()
-            .find(|it| !is_name(it))
-        {
-            return Err(usage(&format!("{wrong:?} is not a valid name")));
-        }
-        if is_chart {
-            return Ok((typed.clone(), None));
-        }
-    }
-    let first_reads = FirstReads::once(target.request_timeout);
-    let kubernetes =
-        KubeSession::open(target, arguments.cluster.as_deref(), None, first_reads).await;
-    let (reference, live) = match (kubernetes, typed) {
-        (Ok(kubernetes), _) if is_chart => return Ok((kubernetes.kube.reference().clone(), None)),
+    let typed = named(target, arguments)?;
+    let (reference, live) = match (open(target, arguments).await, typed) {
         (Ok(kubernetes), _) => (
             kubernetes.kube.reference().clone(),
             kubernetes.cluster().await,

@@ -1,5 +1,6 @@
 //! The words for what a run does.
 
+use super::run_text::RunText;
 use crate::model::action::{Action, Hold, MemberChange, ReleaseBy};
 
 /// Whether an act is announced when it begins, because what follows takes time.
@@ -62,8 +63,7 @@ pub(super) fn done(action: &Action, verbose: bool) -> Option<String> {
         Action::TakeLock {
             displaced: Some(holder),
         } => format!("operation lock taken over from {holder}"),
-        Action::Begin { record } if record.follows_template() => "run recorded".to_owned(),
-        Action::Begin { .. } => "operator paused (spec.paused=true), run recorded".to_owned(),
+        Action::Begin { record } => RunText::of(record).begun.to_owned(),
         Action::Declare { version, image } => {
             format!("spec.version set to {version}, spec.image set to {image}")
         }

@@ -7,7 +7,6 @@ use super::{
     style::{Look, Tone},
     table::{self, or_dash},
 };
-use crate::model::platform::Platform;
 
 /// A row for each, then what could not be understood.
 ///
@@ -78,19 +77,18 @@ fn row(one: &ClusterSummary) -> [String; 9] {
         }
         _ => None,
     };
-    let platform = one
-        .resource
-        .as_deref()
-        .map(|resource| match resource.split_once('.') {
-            Some((_, group)) if resource != Platform::Chart.resource() => group.to_owned(),
-            _ => "chart".to_owned(),
-        });
+    let group = |resource: &str| {
+        resource
+            .strip_prefix("openbaocluster.")
+            .unwrap_or("chart")
+            .to_owned()
+    };
     let operator = if one.paused { "paused" } else { "-" };
     [
         one.context.clone().unwrap_or_default(),
         one.cluster.namespace.clone(),
         one.cluster.name.clone(),
-        or_dash(platform),
+        or_dash(one.resource.as_deref().map(group)),
         or_dash(one.current_version.clone()),
         or_dash(one.phase.clone()),
         or_dash(upgrade),

@@ -26,6 +26,7 @@ pub mod preflight_table;
 pub mod prompt;
 pub mod rehearsal_table;
 pub mod report;
+pub(crate) mod run_text;
 #[cfg(test)]
 pub(crate) mod schema;
 pub mod status_line;

@@ -3,8 +3,8 @@
 use std::io::{self, Write};
 
 use crate::model::{
-    blue_green_run::Until, cluster_health::ClusterHealth, names::PodName, platform::Platform,
-    record::RunRecord,
+    blue_green_run::Until, cluster_health::ClusterHealth, names::PodName, record::RunRecord,
+    run_kind::RunKind,
 };
 
 use super::{
@@ -12,6 +12,7 @@ use super::{
     document::{ColoursStatus, SilentDriver, TemplateStatus, UpgradeStatus},
     next_steps::Steps,
     pod_table,
+    run_text::RunText,
     style::{Look, Tone},
     times::moment,
     wording::way,
@@ -264,11 +265,8 @@ fn paused(status: &UpgradeStatus) -> Option<(Tone, String)> {
     if status.paused == Some(true) {
         return Some((Tone::Notice, unpausing(status)));
     }
-    let has_operator = status.resource != Some(Platform::Chart.resource());
-    status.run.as_ref().filter(|_| has_operator).map(|_| {
-        let text = "no: the operator was unpaused while the run is unfinished";
-        (Tone::Bad, text.to_owned())
-    })
+    let text = RunText::of(status.run.as_ref()?).missing_pause?;
+    Some((Tone::Bad, text.to_owned()))
 }
 
 /// That the operator is paused, and what un-pausing it would do in the middle of
@@ -281,7 +279,7 @@ fn unpausing(status: &UpgradeStatus) -> String {
         .collect();
     match (&status.run, pods.is_empty()) {
         (None, _) => "spec.paused is true".to_owned(),
-        (Some(run), _) if run.blue_green.is_some() => {
+        (Some(run), _) if run.kind() == RunKind::BlueGreen => {
             "spec.paused is true; unpausing does not replace any pod while the operation lock is held"
                 .to_owned()
         }
@@ -324,7 +322,7 @@ mod tests {
         });
         status.run = serde_json::from_value(record).expect("a record");
         assert!(paused(&status).is_some());
-        status.resource = Some(Platform::Chart.resource());
+        status.run.as_mut().expect("a run").target.revision = Some("prod-2".to_owned());
         assert_eq!(paused(&status), None);
     }
 

@@ -15,16 +15,15 @@ use crate::{
         token_scope::{Purpose, TokenScope},
     },
     cli::{access::AccessArgs, change::WaiverArgs},
-    commands::process::clock::SystemClock,
+    commands::{
+        platform::{Conventions, DefaultJwt},
+        process::clock::SystemClock,
+    },
     error::Error,
     input,
-    model::{
-        cluster::Cluster, exit_code::ExitCode, names::is_name, platform::Platform, waiver::Waiver,
-    },
+    model::{cluster::Cluster, exit_code::ExitCode, names::is_name, waiver::Waiver},
 };
 
-/// The usual mount of the Kubernetes auth method.
-const CHART_MOUNT: &str = "kubernetes";
 /// Where Kubernetes mounts the token of a pod's ServiceAccount.
 const POD_TOKEN: &str = "/var/run/secrets/kubernetes.io/serviceaccount/token";
 const TOKEN_FLAG: &str = "--token-file FILE";
@@ -77,9 +76,9 @@ pub(super) async fn choose(
     kubernetes: &KubeSession<SystemClock>,
     cluster: &Cluster,
 ) -> Result<Credential, Error> {
-    let is_chart = cluster.platform() == Platform::Chart;
+    let role = default_role(cluster);
     if waivers.is_some_and(|waivers| waivers.no_token) {
-        if !is_chart {
+        if role.is_some() {
             let message = "--no-token is supported only for Helm chart clusters";
             return Err(Error::new(ExitCode::Usage, message).hint(
                 "Omit --no-token. On operator clusters, baoctl logs in with the upgrade ServiceAccount",
@@ -102,7 +101,7 @@ pub(super) async fn choose(
     let mut credential = match explicit(access, kubernetes, cluster)? {
         Some(source) => Some(source.into()),
         None if is_waived => None,
-        None if is_chart => implicit(BaoCli::of(access)).await,
+        None if role.is_none() => implicit(BaoCli::of(access)).await,
         None => {
             // A helper may prompt, and the login usually works.
             let spare = implicit(BaoCli::of(access).without_helper()).await;
@@ -176,7 +175,7 @@ fn explicit(
     }
     let is_asked_for = access.login_flags().next().is_some();
     // A pipeline may export the mount for its operator clusters, and run this on a chart too.
-    if is_asked_for && !names_login && cluster.platform() == Platform::Chart {
+    if is_asked_for && !names_login && default_role(cluster).is_none() {
         super::report_unused(
             access.login_flags(),
             "a login on a Helm chart cluster also requires --auth-role",
@@ -188,22 +187,19 @@ fn explicit(
         .transpose()
 }
 
+fn default_role(cluster: &Cluster) -> Option<&str> {
+    (Conventions::of(cluster).login.role)(cluster)
+}
+
 fn login(
     access: &AccessArgs,
     kubernetes: &KubeSession<SystemClock>,
     cluster: &Cluster,
 ) -> Result<Source, Error> {
     let usage = |message: &str| Error::new(ExitCode::Usage, message);
-    let is_chart = cluster.platform() == Platform::Chart;
-    let role = match &access.auth_role {
-        Some(role) => role.clone(),
-        None if is_chart => {
-            return Err(usage(
-                "a login on a Helm chart cluster requires --auth-role",
-            ));
-        }
-        None => cluster.spec.jwt_role.clone(),
-    };
+    let defaults = &Conventions::of(cluster).login;
+    let role = access.auth_role.as_deref().or(default_role(cluster));
+    let role = role.ok_or_else(|| usage("a login on a Helm chart cluster requires --auth-role"))?;
     let origin = match (&access.jwt_file, &access.service_account) {
         (Some(file), _) => JwtOrigin::File(file.clone()),
         (None, Some(name)) if is_name(name) => JwtOrigin::Account(name.clone()),
@@ -212,7 +208,7 @@ fn login(
                 "--service-account: {name:?} is not a valid name"
             )));
         }
-        (None, None) if !is_chart => JwtOrigin::UpgradeAccount,
+        (None, None) if defaults.jwt == DefaultJwt::UpgradeAccount => JwtOrigin::UpgradeAccount,
         (None, None) if kubernetes.in_cluster => JwtOrigin::File(PathBuf::from(POD_TOKEN)),
         (None, None) => {
             return Err(usage(
@@ -223,20 +219,15 @@ fn login(
     if matches!(origin, JwtOrigin::File(_)) && access.given.jwt_audience {
         super::report_unused(["--jwt-audience"], "the JWT comes from a file");
     }
-    // The defaults of these flags are the operator's.
-    let mount = if is_chart && !access.given.auth_mount {
-        CHART_MOUNT
-    } else {
-        &access.auth_mount
-    };
-    let audience = (!is_chart || access.given.jwt_audience).then(|| access.jwt_audience.clone());
+    let mount = defaults.mount.filter(|_| !access.given.auth_mount);
+    let has_audience = access.given.jwt_audience || !defaults.uses_api_audience;
     Ok(TokenSource::Jwt {
         jwt: AccountJwt {
             kube: Rc::clone(&kubernetes.kube),
             origin,
-            audience,
+            audience: has_audience.then(|| access.jwt_audience.clone()),
         },
-        mount: mount.to_owned(),
-        role,
+        mount: mount.unwrap_or(&access.auth_mount).to_owned(),
+        role: role.to_owned(),
     })
 }

@@ -4,14 +4,17 @@ use std::{fs, path::Path};
 
 use secrecy::{ExposeSecret as _, SecretSlice};
 
-use super::{bao_cli::BaoCli, has_mixed_tls, session::KubeSession};
+use super::{Listeners, bao_cli::BaoCli, session::KubeSession};
 use crate::{
     bao::{Identity, Security, Trust},
     cli::access::AccessArgs,
-    commands::process::clock::SystemClock,
+    commands::{
+        platform::{CaLookup, Conventions},
+        process::clock::SystemClock,
+    },
     error::Error,
     input,
-    model::{cluster::Cluster, exit_code::ExitCode, platform::Platform},
+    model::{cluster::Cluster, exit_code::ExitCode},
 };
 
 /// Where the CA certificates come from.
@@ -29,7 +32,7 @@ pub(super) async fn security(
     access: &AccessArgs,
     cluster: &Cluster,
 ) -> Result<(Security, Option<CaSource>), Error> {
-    if cluster.spec.plain_http && !has_mixed_tls(cluster) {
+    if cluster.spec.plain_http && !Listeners::of(cluster).mixed_tls {
         let flags = [
             access.ca_cert.as_ref().map(|_| "--ca-cert"),
             access.tls_server_name.as_ref().map(|_| "--tls-server-name"),
@@ -70,32 +73,28 @@ async fn bundle(
         ));
     }
     let cli = BaoCli::of(access);
-    let message = if cluster.platform() == Platform::Chart {
-        if let Some(found) = ca_of_environment(cli) {
-            return found.map(|(bundle, variable)| (bundle, CaSource::Other(variable)));
-        }
-        match kubernetes
-            .first_reads
-            .read(&kubernetes.clock, || kubernetes.kube.listener_ca(cluster))
-            .await
-        {
-            Ok((bundle, secret)) => {
-                return Ok((bundle, CaSource::Other(format!("Secret {secret}"))));
+    let (reads, clock, kube) = (kubernetes.first_reads, &kubernetes.clock, &kubernetes.kube);
+    let message = match Conventions::of(cluster).ca {
+        CaLookup::Environment => {
+            if let Some(found) = ca_of_environment(cli) {
+                return found.map(|(bundle, variable)| (bundle, CaSource::Other(variable)));
             }
-            Err(error) => format!("no CA certificate is available to verify the servers: {error}"),
+            match reads.read(clock, || kube.listener_ca(cluster)).await {
+                Ok((bundle, name)) => {
+                    return Ok((bundle, CaSource::Other(format!("Secret {name}"))));
+                }
+                Err(error) => {
+                    format!("no CA certificate is available to verify the servers: {error}")
+                }
+            }
         }
-    } else {
-        match kubernetes
-            .first_reads
-            .read(&kubernetes.clock, || kubernetes.kube.ca_bundle())
-            .await
-        {
+        CaLookup::OperatorSecret => match reads.read(clock, || kube.ca_bundle()).await {
             Ok(bundle) => return Ok((bundle, CaSource::OperatorSecret)),
             Err(error) => match ca_of_environment(cli) {
                 Some(Ok((bundle, variable))) => return Ok((bundle, CaSource::Other(variable))),
                 _ => format!("cannot read the servers' CA certificate: {error}"),
             },
-        }
+        },
     };
     // A missing Secret is not a mistake on the command line.
     Err(Error::new(ExitCode::Unreachable, message).hint("Pass --ca-cert FILE or set BAO_CACERT"))

@@ -19,7 +19,10 @@ use self::{
     only_cluster::only_cluster,
     session::{ConnectOptions, KubeSession, Session},
 };
-use super::process::clock::SystemClock;
+use super::{
+    platform::{CaLookup, Conventions},
+    process::clock::SystemClock,
+};
 use crate::{
     bao::{Security, ServerNames, TlsTransport, TokenSource, Trust},
     cli::{
@@ -162,9 +165,9 @@ impl KubeSession<SystemClock> {
                     )
                 }
             };
+        let Listeners { names, mixed_tls } = Listeners::of(&cluster);
         let transport =
-            TlsTransport::new(streams, self.clock, self.server_names(&cluster), security)?
-                .with_plain_pods(has_mixed_tls(&cluster));
+            TlsTransport::new(streams, self.clock, names, security)?.with_plain_pods(mixed_tls);
         let credential = Box::pin(credential::choose((access, waivers), &self, &cluster)).await?;
         let scope = credential.scope.as_ref();
         // A spare token is reported when it is needed.
@@ -175,7 +178,7 @@ impl KubeSession<SystemClock> {
         let way = ConnectOptions {
             forward: forwards(access, self.in_cluster),
             ca_from_secret: ca == Some(CaSource::OperatorSecret)
-                || (no_trust.is_some() && cluster.chart.is_none()),
+                || (no_trust.is_some() && Conventions::of(&cluster).ca == CaLookup::OperatorSecret),
             keeps_files: true,
             step_down,
         };
@@ -204,21 +207,27 @@ impl KubeSession<SystemClock> {
             Streams::Direct(Direct::new(reference.clone()))
         }
     }
-
-    fn server_names(&self, cluster: &Cluster) -> ServerNames {
-        let reference = self.kube.reference();
-        let chart = cluster.chart.as_ref();
-        ServerNames {
-            headless_service: chart
-                .map_or(&reference.name, |chart| &chart.headless_service)
-                .clone(),
-            namespace: reference.namespace.clone(),
-        }
-    }
 }
 
-fn has_mixed_tls(cluster: &Cluster) -> bool {
-    cluster.chart.as_ref().is_some_and(|chart| chart.mixed_tls)
+/// How the servers of a cluster are addressed.
+struct Listeners {
+    names: ServerNames,
+    /// Only some of the pods use TLS.
+    mixed_tls: bool,
+}
+
+impl Listeners {
+    fn of(cluster: &Cluster) -> Self {
+        let (reference, chart) = (&cluster.reference, cluster.chart.as_ref());
+        let service = chart.map_or(&reference.name, |it| &it.headless_service);
+        Self {
+            names: ServerNames {
+                headless_service: service.clone(),
+                namespace: reference.namespace.clone(),
+            },
+            mixed_tls: chart.is_some_and(|it| it.mixed_tls),
+        }
+    }
 }
 
 /// A flag that has no effect is a warning and not an error, because released versions accept it.

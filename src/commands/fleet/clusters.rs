@@ -6,6 +6,7 @@ use jiff::Timestamp;
 
 use super::member::{Member, Selected, Selection};
 use crate::{
+    commands::platform::LoginDefaults,
     decide::fleet::{Healthy, Unhealthy},
     engine::Stop,
     error::Error,
@@ -57,7 +58,7 @@ pub(in crate::commands) trait Clusters {
 pub(in crate::commands) struct Found {
     /// The UID of the cluster's object, which shows if two contexts lead to it.
     pub(in crate::commands) uid: String,
-    pub(super) is_chart: bool,
+    pub(super) login: &'static LoginDefaults,
     pub(super) strategy: FleetStrategy,
     /// The only pause that its upgrade may end.
     pub(super) pause: Option<PauseRequest>,

@@ -12,7 +12,10 @@ use serde_json::Value;
 use super::{member::Member, operations::Connector};
 use crate::{
     cli::target::TargetArgs,
-    commands::connect::session::Session,
+    commands::{
+        connect::session::Session,
+        platform::{Conventions, DefaultJwt, LoginDefaults},
+    },
     error::Error,
     input,
     model::{
@@ -27,7 +30,7 @@ const POD_TOKEN: &str = "/var/run/secrets/kubernetes.io/serviceaccount/token";
 
 /// The credential that a member's `access` selects. Returns `None` if there is none, and for the
 /// operator's upgrade ServiceAccount, which belongs to that cluster alone.
-pub(super) fn of(member: &Member, is_chart: bool) -> Option<Credential> {
+pub(super) fn of(member: &Member, login: &LoginDefaults) -> Option<Credential> {
     let access = &member.entry.access;
     if member.waivers().contains(&Waiver::NoToken) {
         None
@@ -43,16 +46,19 @@ pub(super) fn of(member: &Member, is_chart: bool) -> Option<Credential> {
             audience: access.jwt_audience.clone(),
         })
     } else {
-        (is_chart && access.auth_role.is_some()).then_some(Credential::PodToken)
+        (login.jwt == DefaultJwt::PodToken && access.auth_role.is_some())
+            .then_some(Credential::PodToken)
     }
 }
 
-/// Groups the members by credential. Each comes with whether it is a Helm chart cluster.
-pub(super) fn uses<'a>(members: impl Iterator<Item = (&'a Member, bool)>) -> Vec<CredentialUse> {
+/// Groups the members by credential. Each comes with the login defaults of its platform.
+pub(super) fn uses<'a>(
+    members: impl Iterator<Item = (&'a Member, &'a LoginDefaults)>,
+) -> Vec<CredentialUse> {
     let mut uses: Vec<CredentialUse> = Vec::new();
-    for (member, is_chart) in members {
+    for (member, login) in members {
         let may_get_pod_token = member.is_alone && member.entry.context.is_none();
-        let credential = of(member, is_chart);
+        let credential = of(member, login);
         let credential = credential.filter(|it| *it != Credential::PodToken || may_get_pod_token);
         let Some(credential) = credential else {
             continue;
@@ -80,16 +86,16 @@ struct Identity {
     api_audiences: Vec<String>,
 }
 
-/// Refuses a login that would give a member's servers rights on the other clusters. `reach` has
-/// not contacted a server yet.
+/// Refuses a login that would give a member's servers rights on the other clusters. The session
+/// has not contacted a server yet.
 pub(super) async fn check<C: Connector>(
     connector: &C,
     target: &TargetArgs,
     member: &Member,
     session: &Session<C::Transport, C::Clock>,
 ) -> Result<(), Error> {
-    let is_chart = session.cluster.chart.is_some();
-    let (user, bearer_token) = match of(member, is_chart).filter(|_| !member.is_alone) {
+    let login = &Conventions::of(&session.cluster).login;
+    let (user, bearer_token) = match of(member, login).filter(|_| !member.is_alone) {
         Some(Credential::ServiceAccount { .. }) => (
             Some(session.kubernetes.user().await?),
             connector.bearer_token(target).await?,
@@ -105,7 +111,7 @@ pub(super) async fn check<C: Connector>(
         api_audiences: own_tokens.filter_map(audiences).flatten().collect(),
         bearer_token,
     };
-    identity.check(member, is_chart)
+    identity.check(member, login)
 }
 
 /// Whether the API servers of common Kubernetes distributions accept this audience by default.
@@ -133,8 +139,8 @@ impl Identity {
             })
     }
 
-    fn check(&self, member: &Member, is_chart: bool) -> Result<(), Error> {
-        let Some(credential) = of(member, is_chart).filter(|_| !member.is_alone) else {
+    fn check(&self, member: &Member, login: &LoginDefaults) -> Result<(), Error> {
+        let Some(credential) = of(member, login).filter(|_| !member.is_alone) else {
             return Ok(());
         };
         let grants_own_rights = match &credential {
@@ -146,11 +152,10 @@ impl Identity {
             }
             Credential::ServiceAccount { name, audience } => {
                 let namespace = &member.id.cluster.namespace;
-                // Only a chart cluster's login defaults to the API server's audience.
                 self.user == Some(format!("system:serviceaccount:{namespace}:{name}"))
                     && audience
                         .as_ref()
-                        .map_or(is_chart, |it| self.is_api_audience(it))
+                        .map_or(login.uses_api_audience, |it| self.is_api_audience(it))
             }
         };
         if !grants_own_rights {
@@ -186,7 +191,10 @@ mod tests {
     use std::{env, fs};
 
     use super::*;
-    use crate::commands::process::run_id::nonce;
+    use crate::commands::{
+        platform::{CHART, OPERATOR},
+        process::run_id::nonce,
+    };
 
     const API: &str = "https://kubernetes.default.svc";
 
@@ -195,14 +203,14 @@ mod tests {
         Member::example(&entry)
     }
 
-    fn is_refused(member: &Member, is_chart: bool) -> bool {
+    fn is_refused(member: &Member, login: &LoginDefaults) -> bool {
         let job = Identity {
             is_pod: true,
             user: Some("system:serviceaccount:vault:wave".to_owned()),
             bearer_token: None,
             api_audiences: vec!["own".to_owned()],
         };
-        job.check(member, is_chart).is_err()
+        job.check(member, login).is_err()
     }
 
     #[test]
@@ -217,14 +225,14 @@ mod tests {
             ("serviceAccount: wave, jwtAudience: openbao", false, false),
             (&for_api, true, true),
         ] {
-            let refused = [true, false].map(|is_chart| is_refused(&member(access), is_chart));
+            let refused = [CHART, OPERATOR].map(|it| is_refused(&member(access), &it.login));
             assert_eq!(refused, [on_chart, on_operator], "{access}");
         }
         let alone = Member {
             is_alone: true,
             ..member("authRole: r")
         };
-        assert!(!is_refused(&alone, true));
+        assert!(!is_refused(&alone, &CHART.login));
     }
 
     #[test]
@@ -244,7 +252,7 @@ mod tests {
         let refused = cases.map(|(claims, _)| {
             let payload = URL_SAFE_NO_PAD.encode(claims);
             fs::write(&file, format!("header.{payload}.signature")).expect("written");
-            (claims, is_refused(&member, true))
+            (claims, is_refused(&member, &CHART.login))
         });
         fs::remove_file(&file).expect("removed");
         assert_eq!(refused, cases);

@@ -24,6 +24,7 @@ use crate::{
     cli::{fleet::FleetManifestsArgs, reports::ReportArgs, target::TargetArgs},
     commands::{
         connect::api_server::connection,
+        platform::{CHART, Conventions, LoginDefaults, OPERATOR},
         preflight::strategy_of,
         rbac::{self, Account},
         shown, upgrade,
@@ -34,7 +35,7 @@ use crate::{
         exit_code::ExitCode,
         fleet::{Credential, FleetStrategy},
         names::is_name,
-        rights::{Grants, Purpose, Role, Rule, Subject},
+        rights::{ClusterKind, Grants, Purpose, Role, Rule, Subject},
     },
     ui::{Format, Screen, manifests},
 };
@@ -74,18 +75,19 @@ struct ProjectedToken {
 }
 
 impl Located {
-    fn is_chart(&self) -> bool {
+    /// A cluster that was not read is assumed to be an operator cluster.
+    fn login(&self) -> &'static LoginDefaults {
         let local = self.local.as_ref();
-        local.is_some_and(|(cluster, _)| cluster.chart.is_some())
+        &local.map_or(OPERATOR, |(it, _)| Conventions::of(it)).login
     }
 
     /// Gives a login as a wave's ServiceAccount an audience of its own. The OpenBao role still sees
     /// the same account, but the servers cannot use the token's rights on the other clusters.
     fn restrict_login(&mut self, fleet: &Fleet, namespace: &str) {
-        if self.member.is_alone || !self.is_chart() {
+        if self.member.is_alone || !self.login().uses_api_audience {
             return;
         }
-        let credential = credentials::of(&self.member, true);
+        let credential = credentials::of(&self.member, self.login());
         let is_wave_account = matches!(&credential, Some(Credential::ServiceAccount { name, .. })
             if self.is_wave_account(name, fleet, namespace));
         let (cluster, access) = (&self.member.id.cluster, &mut self.member.entry.access);
@@ -110,13 +112,14 @@ impl Located {
     /// Refuses a login with which the Job would fail. Call it after [`Self::restrict_login`].
     fn check_login(&self, fleet: &Fleet, namespace: &str, screen: Screen) -> Result<(), Error> {
         let (member, id) = (&self.member, &self.member.id);
-        let audience = match credentials::of(member, true) {
+        // Check the strictest case, because the cluster may not have been read.
+        let audience = match credentials::of(member, &CHART.login) {
             Some(Credential::PodToken) if self.local.is_none() => {
                 let problem = format!(
                     "{id}: a Job cannot log in to a Helm chart cluster in another context with `authRole` alone"
                 );
                 let remedy = "Set `serviceAccount` or `jwtFile` in its `access`";
-                if member.is_chart() {
+                if member.declared_kind() != ClusterKind::OpenBaoCluster {
                     return Err(usage(problem).hint(remedy));
                 }
                 // The cluster was not read, and an operator cluster has an account of its own.
@@ -363,7 +366,7 @@ impl Manifests<'_> {
             lines.push(format!("wave {} upgrades:", wave.value.name));
             lines.extend(self.of_wave(at).map(|it| format!("  {}", it.member.id)));
         }
-        for used in credentials::uses(self.members.iter().map(|it| (&it.member, it.is_chart()))) {
+        for used in credentials::uses(self.members.iter().map(|it| (&it.member, it.login()))) {
             lines.push(format!("These clusters receive {}:", used.credential));
             lines.extend(used.clusters.iter().map(|cluster| format!("  {cluster}")));
         }

@@ -19,6 +19,7 @@ use crate::{
         access::AccessArgs,
         change::{ChangeArgs, LockArgs, RunArgs, StepDownArg, WaiverArgs},
         colours,
+        kind::KindArg,
         reports::ReportArgs,
         target::TargetArgs,
         verify::VerifyArgs,
@@ -33,6 +34,7 @@ use crate::{
         exit_code::ExitCode,
         fleet::{ClusterId, FleetStrategy},
         intent::{DriverChange, OrderChoice},
+        rights::ClusterKind,
         version::Version,
         waiver::Waiver,
         yaml::YamlError,
@@ -156,7 +158,7 @@ pub(in crate::commands) struct Selection<'a>(pub(super) &'a Entry);
 pub(in crate::commands) struct Selected {
     pub(in crate::commands) namespace: String,
     pub(in crate::commands) name: String,
-    pub(in crate::commands) is_chart: bool,
+    pub(in crate::commands) kind: ClusterKind,
 }
 
 impl Selection<'_> {
@@ -164,8 +166,8 @@ impl Selection<'_> {
         self.0.namespace.as_ref().map(ToString::to_string)
     }
 
-    pub(in crate::commands) fn is_chart(&self) -> bool {
-        self.0.is_chart()
+    pub(in crate::commands) fn declared_kind(&self) -> ClusterKind {
+        self.0.declared_kind()
     }
 }
 
@@ -179,7 +181,7 @@ impl Entry {
             namespace: Some(name(&found.namespace)?),
             name: Some(name(&found.name)?),
             selector: None,
-            kind: found.is_chart.then_some(Kind::StatefulSet),
+            kind: (found.kind != ClusterKind::default()).then_some(Kind::StatefulSet),
             ..self.clone()
         })
     }
@@ -208,8 +210,8 @@ impl Entry {
         change
     }
 
-    fn is_chart(&self) -> bool {
-        self.kind == Some(Kind::StatefulSet) || self.set_image
+    fn declared_kind(&self) -> ClusterKind {
+        ClusterKind::declared(self.kind.map(|it| KindArg::from(it).into()), self.set_image)
     }
 }
 
@@ -354,8 +356,8 @@ impl Member {
         &self.entry.waivers
     }
 
-    pub(in crate::commands) fn is_chart(&self) -> bool {
-        self.entry.is_chart()
+    pub(in crate::commands) fn declared_kind(&self) -> ClusterKind {
+        self.entry.declared_kind()
     }
 
     pub(in crate::commands) const fn sets_image(&self) -> bool {

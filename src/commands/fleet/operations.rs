@@ -17,6 +17,7 @@ use crate::{
     commands::{
         connect::session::{KubeSession, Session},
         output::{carried_flags::CarriedFlags, recording::Recording},
+        platform::Conventions,
         preflight::strategy_of,
         request::{EndsPause, Request},
         status,
@@ -217,7 +218,7 @@ impl<C: Connector> Operations<'_, C> {
         }
         Ok(Found {
             uid: cluster.uid.clone(),
-            is_chart: cluster.chart.is_some(),
+            login: &Conventions::of(cluster).login,
             strategy,
             pause: cluster.pause_requested.clone(),
             unfinished,

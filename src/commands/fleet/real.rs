@@ -20,6 +20,7 @@ use crate::{
             session::{KubeSession, Session},
         },
         output::recording::Recording,
+        platform::Conventions,
         process::clock::SystemClock,
         request::Request,
         status::all_namespaces::filter,
@@ -29,7 +30,7 @@ use crate::{
     engine::Stop,
     error::Error,
     k8s,
-    model::{exit_code::ExitCode, fleet::ClusterId, names::ClusterRef, platform::Platform},
+    model::{exit_code::ExitCode, fleet::ClusterId, names::ClusterRef},
     ports::Clock as _,
     ui::document::Document,
 };
@@ -97,9 +98,7 @@ impl Clusters for RealClusters {
         let selector = entry.selector.as_ref().map(ToString::to_string);
         let filter = filter(&target, target.namespace.as_deref(), selector.as_deref());
         let mut found = Vec::new();
-        let keep = |reference: ClusterRef, platform, _| {
-            found.push((reference, platform == Platform::Chart));
-        };
+        let keep = |it: ClusterRef, platform, _| found.push((it, Conventions::on(platform).kind));
         let listing = k8s::each_cluster(&client, &filter, keep).await;
         // A selector that could not see every kind would silently leave clusters out.
         if let Some(error) = listing.unwrap_or_else(|error| vec![error]).pop() {
@@ -107,13 +106,13 @@ impl Clusters for RealClusters {
                         openbaocluster or statefulset";
             return Err(ApiServer::of(&connection).unread(error).hint(hint));
         }
-        found.sort();
+        found.sort_by_key(|(reference, kind)| (reference.clone(), *kind as u8));
         // A cluster that is migrating is listed in both API groups. Preflight reports it.
         found.dedup();
-        let selected = |(reference, is_chart): (ClusterRef, bool)| Selected {
+        let selected = |(reference, kind): (ClusterRef, _)| Selected {
             namespace: reference.namespace,
             name: reference.name,
-            is_chart,
+            kind,
         };
         Ok(found.into_iter().map(selected).collect())
     }

@@ -22,6 +22,7 @@ use super::{
     progress::Progress,
 };
 use crate::{
+    commands::platform::OPERATOR,
     decide::fleet::{Healthy, Soak, Unhealthy},
     engine::Stop,
     error::Error,
@@ -120,8 +121,9 @@ impl<'a, C: Clusters> Schedule<'a, C> {
 
     /// The credentials that the members receive, once they were read.
     pub(super) fn credentials(&self) -> Vec<CredentialUse> {
-        let is_chart = |found: &Option<Found>| found.as_ref().is_some_and(|it| it.is_chart);
-        credentials::uses(self.members.iter().zip(self.found.iter().map(is_chart)))
+        let found = self.found.iter().map(Option::as_ref);
+        let logins = found.map(|found| found.map_or(&OPERATOR.login, |it| it.login));
+        credentials::uses(self.members.iter().zip(logins))
     }
 
     pub(super) fn of_wave(&self, wave: usize) -> Vec<usize> {

@@ -13,6 +13,7 @@ use super::{
         session::KubeSession,
     },
     output::{carried_flags::CarriedFlags, reports},
+    platform::Conventions,
     process::{clock::SystemClock, signals},
     request::Request,
     shown,
@@ -62,7 +63,7 @@ pub(super) async fn run(
             break cluster;
         }
         if let Some(request) = &cluster.pause_requested
-            && (cluster.chart.is_some() || cluster.spec.paused == Some(true))
+            && (Conventions::of(&cluster).pause.is_in_effect)(&cluster)
         {
             result.message = Some(format!("the cluster was already paused by {request}"));
             is_own_pause = request.by == by;
@@ -136,27 +137,10 @@ pub(super) async fn run(
 
 /// What a pause does that was just asked for.
 const fn paused(cluster: &Cluster) -> &'static str {
-    let running = matches!(&cluster.run, Fact::Known(Some(_)));
-    match (running, cluster.chart.is_some()) {
-        (true, false) => {
-            "paused: a running upgrade stops at its next safe point, and the operator stays \
-             paused until you resume. Do not edit spec.paused to end the pause"
-        }
-        (false, false) => {
-            "paused: the operator does not reconcile the cluster until you end the pause"
-        }
-        (true, true) => {
-            "paused: a running upgrade stops at its next safe point until you resume it"
-        }
-        (false, true) => "paused: other users cannot start an upgrade until you end the pause",
-    }
-}
-
-/// What is said of a pause that was ended.
-pub(super) const fn pause_ended(cluster: &Cluster) -> &'static str {
-    match cluster.chart {
-        Some(_) => "the pause has ended",
-        None => "the pause has ended, and the operator resumes reconciling the cluster",
+    let pause = &Conventions::of(cluster).pause;
+    match cluster.run {
+        Fact::Known(Some(_)) => pause.during_run,
+        _ => pause.without_run,
     }
 }
 
@@ -182,7 +166,7 @@ pub(super) async fn end_lone_pause(
     };
     end_pause(kubernetes, &pause).await?;
     let mut result = UpgradeResult::new(ExitCode::Ok);
-    result.message = Some(pause_ended(&cluster).to_owned());
+    result.message = Some(Conventions::of(&cluster).pause.ended.to_owned());
     result.cluster = Some(cluster.reference);
     let document = Document::UpgradeResult(Box::new(result));
     let mut shows = reports::beside(request.screen.quiet(), &request.change.reports);

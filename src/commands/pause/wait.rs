@@ -3,11 +3,13 @@
 use std::time::Duration;
 
 use crate::{
-    commands::connect::{
-        lease_holder::{Silence, driver},
-        session::KubeSession,
+    commands::{
+        connect::{
+            lease_holder::{Silence, driver},
+            session::KubeSession,
+        },
+        platform::Conventions,
     },
-    decide::observed::operator_idle::acknowledged,
     error::Error,
     model::fact::Fact,
     ports::{Checkpoints as _, Clock, Freshness, Leases as _},
@@ -36,15 +38,11 @@ pub(super) async fn at_rest<C: Clock + Clone + 'static>(
         let (holder, silent) = driver(lease.into(), clock.wall());
         let idle = silence.is_certain(silent.as_ref(), clock.monotonic());
         match (cluster, idle && holder == Fact::Known(None)) {
-            (Ok(cluster), true) if cluster.chart.is_some() => {
-                return Ok("paused: no upgrade is running");
-            }
-            (Ok(cluster), true) if acknowledged(&cluster) => {
-                return Ok(
-                    "paused: no upgrade is running, and the operator has acknowledged the pause",
-                );
-            }
-            (Ok(_), true) => {
+            (Ok(cluster), true) => {
+                let pause = &Conventions::of(&cluster).pause;
+                if (pause.is_acknowledged)(&cluster) {
+                    return Ok(pause.acknowledged);
+                }
                 let since = *idle_since.get_or_insert(clock.monotonic());
                 if clock.monotonic().saturating_sub(since) >= PATIENCE {
                     return Ok(

@@ -35,7 +35,7 @@ use crate::{
     decide::fleet::{Healthy, Unhealthy},
     engine::Stop,
     error::Error,
-    model::{exit_code::ExitCode, fleet::ClusterId, image::tag},
+    model::{exit_code::ExitCode, fleet::ClusterId, image::tag, rights::ClusterKind},
     sim::{executor::Pace, scenario::Scenario, strategy::Strategy},
     ui::{Screen, document::Document},
 };
@@ -145,7 +145,7 @@ impl Simulated<'_> {
         if let Some(from) = &self.arguments.from {
             shape.version = from.clone();
         }
-        if member.is_chart() {
+        if member.declared_kind() != ClusterKind::OpenBaoCluster {
             shape.strategy = Strategy::Chart;
             scenario.set_image = member.sets_image();
         }
@@ -236,7 +236,7 @@ impl Clusters for Simulated<'_> {
                 .namespace()
                 .unwrap_or_else(|| self.namespace.to_owned()),
             name: format!("line{line}-match{number}"),
-            is_chart: selection.is_chart(),
+            kind: selection.declared_kind(),
         };
         Ok((1..=self.arguments.matches).map(selected).collect())
     }

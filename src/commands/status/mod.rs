@@ -13,6 +13,7 @@ use super::{
         session::{KubeSession, Session},
     },
     output::carried_flags::CarriedFlags,
+    platform::Conventions,
     preflight::outdated_config::OutdatedConfig,
     process::signals,
     shown,
@@ -35,6 +36,8 @@ use crate::{
         intent::StepDownVia,
         login_failure::{LoginFailure, NoJwt},
         observation::Observation,
+        record::RunRecord,
+        run_kind::RunKind,
     },
     ports::{Checkpoints as _, Clock, Freshness, Leases as _},
     ui::{
@@ -152,20 +155,19 @@ pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
         let why = format!("no server was contacted: {why}; pass their CA with --ca-cert FILE");
         status.refuse(why);
     }
+    let kind = status.run.as_ref().map(RunRecord::kind);
     if let (Some(cluster), Some(voters)) = (observed.cluster.known(), observed.voters.known())
-        && status
-            .run
-            .as_ref()
-            .is_some_and(|run| run.blue_green.is_none())
+        && kind.is_some_and(|kind| kind != RunKind::BlueGreen)
     {
         status.replaced_by_unpausing = replaced_by_unpausing(cluster, voters);
     }
     let live = holder.known().is_some_and(Option::is_some);
     if let Some(cluster) = observed.cluster.known().filter(|_| !live) {
         let Recovery { problems, mut next } = recovery::of(cluster, &observed);
-        let is_cr_only = status.run.as_ref().is_some_and(|run| run.cr_only);
-        let writes_pods = cluster.chart.is_none() && !next.is_empty() && !is_cr_only;
-        if writes_pods && Box::pin(engine::is_locked_by_admission(session.ports(), &observed)).await
+        let writes_pods = !next.is_empty() && kind != Some(RunKind::CrOnly);
+        if writes_pods
+            && Conventions::of(cluster).has_admission_lock
+            && Box::pin(engine::is_locked_by_admission(session.ports(), &observed)).await
         {
             for command in next.iter_mut().filter_map(|step| step.command.as_mut()) {
                 command.args.push("--as-operator".to_owned());

@@ -13,6 +13,7 @@ use super::{
         session::{KubeSession, Session},
     },
     output::recording,
+    platform::Conventions,
     preflight,
     process::signals,
     shown, status, version,
@@ -152,10 +153,10 @@ async fn preflight_report<T: Transport, C: Clock + Clone + 'static>(
     arguments: &SupportBundleArgs,
 ) -> Result<Document, String> {
     let cluster = &session.cluster;
-    let declared = cluster.spec.version.parse().ok();
+    let declared = (Conventions::of(cluster).declared_version)(cluster);
     let checked = PreflightArgs {
         cluster: None,
-        to: (arguments.to.clone()).or(declared.filter(|_| cluster.chart.is_none())),
+        to: arguments.to.clone().or(declared),
         image: (cluster.spec.image.clone())
             .filter(|_| arguments.to.is_none() && cluster.operator_upgrade().is_some()),
         strategy: None,

@@ -30,6 +30,7 @@ use crate::{
     ports::Clock,
     ui::{
         prompt::{self, Consent, PromptError},
+        run_text::RunText,
         style::Look,
     },
 };
@@ -210,13 +211,8 @@ fn options(request: &Request) -> String {
 /// What to say of a run that was asked to stop.
 pub(super) fn stopped(why: StopReason, safe: bool, run: &RunRecord) -> String {
     let stop = why.text();
-    // A cluster that follows its template has no operator.
-    let has_operator = !run.follows_template();
-    let paused = if has_operator {
-        ". The operator stays paused"
-    } else {
-        ""
-    };
+    let text = RunText::of(run);
+    let paused = text.after_stop;
     match why {
         StopReason::Reached(_) => format!("{stop}{paused}"),
         StopReason::HandedOver => {
@@ -226,18 +222,13 @@ pub(super) fn stopped(why: StopReason, safe: bool, run: &RunRecord) -> String {
             "{stop}: the next step makes the new version the leader. Continue or roll back soon, \
              because a leader failure has the same effect{paused}"
         ),
-        _ if safe && has_operator => format!(
-            "{stop}: stopped at a safe point. Progress is stored in the cluster{paused}; unpausing \
-             it does not replace any pod"
-        ),
-        _ if safe => format!("{stop}: stopped at a safe point. Progress is stored in the cluster"),
-        _ if has_operator => format!(
-            "{stop}: exited immediately. Kubernetes recreates a pod that was being replaced{paused}. \
-             Before you unpause it, check in the status which pods that would replace"
+        _ if safe => format!(
+            "{stop}: stopped at a safe point. Progress is stored in the cluster{}",
+            text.after_safe_stop
         ),
         _ => format!(
-            "{stop}: exited immediately. Kubernetes recreates a pod that was being replaced. \
-             Progress is stored in the cluster"
+            "{stop}: exited immediately. Kubernetes recreates a pod that was being replaced. {}",
+            text.after_forced_exit
         ),
     }
 }
@@ -285,7 +276,6 @@ mod tests {
         };
         assert!(told(&run).iter().all(|end| end.contains("operator")));
         run.target.revision = Some("prod-2".to_owned());
-        assert!(run.follows_template());
         assert!(!told(&run).iter().any(|end| end.contains("operator")));
     }
 }

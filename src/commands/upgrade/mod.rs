@@ -21,7 +21,8 @@ use super::{
         session::{KubeSession, Session},
     },
     output::{carried_flags::CarriedFlags, flush::read_out, reports, show::Show},
-    pause::{end_lone_pause, end_pause, pause_ended},
+    pause::{end_lone_pause, end_pause},
+    platform::Conventions,
     process::{clock::SystemClock, run_id::nonce, signals},
     request::Request,
     shown, verify,
@@ -170,7 +171,7 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
         Prepared::Run(ready) => ready,
         Prepared::EndPause(pause) => {
             end_pause(&session.kubernetes, &pause).await?;
-            let ended = pause_ended(&session.cluster);
+            let ended = Conventions::of(&session.cluster).pause.ended;
             show.result.message = Some(if request.goal.may_begin() {
                 let (name, version) = (&session.cluster.reference, &session.cluster.spec.version);
                 format!("{name} already runs {version}; {ended}")
@@ -232,11 +233,10 @@ fn ended<T: Transport, C: Clock + 'static>(
     if let End::Halted(halt) = &outcome.end {
         show.result.advise(unadvised(halt, &outcome.run, cluster));
     }
-    if let (ExitCode::Ok, Some(chart)) = (code, &session.cluster.chart) {
-        let to_change = chart.values_to_change(&outcome.run);
-        show.result.warnings.extend(to_change);
-    }
     if code == ExitCode::Ok {
+        let chart = session.cluster.chart.as_ref();
+        let to_change = chart.and_then(|chart| chart.values_to_change(&outcome.run));
+        show.result.warnings.extend(to_change);
         let policy = session.kubernetes.kube.image_failure_policy();
         let pending = rendering::pending_rollout(&outcome.run, &session.cluster, policy);
         show.result.warnings.extend(pending);

@@ -15,6 +15,12 @@ pub enum ClusterKind {
 }
 
 impl ClusterKind {
+    /// The kind that `--kind` and `--set-image` declare, before the cluster is read.
+    pub(crate) fn declared(kind: Option<Self>, sets_image: bool) -> Self {
+        let written = sets_image.then_some(Self::WrittenStatefulSet);
+        written.or(kind).unwrap_or_default()
+    }
+
     /// What never holds for such a cluster, for an account that is given nothing else.
     #[must_use]
     pub const fn lacks(self) -> &'static [Condition] {

@@ -179,7 +179,7 @@ impl Clusters for Fake {
         let selected = |name: &str| Selected {
             namespace: "n".to_owned(),
             name: name.to_owned(),
-            is_chart: false,
+            kind: crate::model::rights::ClusterKind::OpenBaoCluster,
         };
         Ok(names.into_iter().map(selected).collect())
     }
@@ -201,7 +201,7 @@ impl Clusters for Fake {
         };
         Ok(Found {
             uid: name.trim_end_matches("-alias").to_owned(),
-            is_chart: false,
+            login: &OPERATOR.login,
             strategy: FleetStrategy::Rolling,
             pause: self.paused.map(pause),
             unfinished: self.unfinished.filter(|_| name == "d").map(run),

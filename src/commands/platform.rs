@@ -1,0 +1,123 @@
+//! What the commands do differently on each platform. Shared code reads these tables instead of
+//! testing the platform.
+
+use crate::{
+    decide::observed::operator_idle,
+    model::{
+        cluster::Cluster,
+        platform::{ApiGroup, Platform},
+        rights::ClusterKind,
+        version::Version,
+    },
+};
+
+#[derive(Debug)]
+pub(crate) struct Conventions {
+    pub(crate) kind: ClusterKind,
+    /// The API groups that a Role for the cluster covers.
+    pub(crate) api_groups: fn(&Cluster) -> Vec<ApiGroup>,
+    /// The version to check without `--to`, unless the pod template defines the target.
+    pub(crate) declared_version: fn(&Cluster) -> Option<Version>,
+    /// An admission policy may deny writes to the cluster's pods.
+    pub(crate) has_admission_lock: bool,
+    pub(crate) ca: CaLookup,
+    pub(crate) login: LoginDefaults,
+    pub(crate) pause: Pause,
+}
+
+/// Where to look for the servers' CA without `--ca-cert`.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum CaLookup {
+    /// The Secret `CLUSTER-tls-ca`, then the environment.
+    OperatorSecret,
+    /// The environment, then the Secret that the listener mounts.
+    Environment,
+}
+
+/// The login settings that no flag specifies.
+#[derive(Debug)]
+pub(crate) struct LoginDefaults {
+    /// Without a default role, baoctl logs in only if the user asks for it.
+    pub(crate) role: fn(&Cluster) -> Option<&str>,
+    pub(crate) jwt: DefaultJwt,
+    /// Replaces the default of `--auth-mount`.
+    pub(crate) mount: Option<&'static str>,
+    /// The API server's audience replaces the default of `--jwt-audience`.
+    pub(crate) uses_api_audience: bool,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum DefaultJwt {
+    UpgradeAccount,
+    PodToken,
+}
+
+/// When a pause takes effect, and how it is reported.
+#[derive(Debug)]
+pub(crate) struct Pause {
+    /// Whether a recorded pause request still holds the cluster.
+    pub(crate) is_in_effect: fn(&Cluster) -> bool,
+    pub(crate) is_acknowledged: fn(&Cluster) -> bool,
+    pub(crate) during_run: &'static str,
+    pub(crate) without_run: &'static str,
+    pub(crate) acknowledged: &'static str,
+    pub(crate) ended: &'static str,
+}
+
+pub(crate) const OPERATOR: &Conventions = &Conventions {
+    kind: ClusterKind::OpenBaoCluster,
+    api_groups: |cluster| vec![cluster.operator.group],
+    declared_version: |cluster| cluster.spec.version.parse().ok(),
+    has_admission_lock: true,
+    ca: CaLookup::OperatorSecret,
+    login: LoginDefaults {
+        role: |cluster| Some(&cluster.spec.jwt_role),
+        jwt: DefaultJwt::UpgradeAccount,
+        mount: None,
+        uses_api_audience: false,
+    },
+    pause: Pause {
+        is_in_effect: |cluster| cluster.spec.paused == Some(true),
+        is_acknowledged: operator_idle::acknowledged,
+        during_run: "paused: a running upgrade stops at its next safe point, and the operator \
+                     stays paused until you resume. Do not edit spec.paused to end the pause",
+        without_run: "paused: the operator does not reconcile the cluster until you end the pause",
+        acknowledged: "paused: no upgrade is running, and the operator has acknowledged the pause",
+        ended: "the pause has ended, and the operator resumes reconciling the cluster",
+    },
+};
+
+pub(crate) const CHART: &Conventions = &Conventions {
+    kind: ClusterKind::StatefulSet,
+    api_groups: |_| ApiGroup::ALL.to_vec(),
+    declared_version: |_| None,
+    has_admission_lock: false,
+    ca: CaLookup::Environment,
+    login: LoginDefaults {
+        role: |_| None,
+        jwt: DefaultJwt::PodToken,
+        mount: Some("kubernetes"),
+        uses_api_audience: true,
+    },
+    pause: Pause {
+        is_in_effect: |_| true,
+        is_acknowledged: |_| true,
+        during_run: "paused: a running upgrade stops at its next safe point until you resume it",
+        without_run: "paused: other users cannot start an upgrade until you end the pause",
+        acknowledged: "paused: no upgrade is running",
+        ended: "the pause has ended",
+    },
+};
+
+impl Conventions {
+    pub(crate) const fn of(cluster: &Cluster) -> &'static Self {
+        Self::on(cluster.platform())
+    }
+
+    pub(crate) const fn on(platform: Platform) -> &'static Self {
+        match platform {
+            Platform::Operator(_) => OPERATOR,
+            Platform::Chart => CHART,
+        }
+    }
+}

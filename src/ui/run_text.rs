@@ -1,0 +1,41 @@
+//! The messages about a run that depend on its platform.
+
+use crate::model::record::RunRecord;
+
+pub(crate) struct RunText {
+    pub(crate) begun: &'static str,
+    /// Appended to the message of a stop.
+    pub(crate) after_stop: &'static str,
+    /// Follows the statement that progress is stored.
+    pub(crate) after_safe_stop: &'static str,
+    pub(crate) after_forced_exit: &'static str,
+    /// The `paused` row of `status` if the run should have a pause and has none.
+    pub(crate) missing_pause: Option<&'static str>,
+}
+
+const OPERATOR: RunText = RunText {
+    begun: "operator paused (spec.paused=true), run recorded",
+    after_stop: ". The operator stays paused",
+    after_safe_stop: ". The operator stays paused; unpausing it does not replace any pod",
+    after_forced_exit: "The operator stays paused. Before you unpause it, check in the status \
+                        which pods that would replace",
+    missing_pause: Some("no: the operator was unpaused while the run is unfinished"),
+};
+
+const CHART: RunText = RunText {
+    begun: "run recorded",
+    after_stop: "",
+    after_safe_stop: "",
+    after_forced_exit: "Progress is stored in the cluster",
+    missing_pause: None,
+};
+
+impl RunText {
+    pub(crate) const fn of(run: &RunRecord) -> Self {
+        if run.kind().is_on_chart() {
+            CHART
+        } else {
+            OPERATOR
+        }
+    }
+}
