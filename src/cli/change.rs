@@ -5,6 +5,7 @@ use std::{path::PathBuf, str::FromStr, time::Duration};
 use clap::{Args, ValueEnum};
 
 use crate::model::{
+    image::is_reference,
     intent::{OrderChoice, StepDownVia},
     waiver::Waiver,
 };
@@ -81,6 +82,15 @@ pub struct RunArgs {
     /// the eviction
     #[arg(long, value_name = "DURATION", value_parser = step_down_timeout, default_value = "30s")]
     pub(crate) step_down_timeout: Duration,
+}
+
+/// Parses the value of `--image`.
+pub(crate) fn parse_image(text: &str) -> Result<String, String> {
+    if is_reference(text) {
+        Ok(text.to_owned())
+    } else {
+        Err("expected an image reference such as registry.example.com/openbao:2.7.2".to_owned())
+    }
 }
 
 /// A shorter timeout could evict a leader whose step-down is proceeding normally.

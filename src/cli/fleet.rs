@@ -5,7 +5,8 @@ use std::{path::PathBuf, time::Duration};
 use clap::{Args, Subcommand};
 
 use super::{
-    duration, help, image,
+    change::parse_image,
+    duration, help,
     rehearse::{RehearseArgs, Speed},
     reports::ReportArgs,
 };
@@ -81,7 +82,7 @@ pub struct FleetManifestsArgs {
     /// Fleet file
     pub(crate) file: PathBuf,
     /// Container image with baoctl
-    #[arg(long, value_name = "IMAGE", value_parser = image::parse)]
+    #[arg(long, value_name = "IMAGE", value_parser = parse_image)]
     pub(crate) image: String,
     /// PersistentVolumeClaim for the snapshots. Required unless every cluster waives its snapshot
     #[arg(long, value_name = "NAME")]

@@ -1,13 +1,12 @@
 //! The command line as it was typed.
 
 pub mod access;
+pub mod blue_green;
 pub mod change;
 mod cluster;
-pub mod colours;
 pub mod duration;
 pub mod fleet;
 pub mod help;
-pub(crate) mod image;
 pub mod kind;
 mod misspelt;
 pub mod output;
@@ -15,7 +14,8 @@ pub mod preflight;
 pub mod program;
 pub mod rbac;
 pub mod rehearse;
-pub mod replay;
+#[doc(hidden)]
+mod released;
 pub mod reports;
 pub mod resume;
 pub mod status;
@@ -37,9 +37,12 @@ use clap::{
 
 use self::{
     fleet::FleetCommand, output::OutputArgs, preflight::PreflightArgs, rbac::RbacArgs,
-    rehearse::RehearseCommand, replay::ReplayArgs, resume::ResumeArgs, status::StatusArgs,
+    rehearse::RehearseCommand, reports::ReplayArgs, resume::ResumeArgs, status::StatusArgs,
     support_bundle::SupportBundleArgs, target::TargetArgs, upgrade::UpgradeCommand,
 };
+
+#[doc(hidden)]
+pub use self::released::*;
 
 /// Upgrade OpenBao Raft clusters on Kubernetes from your terminal or CI pipeline.
 ///

@@ -8,8 +8,7 @@ use crate::model::version::Version;
 
 use super::{
     access::AccessArgs,
-    change::{LockArgs, WaiverArgs},
-    image,
+    change::{LockArgs, WaiverArgs, parse_image},
     reports::ReportArgs,
 };
 
@@ -26,7 +25,7 @@ pub struct PreflightArgs {
     /// Target image
     ///
     /// Defaults to the current repository with the new tag.
-    #[arg(long, value_name = "IMAGE", value_parser = image::parse)]
+    #[arg(long, value_name = "IMAGE", value_parser = parse_image)]
     pub image: Option<String>,
     /// Upgrade strategy to check
     ///

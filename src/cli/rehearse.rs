@@ -7,8 +7,8 @@ use clap::{Args, Subcommand};
 use crate::model::version::Version;
 
 use super::{
+    blue_green::UntilArg,
     change::{OrderArg, WaiverArgs},
-    colours::UntilArg,
     duration,
     fleet::RehearseFleetArgs,
     help,

@@ -1,4 +1,4 @@
-//! Files that a command leaves for a pipeline.
+//! The reports and recordings that a command writes.
 
 use std::path::PathBuf;
 
@@ -18,4 +18,11 @@ pub struct ReportArgs {
     /// $XDG_STATE_HOME/baoctl/runs
     #[arg(long, value_name = "FILE")]
     pub record: Option<PathBuf>,
+}
+
+/// Flags of `baoctl replay` and `baoctl report`.
+#[derive(Debug, Clone, Args)]
+pub struct ReplayArgs {
+    /// Run ID, or an event file from --record or -o ndjson. Defaults to the last run
+    pub run: Option<String>,
 }

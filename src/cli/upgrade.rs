@@ -5,9 +5,9 @@ use clap::{Args, Subcommand};
 use crate::model::version::Version;
 
 use super::{
-    change::{ChangeArgs, OrderArgs},
-    colours::{BlueGreenArgs, PromoteArgs, WayBackArgs},
-    help, image,
+    blue_green::{BlueGreenArgs, PromoteArgs, WayBackArgs},
+    change::{ChangeArgs, OrderArgs, parse_image},
+    help,
 };
 
 /// The strategies.
@@ -67,7 +67,7 @@ pub struct RollingArgs {
     /// Target image
     ///
     /// Defaults to the declared image, or to the current repository with the new tag.
-    #[arg(long, value_name = "IMAGE", value_parser = image::parse)]
+    #[arg(long, value_name = "IMAGE", value_parser = parse_image)]
     pub image: Option<String>,
     /// Set the image for --to in the Helm chart's StatefulSet first
     ///

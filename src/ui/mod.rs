@@ -1,11 +1,8 @@
 //! What people and scripts get to see of events and results.
 
 mod act_wording;
-pub mod amounts;
 pub mod background;
 pub mod bar;
-mod bundle_summary;
-pub mod check_list;
 pub mod cluster_table;
 pub mod columns;
 mod disagreement;
@@ -13,6 +10,7 @@ pub mod document;
 pub(crate) mod fleet;
 pub mod invariant_list;
 pub mod junit;
+mod lists;
 pub mod live;
 pub mod manifests;
 pub mod ndjson;
@@ -25,6 +23,8 @@ pub mod policy;
 pub mod preflight_table;
 pub mod prompt;
 pub mod rehearsal_table;
+#[doc(hidden)]
+mod released;
 pub mod report;
 pub(crate) mod run_text;
 #[cfg(test)]
@@ -34,9 +34,6 @@ pub mod status_table;
 pub mod style;
 pub mod summary;
 pub mod table;
-pub mod target_list;
-pub mod times;
-pub mod version_list;
 pub mod watched;
 pub mod wording;
 mod worth_telling;
@@ -54,6 +51,9 @@ use self::{
     plain::Plain,
     style::{Look, Tone},
 };
+
+#[doc(hidden)]
+pub use self::released::*;
 
 /// Shows a command's events as they come, then its result. An error means the
 /// screen is gone; the run then stops at its next safe point.

@@ -5,15 +5,13 @@ use std::io::{self, Write};
 use crate::model::names::PodName;
 
 use super::{
-    bundle_summary, check_list, cluster_table,
+    cluster_table,
     document::{Document, ErrorBody, PodResult, UpgradeResult},
+    lists,
     next_steps::Steps,
     plan_table, preflight_table, rehearsal_table, status_table,
     style::{Look, Tone},
-    target_list,
-    times::moment,
-    version_list,
-    wording::{count, spent},
+    wording::{count, moment, spent},
 };
 
 /// A result that is none of failure.
@@ -33,12 +31,12 @@ pub fn success(out: &mut dyn Write, look: Look, result: &Document) -> io::Result
         Document::UpgradeStatus(status) => status_table::write(out, look, status),
         Document::UpgradeResult(result) => upgraded(out, look, result),
         Document::RehearsalReport(report) => rehearsal_table::write(out, look, report),
-        Document::CheckList(list) => check_list::write(out, look, list),
+        Document::CheckList(list) => lists::checks(out, look, list),
         Document::ClusterList(list) => cluster_table::write(out, look, list),
         Document::FleetReport(report) => super::fleet::table(out, look, report, &[]),
-        Document::TargetList(list) => target_list::write(out, look, list),
-        Document::SupportBundle(bundle) => bundle_summary::write(out, look, bundle),
-        Document::VersionInfo(info) => version_list::write(out, look, info),
+        Document::TargetList(list) => lists::targets(out, look, list),
+        Document::SupportBundle(bundle) => lists::bundle(out, look, bundle),
+        Document::VersionInfo(info) => lists::version(out, look, info),
     }
 }
 

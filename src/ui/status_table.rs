@@ -14,8 +14,7 @@ use super::{
     pod_table,
     run_text::RunText,
     style::{Look, Tone},
-    times::moment,
-    wording::way,
+    wording::{moment, way},
 };
 
 /// The state in a few labelled lines, then a table of the pods.

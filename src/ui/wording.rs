@@ -1,11 +1,12 @@
-//! The words for events.
+//! The words for events, times and amounts.
+
+use jiff::Timestamp;
 
 use crate::{
     event::{EventKind, PodTimings},
     model::{blocker::Blocker, names::PodName, verification, version::Version},
 };
 
-pub use super::amounts::{bytes, seconds};
 use super::{
     act_wording::{begun, done, is_long, label},
     preflight_table,
@@ -298,6 +299,32 @@ pub fn names(pods: &[PodName]) -> String {
         .map(PodName::as_str)
         .collect::<Vec<_>>()
         .join(", ")
+}
+
+/// Milliseconds as seconds: two decimals where one would say nothing.
+#[must_use]
+pub fn seconds(ms: u64) -> String {
+    if ms < 1000 {
+        format!("{}.{:02} s", ms / 1000, ms % 1000 / 10)
+    } else {
+        format!("{}.{} s", ms / 1000, ms % 1000 / 100)
+    }
+}
+
+/// A size in the largest unit that leaves a number to read.
+#[must_use]
+pub fn bytes(size: u64) -> String {
+    const UNITS: [(u64, &str); 3] = [(1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB")];
+    UNITS.iter().find(|(unit, _)| size >= *unit).map_or_else(
+        || format!("{size} bytes"),
+        |(unit, name)| format!("{}.{} {name}", size / unit, size % unit * 10 / unit),
+    )
+}
+
+/// Day and time to the second, in UTC.
+#[must_use]
+pub fn moment(at: Timestamp) -> String {
+    at.strftime("%Y-%m-%d %H:%M:%SZ").to_string()
 }
 
 /// The description of a fault without its leading IDs, such as `F25/F36`.

@@ -17,8 +17,8 @@ use super::{
 use crate::{
     cli::{
         access::AccessArgs,
+        blue_green,
         change::{ChangeArgs, LockArgs, RunArgs, StepDownArg, WaiverArgs},
-        colours,
         kind::KindArg,
         reports::ReportArgs,
         target::TargetArgs,
@@ -290,7 +290,7 @@ impl Shared {
     fn conflict(&self, member: &Member, strategy: FleetStrategy) -> Option<String> {
         if strategy == FleetStrategy::BlueGreen {
             let to = self.to.to_string();
-            if let Err(why) = colours::target(&to) {
+            if let Err(why) = blue_green::target(&to) {
                 return Some(format!("invalid value '{to}' for '--to <VERSION>': {why}"));
             }
             if member.sets_image() {

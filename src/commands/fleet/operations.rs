@@ -174,8 +174,8 @@ impl<C: Connector> Operations<'_, C> {
         let uid = &session.cluster.uid;
         let token = kept.take().filter(|(issuer, _)| issuer == uid);
         let mut token = token.map(|(_, token)| token);
-        let look = Box::pin(status::observed(&session));
-        let observed = session.reusing_token(&mut token, look).await;
+        let observe = Box::pin(status::observed(&session));
+        let observed = session.reusing_token(&mut token, observe).await;
         *kept = token.map(|token| (uid.clone(), token));
         Ok(observed)
     }

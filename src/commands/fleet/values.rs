@@ -68,7 +68,7 @@ checked_text! {
 }
 checked_text! {
     /// A container image.
-    Image, cli::image::parse
+    Image, cli::change::parse_image
 }
 checked_text! {
     /// A ServiceAccount as NAMESPACE/NAME.

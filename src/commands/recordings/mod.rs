@@ -10,7 +10,7 @@ use super::{
     shown,
 };
 use crate::{
-    cli::replay::ReplayArgs,
+    cli::reports::ReplayArgs,
     error::Error,
     model::exit_code::ExitCode,
     ui::{Progress, Screen},

@@ -74,14 +74,14 @@ fn with_waivers(scenario: &Scenario, purpose: Purpose, waivers: &[Waiver]) -> Ve
     let cluster = &scenario.cluster;
     // What the operator left stuck is finished, towards where it was going.
     let takes_over = cluster.operator == OperatorState::Stuck;
-    let coloured = cluster.is_blue_green() && !scenario.restart;
+    let blue_green = cluster.is_blue_green() && !scenario.restart;
     let back = purpose == Purpose::GoBack;
     let command: &[&str] = match purpose {
         _ if takes_over => &["resume"],
-        Purpose::Promote if coloured => &["upgrade", "promote"],
+        Purpose::Promote if blue_green => &["upgrade", "promote"],
         Purpose::Promote => &["resume"],
-        Purpose::GoBack if coloured => &["upgrade", "rollback"],
-        Purpose::Upgrade if coloured => &["upgrade", "bluegreen"],
+        Purpose::GoBack if blue_green => &["upgrade", "rollback"],
+        Purpose::Upgrade if blue_green => &["upgrade", "bluegreen"],
         Purpose::Upgrade | Purpose::GoBack => &["upgrade", "rolling"],
     };
     let mut words: Vec<String> = ["baoctl"]
@@ -92,7 +92,7 @@ fn with_waivers(scenario: &Scenario, purpose: Purpose, waivers: &[Waiver]) -> Ve
         .collect();
     // Where the template says it nobody else need.
     let names_target = (!cluster.is_chart() || scenario.set_image)
-        && (purpose == Purpose::Upgrade || (back && !coloured));
+        && (purpose == Purpose::Upgrade || (back && !blue_green));
     if takes_over {
         words.push("--take-over".to_owned());
         if scenario.cr_only {
@@ -117,7 +117,7 @@ fn with_waivers(scenario: &Scenario, purpose: Purpose, waivers: &[Waiver]) -> Ve
         .filter(|_| purpose != Purpose::Promote);
     let until = scenario.until.filter(|_| there);
     words.extend(until.map(|gate| gate.flag().to_owned()));
-    let soak = scenario.soak.filter(|_| there && coloured);
+    let soak = scenario.soak.filter(|_| there && blue_green);
     let soak = soak.filter(|span| !span.is_zero()).map(duration_text::text);
     for (flag, value) in [("--image", image), ("--order", order), ("--soak", soak)] {
         if let Some(value) = value {

@@ -33,7 +33,7 @@ use self::seeds::{amount, with_chance};
 use super::output::carried_flags::CarriedFlags;
 use crate::{
     cli::{
-        colours::UntilArg,
+        blue_green::UntilArg,
         rehearse::{Chance, RehearseArgs, Speed},
         target::TargetArgs,
     },

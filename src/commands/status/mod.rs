@@ -46,9 +46,9 @@ use crate::{
     },
 };
 
-/// Looks until a node has to have answered. Each lasts 2 s where none does: enough for a
-/// round trip of 800 ms.
-const LOOKS: u32 = 3;
+/// How often to observe if no server responds. Each attempt then lasts 2 s, which in total is
+/// enough for a round trip of 800 ms.
+const ATTEMPTS: u32 = 3;
 
 /// Whoever has nobody answering before this is refused a connection, and will be again.
 const REFUSED: Duration = Duration::from_secs(1);
@@ -96,7 +96,7 @@ pub(super) async fn run(
     session.announce_credentials(screen);
     let carried_flags =
         CarriedFlags::of(target, None, Some(&arguments.access)).on(session.cluster.platform());
-    let look = || Box::pin(look(&session, unread.as_deref()));
+    let observe = || Box::pin(observe(&session, unread.as_deref()));
     if arguments.goes_on() {
         let stop = signals::listen(arguments.timeout)?;
         let refusal = || async {
@@ -105,7 +105,7 @@ pub(super) async fn run(
             (!error.is_transient()).then(|| Error::from(error))
         };
         let watched = watch::run(
-            look,
+            observe,
             refusal,
             &session.kubernetes.clock,
             (screen, arguments),
@@ -115,7 +115,7 @@ pub(super) async fn run(
         return session.leaving_no_token(watched).await;
     }
     let once = async {
-        let (mut status, _) = look().await;
+        let (mut status, _) = observe().await;
         status.require_a_response();
         let code = status.exit_code;
         let document = Document::UpgradeStatus(Box::new(status));
@@ -126,8 +126,8 @@ pub(super) async fn run(
         .await
 }
 
-/// One look at the cluster, and who is at work on it.
-pub(super) async fn look<T: Transport, C: Clock + Clone + 'static>(
+/// The cluster's status, and the holder of its Lease.
+pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     unread: Option<&str>,
 ) -> (UpgradeStatus, Fact<Option<String>>) {
@@ -226,19 +226,19 @@ fn report_login<T: Transport, C: Clock + 'static>(
     }
 }
 
-/// Looks, and again where nobody has answered in time: over a long line a look is over before
-/// any node is connected to, and the next one goes on with what it dialled.
+/// Observes, and retries if no server responded in time. On a slow link, an observation ends
+/// before any connection is established, and the next one reuses those connections.
 pub(super) async fn observed<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
 ) -> Observation {
     let clock = &session.kubernetes.clock;
-    let mut looks = 0;
+    let mut attempts = 0;
     loop {
         let began = clock.monotonic();
         let observed = engine::observe(session.ports(), Freshness::Fresh).await;
-        looks += 1;
+        attempts += 1;
         let was_refused = clock.monotonic().saturating_sub(began) < REFUSED;
-        if looks == LOOKS || was_refused || !nobody_answers(&observed) {
+        if attempts == ATTEMPTS || was_refused || !nobody_answers(&observed) {
             return observed;
         }
     }

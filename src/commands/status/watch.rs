@@ -25,10 +25,10 @@ const PAUSE: Duration = Duration::from_secs(2);
 /// an API server that has just started forbids everything for a moment.
 const REFUSED: u32 = 3;
 
-/// Runs it. `look` gives the status, and who is at work; `refusal` says why the resource
+/// Runs it. `observe` gives the status, and who is at work; `refusal` says why the resource
 /// cannot be read, where that will not pass.
 pub(super) async fn run<F, G>(
-    look: impl Fn() -> F,
+    observe: impl Fn() -> F,
     refusal: impl Fn() -> G,
     clock: &impl Clock,
     (screen, arguments): (Screen, &StatusArgs),
@@ -46,7 +46,7 @@ where
     };
     let (mut silence, mut refused) = (Silence::default(), 0);
     let code = loop {
-        let (status, driver) = match select(pin!(look()), pin!(stop.asked())).await {
+        let (status, driver) = match select(pin!(observe()), pin!(stop.asked())).await {
             Either::Left((seen, _)) => seen,
             Either::Right((why, _)) => break why.exit_code(),
         };

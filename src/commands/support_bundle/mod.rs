@@ -114,7 +114,7 @@ async fn collect<T: Transport, C: Clock + Clone + 'static>(
     let mut contents = Contents::new(redactor);
     let version = Document::VersionInfo(Box::new(version::this()));
     contents.add_json("version.json", &version)?;
-    let (status, _) = Box::pin(status::look(session, unread.as_deref())).await;
+    let (status, _) = Box::pin(status::observe(session, unread.as_deref())).await;
     contents.add_document("status", &Document::UpgradeStatus(Box::new(status)))?;
     let report = match unread {
         Some(why) => Err(why),

@@ -2,7 +2,7 @@
 
 use crate::model::{names::ClusterRef, platform::ApiGroup};
 
-use super::{ClusterKind, Condition, NEEDS, Need, Purpose, operator_groups};
+use super::{ClusterKind, Condition, NEEDS, Need, Purpose};
 
 /// The order in which Kubernetes' own documents name the verbs.
 const ORDER: [&str; 7] = [
@@ -163,4 +163,15 @@ impl Rule {
             && self.verbs.contains(&verb)
             && (self.objects.is_empty() || self.objects.iter().any(|object| object == name))
     }
+}
+
+/// The groups of the operator's ServiceAccount, which are named beside it: each has
+/// to be allowed by itself, and across the cluster, for groups have no namespace.
+#[must_use]
+pub fn operator_groups(namespace: &str) -> [String; 3] {
+    [
+        "system:serviceaccounts".to_owned(),
+        format!("system:serviceaccounts:{namespace}"),
+        "system:authenticated".to_owned(),
+    ]
 }

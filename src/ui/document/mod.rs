@@ -6,7 +6,6 @@ mod fleet;
 mod invariant;
 mod pod_status;
 mod rehearsal;
-mod requests;
 mod result;
 mod status;
 mod support_bundle;
@@ -36,8 +35,7 @@ pub use rehearsal::{
     CrashTally, FaultTally, Faults, NeverStruck, Rehearsal, RehearsalReport, SeedFailure,
     StruckFault,
 };
-pub use requests::Requests;
-pub use result::{LeaderMove, NoReturn, PodResult, UpgradeResult};
+pub use result::{LeaderMove, NoReturn, PodResult, Requests, UpgradeResult};
 pub use status::{ColoursStatus, SilentDriver, TemplateStatus, UpgradeStatus};
 pub use support_bundle::{MissingPart, SupportBundle};
 pub use targets::{Target, TargetList};

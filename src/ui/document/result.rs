@@ -1,5 +1,7 @@
 //! What a run came to, folded from its events.
 
+use std::collections::BTreeMap;
+
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -20,7 +22,7 @@ use crate::{
     },
 };
 
-use super::{API_VERSION, ErrorBody, Rehearsal, Requests};
+use super::{API_VERSION, ErrorBody, Rehearsal};
 
 /// The result of `upgrade`, `resume` or `pause`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -154,6 +156,17 @@ pub struct NoReturn {
     pub version: Version,
     /// Voters that were older then.
     pub older_voters: Vec<PodName>,
+}
+
+/// Requests by whom they went to.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct Requests {
+    /// To the API server, by verb.
+    pub api: BTreeMap<String, u64>,
+    /// To OpenBao.
+    pub bao: u64,
 }
 
 impl UpgradeResult {

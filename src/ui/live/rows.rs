@@ -5,9 +5,9 @@ use textwrap::core::display_width;
 use crate::{
     model::names::PodName,
     ui::{
-        amounts::seconds,
         style::{Look, printable},
         wording::count,
+        wording::seconds,
     },
 };
 

@@ -158,7 +158,7 @@ impl Cluster {
             let request = request(&cli, machine(Format::Json)).expect("a request");
             let session = open_session(&self.world, &self.scenario, &request).await;
             let session = session.expect("the cluster");
-            let look = Box::pin(status::look(&session, None));
+            let look = Box::pin(status::observe(&session, None));
             session.reusing_token(token, look).await.0
         };
         match self.executor.play(Box::pin(look)) {

@@ -6,7 +6,10 @@ use clap::{Args, ValueEnum};
 
 use crate::model::{blue_green_run::Until, version::Version};
 
-use super::{change::ChangeArgs, duration, image};
+use super::{
+    change::{ChangeArgs, parse_image},
+    duration,
+};
 
 /// Flags of `baoctl upgrade bluegreen`.
 #[expect(
@@ -24,7 +27,7 @@ pub struct BlueGreenArgs {
     /// Target image
     ///
     /// Defaults to the declared image, or to the current repository with the new tag.
-    #[arg(long, value_name = "IMAGE", value_parser = image::parse)]
+    #[arg(long, value_name = "IMAGE", value_parser = parse_image)]
     pub image: Option<String>,
     /// Stage at which to stop
     ///
