@@ -18,9 +18,8 @@ pub struct ChangeArgs {
     /// How the run goes.
     #[command(flatten)]
     pub run: RunArgs,
-    /// The smoke test.
     #[command(flatten)]
-    pub(crate) verify: VerifyArgs,
+    pub(crate) supplement: ChangeSupplement,
     /// Waivers.
     #[command(flatten)]
     pub waivers: WaiverArgs,
@@ -33,6 +32,13 @@ pub struct ChangeArgs {
     /// What it leaves for a pipeline.
     #[command(flatten)]
     pub reports: ReportArgs,
+}
+
+/// Add new flags here: [`ChangeArgs`] is public, so it cannot gain fields.
+#[derive(Debug, Clone, Default, Args)]
+pub(crate) struct ChangeSupplement {
+    #[command(flatten)]
+    pub(crate) verify: VerifyArgs,
 }
 
 /// In which order the pods of a rolling upgrade go.

@@ -18,11 +18,10 @@ use crate::{
     cli::{
         access::AccessArgs,
         blue_green,
-        change::{ChangeArgs, LockArgs, RunArgs, StepDownArg, WaiverArgs},
+        change::{ChangeArgs, ChangeSupplement, LockArgs, RunArgs, StepDownArg, WaiverArgs},
         kind::KindArg,
         reports::ReportArgs,
         target::TargetArgs,
-        verify::VerifyArgs,
     },
     commands::request::{EndsPause, Request},
     decide::{
@@ -198,7 +197,7 @@ impl Entry {
                 step_down_via: StepDownArg::default(),
                 step_down_timeout: STEP_DOWN_TIMEOUT,
             },
-            verify: VerifyArgs::default(),
+            supplement: ChangeSupplement::default(),
             waivers: WaiverArgs::of(&self.waivers),
             lock: LockArgs::default(),
             access: AccessArgs::default(),

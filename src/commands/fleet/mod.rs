@@ -53,7 +53,7 @@ use crate::{
     },
     ui::{
         Screen,
-        document::{Document, FleetReport, FleetResult},
+        document::{Document, FleetReport, SupplementedDocument},
         fleet::{self as view, FleetView},
         prompt::{self, Consent},
         report::Report,
@@ -298,7 +298,7 @@ impl FleetRun {
             &document,
             self.screen.err,
         );
-        let result = FleetResult {
+        let result = SupplementedDocument {
             document: &document,
             credentials,
         };

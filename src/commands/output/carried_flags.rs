@@ -100,7 +100,7 @@ impl CarriedFlags {
             ),
             timeout(
                 "--verify-timeout",
-                change.verify.verify_timeout,
+                change.supplement.verify.verify_timeout,
                 verify::DEFAULT_TIMEOUT,
             ),
             timeout("--start-timeout", run.start_timeout, START_TIMEOUT),

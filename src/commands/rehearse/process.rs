@@ -104,7 +104,7 @@ pub(super) async fn invoke(
     let request = request(&cli, screen)?;
     let session = open_session(world, scenario, &request).await?;
     let (events, receiver) = Events::channel();
-    let verify = &request.change.verify;
+    let verify = &request.change.supplement.verify;
     let invocation = Invocation {
         events,
         show: Show::new(

@@ -176,7 +176,7 @@ pub(super) fn again(plan: &Plan, request: &Request) -> Command {
         waivers: &plan.waivers,
         snapshot: snapshot.as_deref(),
     };
-    match request.change.verify.verify {
+    match request.change.supplement.verify.verify {
         Some(_) => line.command().words("--verify COMMAND"),
         None => line.command(),
     }

@@ -114,7 +114,11 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         &mut record,
     ))
     .await;
-    verify::record(&request.change.verify, &mut record, &cluster.reference)?;
+    verify::record(
+        &request.change.supplement.verify,
+        &mut record,
+        &cluster.reference,
+    )?;
     let intent = intent(request, &cluster, &record);
     let overwrites = request.change.run.force;
     if overwrites {
@@ -263,7 +267,7 @@ fn plan<T, C>(
     if request.driver_change == DriverChange::ToOperator {
         hand_over::add_rendering(&mut plan, record, &survey.observed);
     }
-    if request.change.verify.verify.is_some() {
+    if request.change.supplement.verify.verify.is_some() {
         verification::add_to_plan(&mut plan, record);
     }
     plan

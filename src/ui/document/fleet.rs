@@ -2,10 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{API_VERSION, Document, ErrorBody};
+use super::{API_VERSION, ErrorBody};
 use crate::model::{
     exit_code::ExitCode,
-    fleet::{CredentialUse, MemberReport, MemberState},
+    fleet::{MemberReport, MemberState},
     version::Version,
 };
 
@@ -36,23 +36,14 @@ pub struct FleetReport {
     pub peak_rss_kib: Option<u64>,
 }
 
-/// A [`FleetReport`] as it is written. That type is public, so it cannot gain fields.
-#[derive(Serialize)]
-pub(crate) struct FleetResult<'a> {
-    #[serde(flatten)]
-    pub(crate) document: &'a Document,
-    #[serde(skip_serializing_if = "<[_]>::is_empty")]
-    pub(crate) credentials: &'a [CredentialUse],
-}
-
-/// Adds the fields of [`FleetResult`] to the schema of the report.
+/// Adds the fleet's fields of `SupplementedDocument` to the schema of the report.
 #[cfg(test)]
 fn with_credentials(schema: &mut schemars::Schema) {
     let settings = schemars::generate::SchemaSettings::draft2020_12().for_serialize();
     let settings = settings.with(|it| it.inline_subschemas = true);
     let mut credentials = settings
         .into_generator()
-        .subschema_for::<Vec<CredentialUse>>();
+        .subschema_for::<Vec<crate::model::fleet::CredentialUse>>();
     let description = "The credentials that the file names, with the clusters that receive each.";
     credentials.insert("description".to_owned(), description.into());
     schema.get_mut("properties").expect("fields")["credentials"] = credentials.into();

@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 use crate::model::{
     exit_code::ExitCode,
     finding::Finding,
+    fleet::CredentialUse,
     halt::Halt,
     names::ClusterRef,
     next_step::{self, NextStep},
@@ -28,7 +29,6 @@ use crate::model::{
 pub use checks::{Check, CheckList};
 pub use clusters::{ClusterList, ClusterSummary, ContextError, Unfinished};
 pub use fleet::FleetReport;
-pub(crate) use fleet::FleetResult;
 pub use invariant::{Invariant, Judgement};
 pub use pod_status::{PodRole, PodStatus};
 pub use rehearsal::{
@@ -72,6 +72,16 @@ pub enum Document {
     SupportBundle(Box<SupportBundle>),
     /// Of `fleet` and `rehearse fleet`.
     FleetReport(Box<FleetReport>),
+}
+
+/// A document as it is written. Add new output fields here: the document types are public, so
+/// they cannot gain fields.
+#[derive(Serialize)]
+pub(crate) struct SupplementedDocument<'a> {
+    #[serde(flatten)]
+    pub(crate) document: &'a Document,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    pub(crate) credentials: &'a [CredentialUse],
 }
 
 /// What went wrong.

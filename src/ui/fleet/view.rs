@@ -16,7 +16,7 @@ use crate::{
     model::fleet::{ClusterId, MemberReport, MemberState},
     ui::{
         Format, Screen,
-        document::{Document, FleetResult, write},
+        document::{Document, SupplementedDocument, write},
         ndjson::Ndjson,
         status_line::StatusLine,
         style::Tone,
@@ -36,7 +36,7 @@ pub(crate) struct FleetView {
 /// The last line of the event stream.
 #[derive(Serialize)]
 struct Closing<'a> {
-    result: &'a FleetResult<'a>,
+    result: &'a SupplementedDocument<'a>,
 }
 
 /// A cluster whose upgrade is running.
@@ -93,7 +93,7 @@ impl FleetView {
         }
     }
 
-    pub(crate) fn close(&mut self, result: &FleetResult<'_>) -> io::Result<()> {
+    pub(crate) fn close(&mut self, result: &SupplementedDocument<'_>) -> io::Result<()> {
         self.status = None;
         if let Some(stream) = &mut self.stream {
             return stream.write(&Closing { result });
