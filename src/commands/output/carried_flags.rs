@@ -3,7 +3,6 @@
 
 use std::{fmt::Display, time::Duration};
 
-use super::access_flags::of_access;
 use crate::{
     cli::{
         self, Cli,
@@ -141,7 +140,7 @@ impl CarriedFlags {
                 .chain(target.api_group.map(|it| flag("--api-group", it)))
                 .collect(),
             lock: lock.into_iter().map(|flag| vec![flag]).collect(),
-            access: access.map(of_access).unwrap_or_default(),
+            access: access.map(AccessArgs::flags).unwrap_or_default(),
             plugin: target.plugin.clone(),
             ..Self::default()
         }

@@ -1,6 +1,5 @@
 //! What the commands share to show results: the screen, report files and suggested commands.
 
-mod access_flags;
 pub(super) mod carried_flags;
 pub(super) mod error_document;
 pub(super) mod flush;

@@ -201,41 +201,36 @@ impl UpgradePlan {
     }
 }
 
+/// Evaluates an expression on whichever document a [`Document`] holds.
+macro_rules! any_kind {
+    ($document:expr, $it:ident => $value:expr) => {
+        match $document {
+            Document::PreflightReport($it) => $value,
+            Document::UpgradePlan($it) => $value,
+            Document::UpgradeStatus($it) => $value,
+            Document::UpgradeResult($it) => $value,
+            Document::RehearsalReport($it) => $value,
+            Document::VersionInfo($it) => $value,
+            Document::CheckList($it) => $value,
+            Document::ClusterList($it) => $value,
+            Document::TargetList($it) => $value,
+            Document::SupportBundle($it) => $value,
+            Document::FleetReport($it) => $value,
+        }
+    };
+}
+
 impl Document {
     /// The process's exit code.
     #[must_use]
     pub const fn exit_code(&self) -> ExitCode {
-        match self {
-            Self::PreflightReport(document) => document.exit_code,
-            Self::UpgradePlan(document) => document.exit_code,
-            Self::UpgradeStatus(document) => document.exit_code,
-            Self::UpgradeResult(document) => document.exit_code,
-            Self::RehearsalReport(document) => document.exit_code,
-            Self::VersionInfo(document) => document.exit_code,
-            Self::CheckList(document) => document.exit_code,
-            Self::ClusterList(document) => document.exit_code,
-            Self::TargetList(document) => document.exit_code,
-            Self::SupportBundle(document) => document.exit_code,
-            Self::FleetReport(document) => document.exit_code,
-        }
+        any_kind!(self, it => it.exit_code)
     }
 
     /// What went wrong.
     #[must_use]
     pub const fn error(&self) -> Option<&ErrorBody> {
-        match self {
-            Self::PreflightReport(document) => document.error.as_ref(),
-            Self::UpgradePlan(document) => document.error.as_ref(),
-            Self::UpgradeStatus(document) => document.error.as_ref(),
-            Self::UpgradeResult(document) => document.error.as_ref(),
-            Self::RehearsalReport(document) => document.error.as_ref(),
-            Self::VersionInfo(document) => document.error.as_ref(),
-            Self::CheckList(document) => document.error.as_ref(),
-            Self::ClusterList(document) => document.error.as_ref(),
-            Self::TargetList(document) => document.error.as_ref(),
-            Self::SupportBundle(document) => document.error.as_ref(),
-            Self::FleetReport(document) => document.error.as_ref(),
-        }
+        any_kind!(self, it => it.error.as_ref())
     }
 
     /// The names of what it is about: clusters as `resource.group/name`.
@@ -314,20 +309,7 @@ impl Document {
     /// Adds what went wrong.
     #[must_use]
     pub fn with_error(mut self, error: ErrorBody) -> Self {
-        let slot = match &mut self {
-            Self::PreflightReport(document) => &mut document.error,
-            Self::UpgradePlan(document) => &mut document.error,
-            Self::UpgradeStatus(document) => &mut document.error,
-            Self::UpgradeResult(document) => &mut document.error,
-            Self::RehearsalReport(document) => &mut document.error,
-            Self::VersionInfo(document) => &mut document.error,
-            Self::CheckList(document) => &mut document.error,
-            Self::ClusterList(document) => &mut document.error,
-            Self::TargetList(document) => &mut document.error,
-            Self::SupportBundle(document) => &mut document.error,
-            Self::FleetReport(document) => &mut document.error,
-        };
-        *slot = Some(error);
+        any_kind!(&mut self, it => it.error = Some(error));
         self
     }
 
