@@ -2,12 +2,7 @@
 
 use std::io::{self, Write};
 
-use super::{
-    connect::{first_reads::FirstReads, session::KubeSession},
-    platform::Conventions,
-    process::clock::SystemClock,
-    shown,
-};
+use super::{connect::session::KubeSession, platform::Conventions, shown};
 use crate::{
     cli::{change::OperatorAccount, rbac::RbacArgs, target::TargetArgs},
     error::Error,
@@ -63,13 +58,7 @@ pub(super) async fn run(
                     .hint("Omit --kind and --set-image"));
             }
             // The Role of a chart cluster depends only on its name.
-            _ => match named(target, arguments)? {
-                Some(reference) => (reference, None),
-                None => (
-                    open(target, arguments).await?.kube.reference().clone(),
-                    None,
-                ),
-            },
+            _ => (reference(target, arguments).await?, None),
         };
         let kind = live
             .as_ref()
@@ -201,12 +190,13 @@ fn named(target: &TargetArgs, arguments: &RbacArgs) -> Result<Option<ClusterRef>
     Ok(Some(ClusterRef { namespace, name }))
 }
 
-async fn open(
-    target: &TargetArgs,
-    arguments: &RbacArgs,
-) -> Result<KubeSession<SystemClock>, Error> {
-    let first_reads = FirstReads::once(target.request_timeout);
-    KubeSession::open(target, arguments.cluster.as_deref(), None, first_reads).await
+/// The cluster, for which this connects only if the name or the namespace is missing.
+async fn reference(target: &TargetArgs, arguments: &RbacArgs) -> Result<ClusterRef, Error> {
+    if let Some(reference) = named(target, arguments)? {
+        return Ok(reference);
+    }
+    let kubernetes = KubeSession::open_to_read(target, arguments.cluster.as_deref()).await?;
+    Ok(kubernetes.kube.reference().clone())
 }
 
 /// The cluster, and its live state if that can be read.
@@ -215,8 +205,8 @@ async fn read(
     screen: Screen,
     arguments: &RbacArgs,
 ) -> Result<(ClusterRef, Option<Cluster>), Error> {
-    let typed = named(target, arguments)?;
-    let (reference, live) = match (open(target, arguments).await, typed) {
+    let (typed, name) = (named(target, arguments)?, arguments.cluster.as_deref());
+    let (reference, live) = match (KubeSession::open_to_read(target, name).await, typed) {
         (Ok(kubernetes), _) => (
             kubernetes.kube.reference().clone(),
             kubernetes.cluster().await,

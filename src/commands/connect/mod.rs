@@ -142,6 +142,14 @@ impl KubeSession<SystemClock> {
         })
     }
 
+    /// The same for a command that only reads, and so does not retry.
+    pub(super) async fn open_to_read(
+        target: &TargetArgs,
+        name: Option<&str>,
+    ) -> Result<Self, Error> {
+        Self::open(target, name, None, FirstReads::once(target.request_timeout)).await
+    }
+
     /// Sets up the way to the nodes. If their CA cannot be found, `no_trust` says why, and no
     /// node is contacted.
     pub(super) async fn open_session(

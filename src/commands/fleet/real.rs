@@ -16,7 +16,6 @@ use crate::{
         connect::{
             Tls,
             api_server::{ApiServer, logged_in, unconfigured},
-            first_reads::FirstReads,
             session::{KubeSession, Session},
         },
         output::recording::Recording,
@@ -63,8 +62,7 @@ impl Connector for RealClusters {
         target: &TargetArgs,
         name: &str,
     ) -> Result<KubeSession<SystemClock>, Error> {
-        let reads = FirstReads::once(target.request_timeout);
-        KubeSession::open(target, Some(name), None, reads).await
+        KubeSession::open_to_read(target, Some(name)).await
     }
 
     async fn connect(&self, request: &Request) -> Result<Session<Tls, SystemClock>, Error> {

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 use crate::{
     cli::{Cli, Command, change::OrderArg, target::TargetArgs},
-    commands::connect::{first_reads::FirstReads, session::KubeSession},
+    commands::connect::session::KubeSession,
     decide::facts::leadership,
     engine,
     error::Error,
@@ -24,13 +24,7 @@ use crate::{
 
 /// The shape of a real cluster.
 pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error> {
-    let kubernetes = KubeSession::open(
-        target,
-        Some(name),
-        None,
-        FirstReads::once(target.request_timeout),
-    )
-    .await?;
+    let kubernetes = KubeSession::open_to_read(target, Some(name)).await?;
     // Those of `status`, which only reads as well.
     let typed = Cli::of(&["baoctl", "status"].map(OsString::from))
         .map_err(|error| Error::new(ExitCode::Unexpected, error.to_string()))?;
@@ -44,8 +38,8 @@ pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error
     if let Some(error) = &session.no_trust {
         return Err(error.repeated());
     }
-    let look = Box::pin(engine::observe(session.ports(), Freshness::Fresh));
-    let observed = session.leaving_no_token(look).await;
+    let observe = Box::pin(engine::observe(session.ports(), Freshness::Fresh));
+    let observed = session.leaving_no_token(observe).await;
     let voters = observed.workload(Pool::Voters).ok_or_else(|| {
         Error::new(
             ExitCode::Unreachable,

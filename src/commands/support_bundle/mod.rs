@@ -8,10 +8,7 @@ use serde_json::json;
 
 use self::archive::{Archive, Contents};
 use super::{
-    connect::{
-        first_reads::FirstReads,
-        session::{KubeSession, Session},
-    },
+    connect::session::{KubeSession, Session},
     output::recording,
     platform::Conventions,
     preflight,
@@ -48,8 +45,7 @@ pub(super) async fn run(
     screen: Screen,
     arguments: &SupportBundleArgs,
 ) -> Result<ExitCode, Error> {
-    let reads = FirstReads::once(target.request_timeout);
-    let kubernetes = KubeSession::open(target, arguments.cluster.as_deref(), None, reads).await?;
+    let kubernetes = KubeSession::open_to_read(target, arguments.cluster.as_deref()).await?;
     let (reference, now) = (kubernetes.kube.reference().clone(), kubernetes.clock.wall());
     let path = arguments.file.clone().unwrap_or_else(|| {
         let time = now.strftime("%Y%m%dT%H%M%SZ");
