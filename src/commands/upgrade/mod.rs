@@ -152,14 +152,8 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     invocation: Invocation,
 ) -> Result<Document, Error> {
-    let Invocation {
-        events,
-        mut show,
-        nonce,
-        stop,
-        begun,
-        verifier,
-    } = invocation;
+    let (events, mut show) = (invocation.events, invocation.show);
+    let (nonce, stop) = (invocation.nonce, invocation.stop);
     let prepared = {
         let preparing = pin!(prepare(request, session, &events, &mut show, &nonce));
         match select(preparing, pin!(stop.asked())).await {
@@ -187,7 +181,7 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
             return show.close(session, why.exit_code());
         }
     };
-    begun.notify_one();
+    invocation.begun.notify_one();
     let engine = Engine {
         ports: session.ports(),
         events,
@@ -202,7 +196,8 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
         nonce,
     };
     let supplement = session.kubernetes.kube.supplement.clone();
-    let run = engine.run_with(verifier, request.change.run.step_down_timeout, supplement);
+    let step_down_timeout = request.change.run.step_down_timeout;
+    let run = engine.run_with(invocation.verifier, step_down_timeout, supplement);
     let outcome = show.during(Box::pin(run)).await;
     ended(show, session, outcome)
 }

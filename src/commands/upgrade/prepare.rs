@@ -318,7 +318,7 @@ fn intent(request: &Request, cluster: &Cluster, record: &RunRecord) -> Intent {
     }
 }
 
-/// Tells of the checks, and of the plan where they allow it.
+/// Emits the findings, and the plan if they allow the run.
 async fn tell<T, C: Clock>(
     events: &Events,
     session: &Session<T, C>,
@@ -326,25 +326,15 @@ async fn tell<T, C: Clock>(
     plan: &Plan,
 ) {
     let now = session.kubernetes.clock.wall();
+    let may_run = !findings.iter().any(|finding| finding.verdict.stops());
+    let findings = findings.to_vec();
     events
-        .emit(
-            now,
-            EventKind::PreflightDone {
-                findings: findings.to_vec(),
-            },
-        )
+        .emit(now, EventKind::PreflightDone { findings })
         .await;
-    if findings.iter().any(|finding| finding.verdict.stops()) {
-        return;
+    if may_run {
+        let plan = Box::new(plan.clone());
+        events.emit(now, EventKind::Planned { plan }).await;
     }
-    events
-        .emit(
-            now,
-            EventKind::Planned {
-                plan: Box::new(plan.clone()),
-            },
-        )
-        .await;
 }
 
 fn planned(
@@ -360,9 +350,6 @@ fn planned(
     if refused.is_none() && request.goal.may_begin() {
         document.advise(vec![NextStep::run("To run this plan", next)]);
     }
-    let mut document = Document::UpgradePlan(Box::new(document));
-    if let Some(error) = refused {
-        document = document.with_error(error.body());
-    }
-    Prepared::Planned(Box::new(document))
+    document.error = refused.map(|error| error.body());
+    Prepared::Planned(Box::new(Document::UpgradePlan(Box::new(document))))
 }
