@@ -3,7 +3,6 @@
 mod checks;
 mod clusters;
 mod fleet;
-mod invariant;
 mod pod_status;
 mod rehearsal;
 mod result;
@@ -29,11 +28,10 @@ use crate::model::{
 pub use checks::{Check, CheckList};
 pub use clusters::{ClusterList, ClusterSummary, ContextError, Unfinished};
 pub use fleet::FleetReport;
-pub use invariant::{Invariant, Judgement};
 pub use pod_status::{PodRole, PodStatus};
 pub use rehearsal::{
-    CrashTally, FaultTally, Faults, NeverStruck, Rehearsal, RehearsalReport, SeedFailure,
-    StruckFault,
+    CrashTally, FaultTally, Faults, Invariant, Judgement, NeverStruck, Rehearsal, RehearsalReport,
+    SeedFailure, StruckFault,
 };
 pub use result::{LeaderMove, NoReturn, PodResult, Requests, UpgradeResult};
 pub use status::{ColoursStatus, SilentDriver, TemplateStatus, UpgradeStatus};
@@ -293,16 +291,7 @@ impl Document {
     pub const fn halt(&self) -> Option<&Halt> {
         match self {
             Self::UpgradeResult(document) => document.halt.as_ref(),
-            Self::PreflightReport(_)
-            | Self::UpgradePlan(_)
-            | Self::UpgradeStatus(_)
-            | Self::RehearsalReport(_)
-            | Self::VersionInfo(_)
-            | Self::CheckList(_)
-            | Self::ClusterList(_)
-            | Self::SupportBundle(_)
-            | Self::FleetReport(_)
-            | Self::TargetList(_) => None,
+            _ => None,
         }
     }
 
