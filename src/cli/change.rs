@@ -34,7 +34,7 @@ pub struct ChangeArgs {
     pub reports: ReportArgs,
 }
 
-/// Add new flags here: [`ChangeArgs`] is public, so it cannot gain fields.
+/// The flags that are not part of the public API.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct ChangeSupplement {
     #[command(flatten)]
