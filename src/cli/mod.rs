@@ -36,9 +36,17 @@ use clap::{
 };
 
 use self::{
-    fleet::FleetCommand, output::OutputArgs, preflight::PreflightArgs, rbac::RbacArgs,
-    rehearse::RehearseCommand, reports::ReplayArgs, resume::ResumeArgs, status::StatusArgs,
-    support_bundle::SupportBundleArgs, target::TargetArgs, upgrade::UpgradeCommand,
+    fleet::FleetCommand,
+    output::OutputArgs,
+    preflight::PreflightArgs,
+    rbac::RbacArgs,
+    rehearse::RehearseCommand,
+    reports::ReplayArgs,
+    resume::ResumeArgs,
+    status::{StatusArgs, StatusSupplement},
+    support_bundle::SupportBundleArgs,
+    target::TargetArgs,
+    upgrade::UpgradeCommand,
 };
 
 #[doc(hidden)]
@@ -83,6 +91,13 @@ impl Cli {
     /// # Errors
     /// Help that was asked for, or what is wrong with the line.
     pub fn of(arguments: &[OsString]) -> Result<Self, clap::Error> {
+        Self::supplemented(arguments).map(|(cli, _)| cli)
+    }
+
+    /// The same, with the flags that the public types lack.
+    pub(crate) fn supplemented(
+        arguments: &[OsString],
+    ) -> Result<(Self, StatusSupplement), clap::Error> {
         let is_empty = |name: &OsStr| env::var_os(name).is_some_and(|set| set.is_empty());
         let mut command = help::shorten(without_variables(Self::command(), is_empty));
         let plugin = arguments.first().and_then(|name| program::as_plugin(name));
@@ -92,13 +107,14 @@ impl Cli {
         let matches = command
             .try_get_matches_from_mut(arguments)
             .map_err(|error| misspelt::corrected(error, arguments))?;
+        let supplement = StatusSupplement::of(&matches);
         let typed = matches.value_source("namespace") == Some(ValueSource::CommandLine);
         let mut cli = Self::of_matches(matches).map_err(|error| error.format(&mut command))?;
         cli.target.plugin = plugin;
         cli.settle_cluster(typed)
             .and_then(|()| cli.check_fleet_scope(is_empty))
             .map_err(|why| command.error(ErrorKind::ValueValidation, why))?;
-        Ok(cli)
+        Ok((cli, supplement))
     }
 
     /// Refuses a blank context or namespace, with which a fleet would select other clusters.
@@ -172,7 +188,7 @@ pub enum Command {
     #[command(subcommand, subcommand_required = true, arg_required_else_help = true)]
     Upgrade(UpgradeCommand),
     /// Show versions, leader, pods, locks, pauses and any unfinished upgrade
-    #[command(after_help = help::STATUS_EXAMPLES)]
+    #[command(after_help = help::STATUS_EXAMPLES, args = StatusSupplement::flags())]
     Status(Box<StatusArgs>),
     /// Pause the operator, and stop a running upgrade at its next safe point
     #[command(after_help = help::PAUSE_EXAMPLES)]

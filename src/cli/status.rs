@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use clap::Args;
+use clap::{Arg, ArgAction, ArgMatches, Args};
 
 use super::{access::AccessArgs, duration};
 
@@ -59,5 +59,33 @@ impl StatusArgs {
     #[must_use]
     pub const fn goes_on(&self) -> bool {
         self.watch || self.wait
+    }
+}
+
+/// Add new flags here: [`StatusArgs`] is public, so it cannot gain fields.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct StatusSupplement {
+    pub(crate) check: bool,
+}
+
+impl StatusSupplement {
+    pub(super) fn flags() -> [Arg; 1] {
+        let help = "Exit with a non-zero code if the cluster has a problem";
+        let codes = "The code is 5 if there is a problem, 6 if data or availability is at risk, and 10 \
+                     if something could not be read.";
+        [Arg::new("check")
+            .long("check")
+            .action(ArgAction::SetTrue)
+            .conflicts_with_all(["all_namespaces", "watch", "wait"])
+            .help(help)
+            .long_help(format!("{help}\n\n{codes}"))]
+    }
+
+    /// `matches` are those of the whole command line.
+    pub(super) fn of(matches: &ArgMatches) -> Self {
+        let status = matches.subcommand_matches("status");
+        Self {
+            check: status.is_some_and(|it| it.get_flag("check")),
+        }
     }
 }

@@ -32,7 +32,10 @@ use self::{
     process::memory,
 };
 use crate::{
-    cli::{Cli, Command, output::Format, rehearse::RehearseCommand, reports::ReportArgs},
+    cli::{
+        Cli, Command, output::Format, rehearse::RehearseCommand, reports::ReportArgs,
+        status::StatusSupplement,
+    },
     error::Error,
     logging,
     model::exit_code::ExitCode,
@@ -50,8 +53,8 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
     if completions::answered(arguments) {
         return ExitCode::Ok;
     }
-    match Cli::of(arguments) {
-        Ok(cli) => run(&cli),
+    match Cli::supplemented(arguments) {
+        Ok((cli, supplement)) => run_with(&cli, supplement),
         Err(error) => usage(&error, arguments),
     }
 }
@@ -59,6 +62,10 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
 /// Runs a parsed command line to its exit code.
 #[must_use]
 pub fn run(cli: &Cli) -> ExitCode {
+    run_with(cli, StatusSupplement::default())
+}
+
+fn run_with(cli: &Cli, supplement: StatusSupplement) -> ExitCode {
     let screen = screen_of(&cli.output);
     let (log, opened) = match reports::log(&cli.output) {
         Ok(log) => (log, Ok(())),
@@ -75,13 +82,13 @@ pub fn run(cli: &Cli) -> ExitCode {
     if let Err(error) = ready {
         return fail(cli, screen, &error, None);
     }
-    defect::caught(|| dispatch(cli, screen))
+    defect::caught(|| dispatch(cli, supplement, screen))
         .unwrap_or_else(|error| fail(cli, screen, &error, files))
 }
 
 /// Each command's function; those that need a cluster are `async` and go
 /// through [`wait_for`].
-fn dispatch(cli: &Cli, screen: Screen) -> Result<ExitCode, Error> {
+fn dispatch(cli: &Cli, supplement: StatusSupplement, screen: Screen) -> Result<ExitCode, Error> {
     let target = &cli.target;
     match &cli.command {
         Command::Completions(arguments) => completions::run(arguments),
@@ -90,7 +97,7 @@ fn dispatch(cli: &Cli, screen: Screen) -> Result<ExitCode, Error> {
         Command::Report(arguments) => recordings::report(screen, arguments),
         Command::Rbac(arguments) => wait_for(rbac::run(target, screen, arguments)),
         Command::Preflight(arguments) => wait_for(preflight::run(target, screen, arguments)),
-        Command::Status(arguments) => wait_for(status::run(target, screen, arguments)),
+        Command::Status(arguments) => wait_for(status::run(target, screen, arguments, supplement)),
         Command::SupportBundle(arguments) => {
             wait_for(support_bundle::run(target, screen, arguments))
         }

@@ -5,11 +5,11 @@ use std::time::Duration;
 use jiff::{SignedDuration, Timestamp};
 
 use super::{
+    assessment::assess,
     facts::{image_version, leadership},
-    safety::cluster_health::cluster_health,
 };
 use crate::model::{
-    cluster_health::ClusterHealth,
+    assessment::{Assessment, Evidence, Severity},
     exit_code::ExitCode,
     fact::Fact,
     fleet::ClusterId,
@@ -107,7 +107,11 @@ pub(crate) fn from_version(observed: &Observation) -> Option<&Version> {
 }
 
 /// Whether every pod is Ready and runs the target under one leader, and since when.
-pub(crate) fn health(observed: &Observation, to: &Version) -> Result<Healthy, Unhealthy> {
+pub(crate) fn health(
+    observed: &Observation,
+    evidence: &Evidence,
+    to: &Version,
+) -> Result<Healthy, Unhealthy> {
     let unhealthy = |code, why| Err(Unhealthy { code, why });
     let cluster = match (&observed.cluster, &observed.voters, &observed.read_replicas) {
         (Fact::Unknown(why), ..) | (_, Fact::Unknown(why), _) | (.., Fact::Unknown(why)) => {
@@ -118,7 +122,7 @@ pub(crate) fn health(observed: &Observation, to: &Version) -> Result<Healthy, Un
         }
         (Fact::Known(cluster), ..) => cluster,
     };
-    serving(&cluster_health(observed, None))?;
+    healthy(&assess(observed, evidence))?;
     if cluster.run != Fact::Known(None) || cluster.operator_upgrade().is_some() {
         return unhealthy(ExitCode::Halted, "an upgrade is unfinished".to_owned());
     }
@@ -145,18 +149,27 @@ pub(crate) fn health(observed: &Observation, to: &Version) -> Result<Healthy, Un
     })
 }
 
-/// Every voter serves, under one leader.
-fn serving(health: &ClusterHealth) -> Result<(), Unhealthy> {
+/// Every voter serves under one leader, and no server has a problem.
+fn healthy(assessment: &Assessment) -> Result<(), Unhealthy> {
+    let health = &assessment.health;
+    let problems = assessment.problems.iter();
+    let problems: Vec<_> = problems
+        .filter(|it| it.severity != Severity::Warning)
+        .collect();
     let code = if health.unseen.is_some() {
         ExitCode::Unreachable
-    } else if health.at_risk() {
+    } else if assessment.is_at_risk() {
         ExitCode::HaltedAtRisk
-    } else if health.serving < health.voters {
+    } else if health.serving < health.voters || !problems.is_empty() {
         ExitCode::Halted
     } else {
         return Ok(());
     };
-    let why = health.to_string();
+    let messages = problems.iter().map(|it| it.message.clone());
+    let why = messages
+        .chain([health.to_string()])
+        .collect::<Vec<_>>()
+        .join("; ");
     Err(Unhealthy { code, why })
 }
 
@@ -203,7 +216,12 @@ mod tests {
     }
 
     fn judged(example: &Example) -> Result<Timestamp, Unhealthy> {
-        health(&example.observed, &Version::new(2, 7, 2)).map(|it| it.since)
+        health(
+            &example.observed,
+            &Evidence::default(),
+            &Version::new(2, 7, 2),
+        )
+        .map(|it| it.since)
     }
 
     #[test]
@@ -312,7 +330,11 @@ mod tests {
                 "case {at}"
             );
         }
-        let other = health(&at_rest().observed, &Version::new(2, 7, 3));
+        let other = health(
+            &at_rest().observed,
+            &Evidence::default(),
+            &Version::new(2, 7, 3),
+        );
         assert!(other.is_err_and(|it| it.why.contains("runs 2.7.2")));
     }
 }

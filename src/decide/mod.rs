@@ -1,5 +1,6 @@
 //! What to do next, as a function of values.
 
+pub(crate) mod assessment;
 pub mod blue_green;
 pub(crate) mod diagnosis;
 pub(crate) mod facts;

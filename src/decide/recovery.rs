@@ -1,10 +1,6 @@
 //! Why an unfinished upgrade makes no progress, and which commands finish or undo it.
 
-use super::{
-    diagnosis::another_target,
-    facts::{pod_failure, pod_state},
-    safety::irreversible,
-};
+use super::{diagnosis::another_target, facts::pod_failure, safety::irreversible};
 use crate::{
     decide::{
         run_choice::{
@@ -15,6 +11,7 @@ use crate::{
         safety::gates,
     },
     model::{
+        assessment::{Assessment, ProblemId},
         blue_green::BlueGreenPhase,
         blue_green_run::Until,
         cluster::Cluster,
@@ -24,6 +21,7 @@ use crate::{
         observation::Observation,
         record::RunRecord,
         run_kind::RunKind,
+        waiver::Waiver,
         workload::{Pod, UpdateStrategy},
     },
 };
@@ -38,7 +36,7 @@ pub(crate) struct Recovery {
 }
 
 /// Empty if no upgrade is unfinished or declared.
-pub(crate) fn of(cluster: &Cluster, observed: &Observation) -> Recovery {
+pub(crate) fn of(cluster: &Cluster, observed: &Observation, assessment: &Assessment) -> Recovery {
     let beginning = Beginning {
         cluster,
         observed,
@@ -50,7 +48,7 @@ pub(crate) fn of(cluster: &Cluster, observed: &Observation) -> Recovery {
         let problems = missing_green(run, &beginning).into_iter();
         return Recovery {
             problems: problems
-                .chain(failing_pods(observed))
+                .chain(failing_pods(assessment))
                 .chain(unheld_pods(run, observed))
                 .collect(),
             next: commands(run, &beginning),
@@ -71,10 +69,11 @@ pub(crate) fn of(cluster: &Cluster, observed: &Observation) -> Recovery {
     let mut problems = operator_problems(cluster, stage);
     if stage == Stage::Declared && !is_renamed(&run, cluster) {
         let command = Command::baoctl(upgrade_subcommand(cluster), &cluster.reference);
+        let command = command.args(snapshot_flag(&run, &beginning));
         let next = vec![NextStep::run("To run the declared upgrade", command)];
         return Recovery { problems, next };
     }
-    problems.splice(0..0, failing_pods(observed));
+    problems.splice(0..0, failing_pods(assessment));
     problems.extend(missing_green(&run, &beginning));
     if has_discarded_green(&run, observed) {
         problems.insert(0, format!(
@@ -119,15 +118,20 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
         cluster, observed, ..
     } = *beginning;
     let forward = |subcommand| beginning.command(subcommand).words(run.verify_flag());
-    let resume = NextStep::run(
-        run.abandoned
-            .as_ref()
-            .map_or("To finish the upgrade", |_| "To finish the rollback"),
-        match cluster.run {
-            Fact::Known(None) => beginning.command("resume"),
-            _ => run.resume_command(&cluster.reference),
-        },
-    );
+    let stops = run
+        .blue_green
+        .as_ref()
+        .is_some_and(|it| it.until != Until::Done);
+    let description = match run.abandoned {
+        Some(_) => "To finish the rollback",
+        None if stops => "To continue as far as the gate",
+        None => "To finish the upgrade",
+    };
+    let resume = match cluster.run {
+        Fact::Known(None) => beginning.command("resume"),
+        _ => run.resume_command(&cluster.reference),
+    };
+    let resume = NextStep::run(description, resume.args(snapshot_flag(run, beginning)));
     if run.kind().only_evicts() {
         let template = observed.voters.known().and_then(|it| it.image.as_ref());
         let is_set_back = template.is_some() && template == run.from_image.as_ref();
@@ -232,16 +236,28 @@ fn is_failing_on_target(pod: &Pod, run: &RunRecord, observed: &Observation) -> b
     pod_failure::new_template_may_fix(pod) && set.is_some_and(|set| gates::is_new(pod, set, run))
 }
 
-fn failing_pods(observed: &Observation) -> impl Iterator<Item = String> {
-    let pods = observed.workloads().flat_map(|set| &set.pods);
-    pods.filter(|pod| pod_failure::class(pod).is_some())
-        .map(|pod| {
-            format!(
-                "pod {} cannot start: {}",
-                pod.pod.name,
-                pod_state::state(pod)
-            )
-        })
+fn failing_pods(assessment: &Assessment) -> impl Iterator<Item = String> {
+    let problems = assessment.problems.iter();
+    let failing =
+        problems.filter(|it| matches!(it.id, ProblemId::StartFailing | ProblemId::CorruptData));
+    failing.map(|problem| problem.message.clone())
+}
+
+/// `--snapshot`, if preflight would refuse to continue the run without it.
+fn snapshot_flag(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<String> {
+    let cluster = beginning.cluster;
+    let is_required = irreversible::is_ahead(run, beginning.observed)
+        || cluster.spec.pre_upgrade_snapshot && cluster.run == Fact::Known(None);
+    let is_settled = run.snapshot.is_some()
+        || run.snapshot_wanted.is_some()
+        || run.waivers.contains(&Waiver::AllowNoSnapshot);
+    let flag = [
+        "--snapshot".to_owned(),
+        format!("{}.snap", cluster.reference.name),
+    ];
+    flag.into_iter()
+        .filter(|_| is_required && !is_settled)
+        .collect()
 }
 
 /// Reports a green StatefulSet that was deleted or scaled down after its servers had joined.

@@ -90,7 +90,7 @@ pub mod another_target {
 
 pub mod in_the_way {
     use super::*;
-    use crate::decide::diagnosis::in_the_way::{obstacles, promotion};
+    use crate::decide::{diagnosis::in_the_way::obstacles, facts::members::promotion};
 
     /// What to settle before an unfinished run goes on, one line each, with what to type.
     /// `about` is the pod that is told of already.

@@ -3,15 +3,17 @@
 
 use std::time::Duration;
 
-use super::{Kube, Ports};
+use super::{Kube, Ports, gather_evidence};
 use crate::{
     decide::{
-        diagnosis::advice::Halted,
+        assessment::assess,
+        diagnosis::advice::{self, Halted},
         facts::{pod_failure, server_log},
         observed::voters_from_logs::LISTS_MEMBERS,
         safety::cluster_health::is_seen,
     },
     model::{
+        assessment::Problem,
         halt::{Halt, HaltReason, log_evidence},
         names::PodName,
         observation::Observation,
@@ -37,6 +39,8 @@ pub(super) struct HaltedOn {
     /// Nothing says that it is another container, or the server's surroundings, that
     /// fail.
     image_in_question: bool,
+    /// The problem of the cluster that explains the halt.
+    cause: Option<Problem>,
 }
 
 impl HaltedOn {
@@ -45,6 +49,7 @@ impl HaltedOn {
         Self {
             observed: observed.clone(),
             image_in_question: true,
+            cause: None,
         }
     }
 }
@@ -56,6 +61,18 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
     observed: &Observation,
 ) -> (Halt, HaltedOn) {
     let kube = ports.kube;
+    if advice::may_be_explained(halt.reason) {
+        let evidence = Box::pin(gather_evidence(ports, observed)).await;
+        if let Some(cause) = advice::explanation(&halt, assess(observed, &evidence)) {
+            halt.message = format!("{}; {}", halt.message, cause.message);
+            halt.evidence.extend(cause.evidence.iter().cloned());
+            let halted_on = HaltedOn {
+                cause: Some(cause),
+                ..HaltedOn::new(observed)
+            };
+            return (halt, halted_on);
+        }
+    }
     let mut image_in_question = true;
     // The pod is healthy then, and the command's output is the evidence.
     if let Some(name) = halt
@@ -112,6 +129,7 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
     let halted_on = HaltedOn {
         observed: observed.clone(),
         image_in_question,
+        cause: None,
     };
     (halt, halted_on)
 }
@@ -142,7 +160,10 @@ pub(super) fn advise(
             run,
             observed: &observed,
         };
-        halt.advise(halted.next_steps(start_timeout));
+        halt.advise(match on.cause {
+            Some(cause) => halted.after_repair(cause),
+            None => halted.next_steps(start_timeout),
+        });
     }
 }
 

@@ -3,6 +3,7 @@
 
 mod action_limits;
 mod answers;
+mod assessment;
 mod blue_green;
 mod changes;
 mod emit;
@@ -34,6 +35,7 @@ mod unpaused;
 mod verification;
 mod with_deadlines;
 
+pub(crate) use assessment::gather_evidence;
 pub use emit::Events;
 pub(crate) use leader_evidence::learn_from_logs;
 pub use observe::observe;

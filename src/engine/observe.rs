@@ -11,7 +11,7 @@ use super::{
     blue_green, late_pods,
 };
 use crate::{
-    decide::facts::leadership,
+    decide::facts::{cluster_ids, leadership},
     model::{
         colour_parts::ColourParts,
         fact::Fact,
@@ -118,10 +118,11 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
     if clock.monotonic().saturating_sub(read) > PODS_AGE {
         read_voters_again(&kube, freshness, &mut observed).await;
     }
-    let leader = leadership::leader(&observed)
-        .ok()
-        .map(|leader| leader.pod.clone());
-    if let Some(leader) = leader {
+    let leader = cluster_ids::leader_for_token(&observed).cloned();
+    if let (Err(why), Ok(_)) = (&leader, leadership::leader(&observed)) {
+        observed.membership = Fact::Unknown(why.clone());
+    }
+    if let Ok(leader) = leader {
         if known.steps_down == Some(&leader.pod.name) {
             // It still says that it leads. With its list the look would take until it does
             // not (0.7 s on real servers), and clients wait for their way to its successor.

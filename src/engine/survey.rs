@@ -8,7 +8,7 @@ use futures::future::join_all;
 use super::{Kube, Ports, blue_green, emit::Events, execute::Act, observe::observe, stop::Stop};
 use crate::{
     decide::{
-        facts::{downtime, leadership, versions::removed_plugins},
+        facts::{cluster_ids, downtime, versions::removed_plugins},
         planning::{
             permissions::{Access, permissions_with},
             planned_writes,
@@ -57,9 +57,7 @@ pub async fn survey<K: Kube, B: BaoNodes, C: Clock>(
     let wanted = cluster.map_or_else(Vec::new, |cluster| {
         permissions_with(cluster, access, run, removal)
     });
-    let leader = leadership::leader(&observed)
-        .map(|leader| leader.pod.clone())
-        .map_err(|blocker| blocker.to_string());
+    let leader = cluster_ids::leader_for_token(&observed).cloned();
     let config = async {
         match cluster {
             Some(cluster) => kube.config(cluster).await.into(),
@@ -309,9 +307,7 @@ pub async fn catch_up<K: Kube, B: BaoNodes, C: Clock>(
     survey.observed = observe(ports, Freshness::Fresh).await;
     survey.observed.colour_parts = read;
     survey.observed.hook = hook;
-    let leader = leadership::leader(&survey.observed)
-        .map(|leader| leader.pod.clone())
-        .map_err(|blocker| blocker.to_string());
+    let leader = cluster_ids::leader_for_token(&survey.observed).cloned();
     let needs = Needs {
         backends: survey.backends.is_some(),
         membership_changes: survey.observed.colour_parts != Fact::Known(None),

@@ -7,6 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use super::names::PodName;
 
+/// The entry in [`ClusterHealth::away`] of a server that the leader does not list.
+pub(crate) const REMOVED: &str = "removed from Raft";
+
 /// Leader, quorum, and how each voter fares: for the end of an error message, and
 /// for `status`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -132,7 +135,7 @@ impl ClusterHealth {
         let away = away.or(version.is_none().then_some("not responding"));
         let known: Vec<&str> = version.into_iter().chain(away).collect();
         let mut how = known.join(", ");
-        if self.without_vote.contains(pod) {
+        if self.without_vote.contains(pod) && away != Some(REMOVED) {
             how.push_str(", non-voter");
         }
         how

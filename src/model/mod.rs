@@ -3,6 +3,7 @@
 
 pub mod action;
 mod action_text;
+pub(crate) mod assessment;
 pub mod backends;
 pub mod blocker;
 mod blocker_code;

@@ -46,7 +46,7 @@ use crate::{
 };
 
 use self::{
-    document::{Document, write},
+    document::{Document, SupplementedDocument, write},
     ndjson::Ndjson,
     plain::Plain,
     style::{Look, Tone},
@@ -151,6 +151,20 @@ impl Screen {
         self.quiet().renderer().close(result)
     }
 
+    /// Like [`Self::present`], with the fields that the public documents lack.
+    pub(crate) fn present_supplemented(self, result: &SupplementedDocument<'_>) -> io::Result<()> {
+        let mut out = io::stdout().lock();
+        match self.format {
+            Format::Json => write::json_of(&mut out, result)?,
+            Format::Yaml => write::yaml_of(&mut out, result)?,
+            Format::JsonPath(template) => write::filled_from(&mut out, template, result)?,
+            Format::Ndjson => Ndjson::new(&mut out).write(&Closing { result })?,
+            Format::Human => outcome::supplemented(&mut out, self.out, result)?,
+            Format::Name => self.present(result.document)?,
+        }
+        out.flush()
+    }
+
     /// The same without progress.
     #[must_use]
     pub const fn quiet(self) -> Self {
@@ -203,6 +217,12 @@ impl Screen {
             )),
         }
     }
+}
+
+/// The last line of an event stream.
+#[derive(serde::Serialize)]
+struct Closing<'a> {
+    result: &'a SupplementedDocument<'a>,
 }
 
 /// An event stream on stdout, plain progress beside it where asked for.

@@ -6,7 +6,7 @@ use crate::model::names::PodName;
 
 use super::{
     cluster_table,
-    document::{Document, ErrorBody, PodResult, UpgradeResult},
+    document::{Document, ErrorBody, PodResult, SupplementedDocument, UpgradeResult},
     lists,
     next_steps::Steps,
     plan_table, preflight_table, rehearsal_table, status_table,
@@ -37,6 +37,23 @@ pub fn success(out: &mut dyn Write, look: Look, result: &Document) -> io::Result
         Document::TargetList(list) => lists::targets(out, look, list),
         Document::SupportBundle(bundle) => lists::bundle(out, look, bundle),
         Document::VersionInfo(info) => lists::version(out, look, info),
+    }
+}
+
+/// Like [`success`], with the fields that the public documents lack.
+pub(crate) fn supplemented(
+    out: &mut dyn Write,
+    look: Look,
+    result: &SupplementedDocument<'_>,
+) -> io::Result<()> {
+    match (result.document, result.assessment) {
+        (Document::UpgradeStatus(status), Some(assessment)) => {
+            status_table::with_problems(out, look, status, &assessment.problems)
+        }
+        (Document::FleetReport(report), _) => {
+            super::fleet::table(out, look, report, result.credentials)
+        }
+        (document, _) => success(out, look, document),
     }
 }
 

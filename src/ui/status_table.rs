@@ -3,8 +3,8 @@
 use std::io::{self, Write};
 
 use crate::model::{
-    blue_green_run::Until, cluster_health::ClusterHealth, names::PodName, record::RunRecord,
-    run_kind::RunKind,
+    assessment::Problem, blue_green_run::Until, cluster_health::ClusterHealth, names::PodName,
+    record::RunRecord, run_kind::RunKind,
 };
 
 use super::{
@@ -22,13 +22,27 @@ use super::{
 /// # Errors
 /// When the output cannot be written to.
 pub fn write(out: &mut dyn Write, look: Look, status: &UpgradeStatus) -> io::Result<()> {
+    with_problems(out, look, status, &[])
+}
+
+/// The same, followed by the evidence and the next steps of each problem.
+pub(crate) fn with_problems(
+    out: &mut dyn Write,
+    look: Look,
+    status: &UpgradeStatus,
+    problems: &[Problem],
+) -> io::Result<()> {
     let none = "-".to_owned();
     let title = status
         .cluster
         .as_ref()
         .map_or_else(|| none.clone(), ToString::to_string);
     writeln!(out, "{}", look.paint(Tone::Strong, &title))?;
-    for (name, tone, value) in facts(look, status) {
+    let others = problems
+        .iter()
+        .filter(|it| !status.problems.contains(&it.message));
+    let others = others.map(|it| ("problem", Tone::Bad, it.message.clone()));
+    for (name, tone, value) in facts(look, status).into_iter().chain(others) {
         writeln!(
             out,
             "{}",
@@ -38,6 +52,19 @@ pub fn write(out: &mut dyn Write, look: Look, status: &UpgradeStatus) -> io::Res
     if !status.pods.is_empty() {
         writeln!(out)?;
         pod_table::write(out, look, &status.pods)?;
+    }
+    for problem in problems {
+        let pods: Vec<&str> = problem.pods.iter().map(PodName::as_str).collect();
+        let title = format!("{} {}", problem.id.name(), pods.join(", "));
+        writeln!(
+            out,
+            "\n{}:",
+            look.paint(Tone::Strong, &format!("Problem {}", title.trim_end()))
+        )?;
+        for line in &problem.evidence {
+            writeln!(out, "{}", look.line("  ", Tone::Faint, line))?;
+        }
+        Steps::of(&problem.next_steps, []).write(out, look, "  ", "    ")?;
     }
     Steps::of(&status.next_steps, &status.next).section(out, look, "Next")
 }

@@ -2,7 +2,14 @@
 
 use std::io::{self, Write};
 
-use super::{Format, Renderer, Screen, document::Document, outcome, status_line::StatusLine};
+use super::{
+    Closing, Format, Screen,
+    document::{Document, SupplementedDocument},
+    ndjson::Ndjson,
+    outcome,
+    status_line::StatusLine,
+};
+use crate::model::{assessment::ProblemId, names::PodName};
 
 /// On a terminal it stays in one place until the end; elsewhere each one that differs
 /// from the last is written below it.
@@ -10,10 +17,14 @@ pub struct Watched {
     screen: Screen,
     /// Where it stays in place.
     line: Option<StatusLine>,
-    /// Where each change is written.
-    out: Option<Box<dyn Renderer + Send>>,
-    last: Option<Document>,
+    /// Whether each change is written.
+    writes_changes: bool,
+    stream: Ndjson<io::Stdout>,
+    last: Option<Summary>,
 }
+
+/// What has to change for a status to be written again.
+type Summary = (Document, Vec<(ProblemId, Vec<PodName>)>);
 
 impl Watched {
     /// Without `changes`, what is not drawn in place is written at the end alone.
@@ -23,7 +34,8 @@ impl Watched {
         Self {
             screen,
             line: live.then(|| StatusLine::new(screen.err)),
-            out: (changes && !live).then(|| screen.quiet().renderer()),
+            writes_changes: changes && !live,
+            stream: Ndjson::new(io::stdout()),
             last: None,
         }
     }
@@ -33,35 +45,52 @@ impl Watched {
     /// # Errors
     /// When the output cannot be written to.
     pub fn show(&mut self, status: &Document) -> io::Result<()> {
+        self.show_supplemented(&SupplementedDocument::of(status))
+    }
+
+    pub(crate) fn show_supplemented(
+        &mut self,
+        result: &SupplementedDocument<'_>,
+    ) -> io::Result<()> {
         if let Some(line) = &self.line {
             let mut text = Vec::new();
-            outcome::success(&mut text, self.screen.err, status)?;
+            outcome::supplemented(&mut text, self.screen.err, result)?;
             line.text(&String::from_utf8_lossy(&text));
         }
-        let now = without_counters(status);
-        let differs = self.last.as_ref() != Some(&now);
-        if let Some(out) = self.out.as_mut().filter(|_| differs) {
-            if self.last.is_some() && self.screen.format == Format::Human {
-                writeln!(io::stdout())?;
-            }
-            out.close(status)?;
-            self.last = Some(now);
+        let problems = result.assessment.iter().flat_map(|it| &it.problems);
+        let problems = problems.map(|it| (it.id, it.pods.clone())).collect();
+        let now = (without_counters(result.document), problems);
+        if !self.writes_changes || self.last.as_ref() == Some(&now) {
+            return Ok(());
         }
-        Ok(())
+        if self.last.replace(now).is_some() && self.screen.format == Format::Human {
+            writeln!(io::stdout())?;
+        }
+        match self.screen.format {
+            Format::Ndjson => self.stream.write(&Closing { result }),
+            _ => self.screen.present_supplemented(result),
+        }
     }
 
     /// Shows how it stands at the end, on stdout.
     ///
     /// # Errors
     /// When the output cannot be written to.
-    pub fn close(mut self, status: &Document) -> io::Result<()> {
+    pub fn close(self, status: &Document) -> io::Result<()> {
+        self.close_supplemented(&SupplementedDocument::of(status))
+    }
+
+    pub(crate) fn close_supplemented(
+        mut self,
+        result: &SupplementedDocument<'_>,
+    ) -> io::Result<()> {
         if let Some(line) = self.line.take() {
             line.clear();
         }
-        if self.out.is_some() {
-            return self.show(status);
+        if self.writes_changes {
+            return self.show_supplemented(result);
         }
-        self.screen.present(status)
+        self.screen.present_supplemented(result)
     }
 }
 

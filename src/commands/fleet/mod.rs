@@ -299,8 +299,8 @@ impl FleetRun {
             self.screen.err,
         );
         let result = SupplementedDocument {
-            document: &document,
             credentials,
+            ..SupplementedDocument::of(&document)
         };
         shown(view.close(&result), code)
     }

@@ -31,8 +31,8 @@ use crate::{
     error::Error,
     event::Event,
     model::{
-        cluster::Cluster, fact::Fact, fleet::FleetStrategy, next_step::NextStep,
-        observation::Observation,
+        assessment::Evidence, cluster::Cluster, fact::Fact, fleet::FleetStrategy,
+        next_step::NextStep, observation::Observation,
     },
     ports::Clock,
     ui::{Renderer, document::Document},
@@ -159,14 +159,14 @@ impl<C: Connector> Operations<'_, C> {
         &self,
         token: &mut KeptToken,
     ) -> Result<Healthy, Unhealthy> {
-        let observed = self.observe(token).await.map_err(|error| Unhealthy {
+        let (observed, evidence) = self.observe(token).await.map_err(|error| Unhealthy {
             code: error.exit_code(),
             why: error.body().message,
         })?;
-        fleet::health(&observed, &self.shared.to)
+        fleet::health(&observed, &evidence, &self.shared.to)
     }
 
-    async fn observe(&self, kept: &mut KeptToken) -> Result<Observation, Error> {
+    async fn observe(&self, kept: &mut KeptToken) -> Result<(Observation, Evidence), Error> {
         let now = self.connector.clock().wall();
         let member = self.member.observer();
         let request = self.shared.request(&member, FleetStrategy::Rolling, now)?;
@@ -177,7 +177,8 @@ impl<C: Connector> Operations<'_, C> {
         let observe = Box::pin(status::observed(&session));
         let observed = session.reusing_token(&mut token, observe).await;
         *kept = token.map(|token| (uid.clone(), token));
-        Ok(observed)
+        let evidence = Box::pin(crate::engine::gather_evidence(session.ports(), &observed)).await;
+        Ok((observed, evidence))
     }
 
     async fn connect(&self, request: &Request) -> Result<Session<C::Transport, C::Clock>, Error> {

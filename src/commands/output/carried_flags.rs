@@ -19,6 +19,7 @@ use crate::{
     event::{Event, EventKind},
     k8s::OperatorAccount as OperatorUser,
     model::{
+        assessment::Assessment,
         blocker::Blocker,
         command::Command,
         finding::Finding,
@@ -271,6 +272,14 @@ impl CarriedFlags {
             _ => {} // Tables and lists have no commands to paste.
         }
         document
+    }
+
+    /// An assessment whose commands carry the flags.
+    pub(crate) fn assessment(&self, mut assessment: Assessment) -> Assessment {
+        for problem in &mut assessment.problems {
+            problem.next_steps = self.steps(&problem.next_steps);
+        }
+        assessment
     }
 
     /// An error whose commands carry the flags.

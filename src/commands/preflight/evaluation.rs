@@ -70,7 +70,7 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
             if let Some(all) = survey.services.known().filter(|_| !self.resumed) {
                 record.services = services::to_track(all, &survey.observed);
             }
-            let findings = self.findings(record, &survey);
+            let findings = self.findings(record, &survey).await;
             if !again(clock, (began, patience), &findings).await {
                 return Evaluation {
                     survey,
@@ -92,14 +92,14 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
         let began = clock.monotonic();
         loop {
             Box::pin(engine::catch_up(self.session.ports(), survey)).await;
-            let findings = self.findings(record, survey);
+            let findings = self.findings(record, survey).await;
             if !again(clock, (began, PATIENCE), &findings).await {
                 return findings;
             }
         }
     }
 
-    fn findings(&self, run: &RunRecord, survey: &Survey) -> Vec<Finding> {
+    async fn findings(&self, run: &RunRecord, survey: &Survey) -> Vec<Finding> {
         let session = self.session;
         let preflight = Preflight {
             intent: self.intent,
@@ -111,7 +111,9 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
             maintenance: session.maintenance(),
             invoker: self.invoker,
         };
+        let evidence = Box::pin(engine::gather_evidence(session.ports(), &survey.observed)).await;
         let supplement = Supplement {
+            evidence,
             image_failure_policy: session.kubernetes.kube.image_failure_policy(),
             login_failure: session.nodes.login_failure(),
             record: session.kubernetes.kube.supplement.borrow().clone(),

@@ -20,17 +20,23 @@ use super::{
 };
 use crate::{
     bao::Transport,
-    cli::{kind::KindArg, status::StatusArgs, target::TargetArgs},
+    cli::{
+        kind::KindArg,
+        status::{StatusArgs, StatusSupplement},
+        target::TargetArgs,
+    },
     decide::{
+        assessment::assess,
         diagnosis::login_advice,
         facts::{absence::nobody_answers, image_version, leadership, storage_type, versions},
         operator::{migration, safe_to_unpause::replaced_by_unpausing},
         recovery::{self, Recovery},
-        safety::cluster_health::cluster_health,
     },
     engine,
     error::Error,
     model::{
+        assessment::Assessment,
+        command::Command,
         exit_code::ExitCode,
         fact::Fact,
         intent::StepDownVia,
@@ -42,7 +48,7 @@ use crate::{
     ports::{Checkpoints as _, Clock, Freshness, Leases as _},
     ui::{
         Screen,
-        document::{Document, UpgradeStatus},
+        document::{Document, SupplementedDocument, UpgradeStatus},
     },
 };
 
@@ -58,6 +64,7 @@ pub(super) async fn run(
     target: &TargetArgs,
     screen: Screen,
     arguments: &StatusArgs,
+    supplement: StatusSupplement,
 ) -> Result<ExitCode, Error> {
     if arguments.all_namespaces {
         report_unused(
@@ -115,26 +122,54 @@ pub(super) async fn run(
         return session.leaving_no_token(watched).await;
     }
     let once = async {
-        let (mut status, _) = observe().await;
+        let Report {
+            mut status,
+            assessment,
+            ..
+        } = observe().await;
         status.require_a_response();
+        let has_problem = !assessment.problems.is_empty() || !status.problems.is_empty();
+        if supplement.check && status.exit_code == ExitCode::Ok {
+            status.ended(
+                match (has_problem && assessment.is_at_risk(), has_problem) {
+                    (true, _) => ExitCode::HaltedAtRisk,
+                    (false, true) => ExitCode::Halted,
+                    // What could not be read may hide a problem.
+                    (false, false) if !status.unknown.is_empty() => ExitCode::Unreachable,
+                    (false, false) => ExitCode::Ok,
+                },
+            );
+        }
         let code = status.exit_code;
-        let document = Document::UpgradeStatus(Box::new(status));
-        shown(screen.present(&carried_flags.document(document)), code)
+        let document = carried_flags.document(Document::UpgradeStatus(Box::new(status)));
+        let assessment = carried_flags.assessment(assessment);
+        let result = SupplementedDocument::assessed(&document, &assessment);
+        shown(screen.present_supplemented(&result), code)
     };
     session
         .leaving_no_token(signals::unless_stopped(once))
         .await
 }
 
-/// The cluster's status, and the holder of its Lease.
+/// One observation, as `status` reports it.
+pub(super) struct Report {
+    pub(super) status: UpgradeStatus,
+    pub(super) assessment: Assessment,
+    /// The holder of the Lease.
+    holder: Fact<Option<String>>,
+}
+
 pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     unread: Option<&str>,
-) -> (UpgradeStatus, Fact<Option<String>>) {
+) -> Report {
     let kube = session.kubernetes.with_deadlines();
     let (observed, lease) = futures::join!(observed(session), kube.lease());
     let (holder, silent_driver) = driver(lease.into(), session.kubernetes.clock.wall());
-    let mut status = UpgradeStatus::of(&observed, &holder, cluster_health(&observed, None));
+    let evidence = Box::pin(engine::gather_evidence(session.ports(), &observed)).await;
+    let assessment = assess(&observed, &evidence);
+    let mut status = UpgradeStatus::of(&observed, &holder, assessment.health.clone());
+    status.correct_pods(&assessment);
     status.silent_driver = silent_driver;
     // During an upgrade, the field names the version that the cluster is leaving.
     let named = status.current_version.as_deref().unwrap_or_default();
@@ -163,7 +198,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     }
     let live = holder.known().is_some_and(Option::is_some);
     if let Some(cluster) = observed.cluster.known().filter(|_| !live) {
-        let Recovery { problems, mut next } = recovery::of(cluster, &observed);
+        let Recovery { problems, mut next } = recovery::of(cluster, &observed, &assessment);
         let writes_pods = !next.is_empty() && kind != Some(RunKind::CrOnly);
         if writes_pods
             && Conventions::of(cluster).has_admission_lock
@@ -185,11 +220,35 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
         template.downgrades_from = image_version::downgraded_from(&observed);
         if let Some(outdated) = OutdatedConfig::find(&session.kubernetes, &observed).await {
             template.outdated_config = outdated.pods;
-            status.advise(vec![outdated.restart]);
+            // A restart can make an unhealthy cluster worse.
+            if assessment.problems.is_empty() {
+                status.advise(vec![outdated.restart]);
+            }
         }
     }
     report_login(&mut status, session, &observed);
-    (status, holder)
+    if observed
+        .cluster
+        .known()
+        .is_some_and(|it| it.spec.plain_http)
+    {
+        let mut steps = std::mem::take(&mut status.next_steps);
+        let commands = steps.iter_mut().filter_map(|step| step.command.as_mut());
+        for command in commands.filter(|it| runs_upgrade(it)) {
+            command.args.push("--allow-plain-http".to_owned());
+        }
+        status.advise(steps);
+    }
+    Report {
+        status,
+        assessment,
+        holder,
+    }
+}
+
+fn runs_upgrade(command: &Command) -> bool {
+    let subcommand = command.args.first().map(String::as_str);
+    command.program == Command::BAOCTL && matches!(subcommand, Some("upgrade" | "resume"))
 }
 
 /// Reports a failed login, or another reason why the token gave no Raft configuration.

@@ -4,16 +4,19 @@ use std::{future::Future, pin::pin, time::Duration};
 
 use futures::future::{Either, select};
 
+use super::Report;
 use crate::{
     cli::status::StatusArgs,
     commands::{connect::lease_holder::Silence, output::carried_flags::CarriedFlags, shown},
     engine::Stop,
     error::Error,
-    model::{cluster_health::ClusterHealth, exit_code::ExitCode, fact::Fact},
+    model::{
+        assessment::Assessment, cluster_health::ClusterHealth, exit_code::ExitCode, fact::Fact,
+    },
     ports::Clock,
     ui::{
         Screen,
-        document::{Document, UpgradeStatus},
+        document::{Document, SupplementedDocument, UpgradeStatus},
         watched::Watched,
     },
 };
@@ -36,21 +39,23 @@ pub(super) async fn run<F, G>(
     stop: &Stop,
 ) -> Result<ExitCode, Error>
 where
-    F: Future<Output = (UpgradeStatus, Fact<Option<String>>)>,
+    F: Future<Output = Report>,
     G: Future<Output = Option<Error>>,
 {
     let mut watched = Watched::new(screen, arguments.watch);
     let mut last = UpgradeStatus::new(ExitCode::Ok);
+    let mut assessment = Assessment::default();
     let told = |status: &UpgradeStatus| {
         carried_flags.document(Document::UpgradeStatus(Box::new(status.clone())))
     };
     let (mut silence, mut refused) = (Silence::default(), 0);
     let code = loop {
-        let (status, driver) = match select(pin!(observe()), pin!(stop.asked())).await {
+        let report = match select(pin!(observe()), pin!(stop.asked())).await {
             Either::Left((seen, _)) => seen,
             Either::Right((why, _)) => break why.exit_code(),
         };
-        last = status;
+        last = report.status;
+        assessment = carried_flags.assessment(report.assessment);
         if arguments.wait && last.cluster.is_none() {
             match select(pin!(refusal()), pin!(stop.asked())).await {
                 Either::Left((Some(error), _)) if refused + 1 == REFUSED => return Err(error),
@@ -62,11 +67,14 @@ where
             refused = 0;
         }
         let silent = silence.is_certain(last.silent_driver.as_ref(), clock.monotonic());
-        let idle = silent && driver == Fact::Known(None);
+        let idle = silent && report.holder == Fact::Known(None);
         if let Some(code) = ended(&last, idle).filter(|_| arguments.wait) {
             break code;
         }
-        if let Err(error) = watched.show(&told(&last)) {
+        let document = told(&last);
+        if let Err(error) =
+            watched.show_supplemented(&SupplementedDocument::assessed(&document, &assessment))
+        {
             return shown(Err(error), ExitCode::Ok);
         }
         if let Either::Right((why, _)) = select(pin!(clock.sleep(PAUSE)), pin!(stop.asked())).await
@@ -75,7 +83,9 @@ where
         }
     };
     last.ended(code);
-    shown(watched.close(&told(&last)), code)
+    let document = told(&last);
+    let result = SupplementedDocument::assessed(&document, &assessment);
+    shown(watched.close_supplemented(&result), code)
 }
 
 /// How the wait for the end of an upgrade ends, if it does. What could not be seen

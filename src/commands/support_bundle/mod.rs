@@ -32,12 +32,17 @@ use crate::{
         cluster::Cluster,
         exit_code::ExitCode,
         fact::Fact,
+        halt::is_log_evidence,
         intent::{DriverChange, StepDownVia},
         names::PodName,
+        next_step,
         node::NodeView,
     },
     ports::{BaoNodes as _, Clock, of_requests},
-    ui::{Screen, document::Document},
+    ui::{
+        Screen,
+        document::{Document, SupplementedDocument},
+    },
 };
 
 pub(super) async fn run(
@@ -110,14 +115,34 @@ async fn collect<T: Transport, C: Clock + Clone + 'static>(
     let mut contents = Contents::new(redactor);
     let version = Document::VersionInfo(Box::new(version::this()));
     contents.add_json("version.json", &version)?;
-    let (status, _) = Box::pin(status::observe(session, unread.as_deref())).await;
-    contents.add_document("status", &Document::UpgradeStatus(Box::new(status)))?;
+    let status = Box::pin(status::observe(session, unread.as_deref())).await;
+    let mut assessment = status.assessment;
+    if arguments.log_lines == 0 {
+        for problem in &mut assessment.problems {
+            problem.evidence.retain(|line| !is_log_evidence(line));
+        }
+    }
+    let status = Document::UpgradeStatus(Box::new(status.status));
+    contents.add_document(
+        "status",
+        &SupplementedDocument::assessed(&status, &assessment),
+    )?;
     let report = match unread {
         Some(why) => Err(why),
         None => Box::pin(preflight_report(session, arguments)).await,
     };
     match report {
-        Ok(report) => contents.add_document("preflight", &report)?,
+        Ok(mut report) => {
+            if let (Document::PreflightReport(report), 0) = (&mut report, arguments.log_lines) {
+                for finding in &mut report.findings {
+                    finding
+                        .next_steps
+                        .retain(|it| !is_log_evidence(&it.description));
+                    finding.remedy = next_step::paragraph(&finding.next_steps);
+                }
+            }
+            contents.add_document("preflight", &SupplementedDocument::of(&report))?;
+        }
         Err(why) => contents.add_missing("preflight", &why),
     }
     Box::pin(add_raft_views(session, &mut contents)).await?;

@@ -4,16 +4,13 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use super::{
-    another_target, config_advice,
-    in_the_way::{obstacles, promotion},
-    restore_path,
-};
+use super::{another_target, config_advice, in_the_way::obstacles, restore_path};
 use crate::{
     decide::{
         blue_green,
         facts::{
-            leadership, out_of_service::out_of_service, start_steps_done::is_unrecorded, unseal,
+            leadership, members::promotion, out_of_service::out_of_service,
+            start_steps_done::is_unrecorded, unseal,
         },
         operator::{rendering, safe_to_unpause::replaced_by_unpausing},
         safety::{idle, irreversible, leader_candidates},
@@ -22,6 +19,7 @@ use crate::{
     },
     model::{
         action::Action,
+        assessment::{Assessment, Problem, ProblemId},
         command::Command,
         fact::Fact,
         halt::{Halt, HaltReason},
@@ -39,6 +37,34 @@ const LONGER: Duration = Duration::from_secs(30 * 60);
 const AFTER_THE_FIX: &str = "Fix the error above, then run";
 const THEN: &str = "Then run";
 
+/// Whether a halt reports a symptom, whose cause an assessment may find.
+pub(crate) const fn may_be_explained(reason: HaltReason) -> bool {
+    matches!(
+        reason,
+        HaltReason::CrashLoop
+            | HaltReason::PodNotReady
+            | HaltReason::Sealed
+            | HaltReason::NotVoter
+            | HaltReason::NotCaughtUp
+            | HaltReason::NoQuorumMargin
+            | HaltReason::NoLeader
+            | HaltReason::ForeignNode
+            | HaltReason::Unobservable
+    )
+}
+
+/// The problem that explains a halt. It must be one that neither waiting nor a rollback clears.
+pub(crate) fn explanation(halt: &Halt, assessment: Assessment) -> Option<Problem> {
+    assessment.problems.into_iter().find(|problem| {
+        let is_related = halt
+            .pod
+            .as_ref()
+            .is_none_or(|pod| problem.pods.contains(pod));
+        // The new version can be what keeps a server from leading.
+        is_related && !problem.may_clear && problem.id != ProblemId::CannotLead
+    })
+}
+
 /// A run that has halted, and what was observed afterwards.
 pub(crate) struct Halted<'a> {
     pub halt: &'a Halt,
@@ -50,6 +76,17 @@ pub(crate) struct Halted<'a> {
 }
 
 impl Halted<'_> {
+    /// The steps that fix the cause of the halt, and the command that continues afterwards.
+    pub(crate) fn after_repair(&self, cause: Problem) -> Vec<NextStep> {
+        let mut steps = cause.next_steps;
+        steps.push(self.to_resume("When the cluster is healthy, run"));
+        // Removing green also removes its problem.
+        if self.run.kind().changes_membership() {
+            steps.extend(self.rollback());
+        }
+        steps
+    }
+
     /// Repairs and the command that continues come first, then alternatives, then diagnosis.
     pub(crate) fn next_steps(&self, start_timeout: Duration) -> Vec<NextStep> {
         let Self {

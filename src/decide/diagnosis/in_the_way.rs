@@ -2,13 +2,13 @@
 
 use crate::{
     decide::{
-        facts::{absence, pod_failure},
+        facts::{absence, members::promotion, pod_failure},
         operator::pinned_target,
         safety::quorum,
     },
     model::{
         command::Command, names::PodName, next_step::NextStep, node::NodeView,
-        observation::Observation, raft::Membership, record::RunRecord, run_kind::TargetSource,
+        observation::Observation, record::RunRecord, run_kind::TargetSource,
     },
 };
 
@@ -55,19 +55,6 @@ pub(crate) fn obstacles(
         )
     }));
     lines
-}
-
-/// Promotes a server by its Raft ID, which can differ from the name of its pod.
-pub(crate) fn promotion(pod: &PodName, members: Option<&Membership>) -> NextStep {
-    let peer = members.and_then(|members| members.peer(pod));
-    let id = peer.map_or(pod.as_str(), |peer| &peer.id);
-    // bao reads a value that starts with @ from a file, unless it is escaped.
-    let escape = if id.starts_with('@') { "\\" } else { "" };
-    let command = Command::new("bao", "write sys/storage/raft/promote");
-    NextStep::run(
-        format!("To promote {pod} to a voter"),
-        command.arg(format!("server_id={escape}{id}")),
-    )
 }
 
 /// The pods whose nodes serve, and are in the leader's list without a vote.

@@ -1,10 +1,12 @@
 //! What one observation shows about servers, pods and versions, without any history.
 
 pub mod absence;
+pub(crate) mod cluster_ids;
 pub(crate) mod downtime;
 pub(crate) mod image_version;
 pub mod leadership;
 pub mod limits;
+pub(crate) mod members;
 pub(super) mod out_of_service;
 pub(crate) mod pod_failure;
 pub mod pod_state;

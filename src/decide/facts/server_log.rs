@@ -3,6 +3,8 @@
 //! The lines are those of servers of 2.6.2 and 2.7.2 that were started with each
 //! of these faults.
 
+use std::collections::BTreeMap;
+
 use crate::model::halt::HaltReason;
 
 /// Why a server ended, or cannot lead, and the line that says so.
@@ -19,6 +21,14 @@ const PREVIOUS: &str = "previous: ";
 /// A server prints this once its seal, storage and listeners are set up.
 const STARTED: &str = "==> OpenBao server started!";
 const STEP_DOWN_QUEUED: &str = "an earlier step-down is stuck in the queue";
+pub(crate) const CORRUPT: &str = "its Raft data is corrupt";
+pub(crate) const SEAL_KEY_MISSING: &str = "its static seal lacks the key that encrypts its data";
+pub(crate) const UNSEAL_FAILED: &str = "its seal fails to unseal it";
+pub(crate) const AUDIT_WRITE_FAILED: &str = "it cannot write to its audit device";
+pub(crate) const TOO_OLD_TO_LEAD: &str =
+    "a newer version has been leader, so this version can no longer become leader";
+const AUDIT_SETUP_FAILED: &str = "an audit device cannot be initialized";
+const SETUP_FAILED: &str = "its setup after unsealing failed";
 /// Part of the error with which an old server fails to become active.
 pub(crate) const NEWER_HAS_LED: &str = "failed to load response wrapping policy";
 
@@ -67,7 +77,7 @@ fn can_be_a_failure(line: &str) -> bool {
 }
 
 /// The causes, newest first.
-fn causes(log: &[String]) -> impl Iterator<Item = Cause<'_>> {
+pub(crate) fn causes(log: &[String]) -> impl Iterator<Item = Cause<'_>> {
     let started = log.iter().rposition(|line| line.contains(STARTED));
     let lines = log.iter().enumerate().rev();
     lines.filter_map(move |(index, line)| {
@@ -78,6 +88,8 @@ fn causes(log: &[String]) -> impl Iterator<Item = Cause<'_>> {
         // A later start shows that a startup error is resolved.
         let is_resolved = started.is_some_and(|started| index < started);
         let what = startup_error(text).filter(|_| !is_resolved);
+        let is_corrupt = is_crash(text) && !is_resolved && crashed_in_database(&log[index..]);
+        let what = what.or(is_corrupt.then_some(CORRUPT));
         let what = what.or_else(|| runtime_error(text))?;
         Some(Cause { what, line })
     })
@@ -115,7 +127,7 @@ fn startup_error(line: &str) -> Option<&'static str> {
         "this version does not support the configured storage type"
     } else if says("error initializing storage") {
         if says("invalid database") {
-            "its Raft data is corrupt"
+            CORRUPT
         } else if says("permission denied") {
             "it does not have permission to open its storage"
         } else if says("failed to open bolt file: timeout") {
@@ -144,15 +156,73 @@ fn startup_error(line: &str) -> Option<&'static str> {
     })
 }
 
+/// The first line of a Go panic or fatal signal.
+fn is_crash(line: &str) -> bool {
+    let line = line.strip_prefix(PREVIOUS).unwrap_or(line).trim_start();
+    let starts = ["panic: ", "fatal error: ", "unexpected fault address"];
+    starts.iter().any(|start| line.starts_with(start))
+}
+
+/// Whether a stack trace starts in the database library, which panics on damaged pages and faults
+/// on a truncated file.
+fn crashed_in_database(trace: &[String]) -> bool {
+    let lines = trace
+        .iter()
+        .map(|it| it.strip_prefix(PREVIOUS).unwrap_or(it));
+    let mut frames = lines
+        .skip_while(|line| !line.starts_with("goroutine "))
+        .skip(1);
+    // Each call is followed by its source path. The runtime's own calls come first.
+    let is_call = |line: &&str| line.ends_with(')') && !line.starts_with(['/', '\t']);
+    let is_runtime = |line: &str| line.starts_with("runtime") || line.starts_with("panic(");
+    let first = frames.find(|line| is_call(line) && !is_runtime(line));
+    first.is_some_and(|call| call.starts_with("go.etcd.io/bbolt"))
+}
+
+pub(crate) fn is_setup_failure(cause: &Cause<'_>) -> bool {
+    [TOO_OLD_TO_LEAD, AUDIT_SETUP_FAILED, SETUP_FAILED].contains(&cause.what)
+}
+
+/// The lines to show as evidence: the one that names the cause. Without one, the error that the
+/// server repeats most, or else its last lines.
+pub(crate) fn quotable<'a>(log: &'a [String], cause: Option<Cause<'a>>) -> Vec<&'a str> {
+    const LAST_LINES: usize = 3;
+    let lines = || log.iter().map(String::as_str);
+    if let Some(cause) = cause {
+        // The line before a failed setup says what failed.
+        let before = lines().rev().skip_while(|line| *line != cause.line).skip(1);
+        let detail = before.take(LAST_LINES).find(|line| is_error(line));
+        let detail = detail.filter(|it| is_setup_failure(&cause) && !it.contains("storage.raft"));
+        return detail.into_iter().chain([cause.line]).collect();
+    }
+    let mut errors = BTreeMap::<String, (usize, &str)>::new();
+    for line in lines().filter(|line| is_error(line)) {
+        let shape = line.chars().filter(|c| !c.is_ascii_digit()).collect();
+        let (count, newest) = errors.entry(shape).or_default();
+        (*count, *newest) = (*count + 1, line);
+    }
+    let repeated = errors.into_values().max().filter(|(count, _)| *count > 1);
+    let last = lines().skip(log.len().saturating_sub(LAST_LINES));
+    repeated.map_or_else(|| last.collect(), |(_, line)| vec![line])
+}
+
 fn runtime_error(line: &str) -> Option<&'static str> {
     let says = |text: &str| line.contains(text);
     Some(if shows_newer_leader(line) {
-        "a newer version has been leader, so this version can no longer become leader"
+        TOO_OLD_TO_LEAD
     } else if says("manual step-down operation already queued") {
         STEP_DOWN_QUEUED
     } else if says("failed to setup audit table") {
-        "an audit device cannot be initialized"
-    } else if line.trim_start().starts_with("panic: ") {
+        AUDIT_SETUP_FAILED
+    } else if says("post-unseal setup failed") {
+        SETUP_FAILED
+    } else if says("backend failed to log") {
+        AUDIT_WRITE_FAILED
+    } else if says("failed to unseal core") && says("unknown key id") {
+        SEAL_KEY_MISSING
+    } else if says("failed to unseal core") && !says("is the server initialized") {
+        UNSEAL_FAILED
+    } else if is_crash(line) {
         "the server panicked"
     } else {
         return None;

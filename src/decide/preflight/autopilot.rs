@@ -2,7 +2,7 @@
 
 use super::{Preflight, deferred};
 use crate::{
-    decide::{diagnosis::in_the_way::promotion, safety::quorum},
+    decide::{facts::members::promotion, safety::quorum},
     model::{check_id, fact::Fact, finding::Finding, names::PodName},
 };
 

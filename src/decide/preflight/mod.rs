@@ -18,6 +18,7 @@ mod operator;
 mod ownership_marks;
 mod per_pod;
 mod plugins;
+mod problems;
 mod raft;
 mod refused_template;
 mod released;
@@ -33,8 +34,9 @@ pub use catalog::CHECKS;
 #[doc(hidden)]
 pub use released::*;
 
-use super::safety::irreversible;
+use super::{assessment::assess, safety::irreversible};
 use crate::model::{
+    assessment::Evidence,
     check_id,
     cluster::{Cluster, ImageFailurePolicy},
     command::Command,
@@ -83,6 +85,7 @@ pub(crate) struct Supplement {
     pub(crate) image_failure_policy: ImageFailurePolicy,
     pub(crate) login_failure: Option<LoginFailure>,
     pub(crate) record: RecordSupplement,
+    pub(crate) evidence: Evidence,
 }
 
 /// Evaluates every check.
@@ -107,6 +110,8 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
     backup::check(preflight, &supplement.record, &mut findings);
     chart::check(preflight, &mut findings);
     no_token::check(preflight, &mut findings);
+    let assessment = assess(&preflight.survey.observed, &supplement.evidence);
+    problems::explain(preflight, &assessment, &mut findings);
     blocked::link(preflight, &mut findings);
     for finding in &mut findings {
         if (preflight.resuming || preflight.intent.take_over) && is_waited_for(finding) {

@@ -10,7 +10,7 @@ use crate::{
         fact::Fact,
         finding::Finding,
         names::{PodName, Pool},
-        node::{Health, NodeView},
+        node::NodeView,
         run_kind::TargetSource,
         server_config::{SHAMIR, Server},
         waiver::Waiver,
@@ -73,34 +73,16 @@ fn no_response(preflight: &Preflight<'_>, id: &str, why: &str) -> Finding {
 fn unsealed(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::BAO_UNSEALED;
     let all = nodes(preflight);
-    let pods_with = |is_wanted: fn(&Health) -> bool| -> Vec<String> {
-        let found = all.iter().filter(|(_, node)| {
-            node.and_then(|node| node.health.known())
-                .is_some_and(is_wanted)
-        });
-        found.map(|(name, _)| name.to_string()).collect()
+    let is_sealed = |node: Option<&NodeView>| {
+        node.is_some_and(|node| node.health.known().is_some() && !node.is_unsealed())
     };
-    let empty = pods_with(|health| !health.initialized);
-    if !empty.is_empty() {
-        return Finding::fail(
-            ID,
-            format!(
-                "these servers have no data (not initialized): {}",
-                empty.join(", ")
-            ),
-        )
-        .remedy(
-            "Check each server's Raft path and volume. If the data is lost, join the \
-             server to the cluster again",
-        );
-    }
-    let sealed = pods_with(|health| health.sealed);
+    let sealed = all.iter().filter(|(_, node)| is_sealed(*node));
+    let sealed: Vec<&str> = sealed.map(|(name, _)| name.as_str()).collect();
     if !sealed.is_empty() {
         return Finding::fail(
             ID,
-            format!("these servers are sealed: {}", sealed.join(", ")),
-        )
-        .remedy("Unseal the servers, or find out why auto-unseal failed");
+            format!("these servers are sealed or empty: {}", sealed.join(", ")),
+        );
     }
     match silent(preflight) {
         Some(why) => no_response(preflight, ID, &why),
@@ -267,10 +249,6 @@ fn one_cluster_id(preflight: &Preflight<'_>) -> Finding {
         (None, count) => Finding::fail(
             ID,
             format!("the servers belong to {count} different clusters"),
-        )
-        .remedy(
-            "A pod that lost its volume may have initialized a separate cluster. Investigate \
-             this before you upgrade",
         ),
     }
 }
@@ -334,6 +312,8 @@ fn standby_forwards(preflight: &Preflight<'_>) -> Finding {
         let message = format!("a test write was not forwarded to the leader by {refused}");
         return if preflight.resuming || preflight.intent.take_over {
             Finding::warn(ID, message)
+        } else if refused.contains("internal error") {
+            Finding::fail(ID, message).remedy("Read the logs of these standbys and of the leader")
         } else {
             Finding::fail(ID, message).remedy(
                 "Allow traffic between the pods on port 8201. Client writes through \

@@ -3,7 +3,6 @@
 use super::{Preflight, deferred, judge, per_pod};
 use crate::{
     decide::{
-        diagnosis::in_the_way::promotion,
         facts::{downtime, leadership},
         safety::quorum,
     },
@@ -13,7 +12,6 @@ use crate::{
         command::Command,
         finding::Finding,
         names::PodName,
-        next_step::NextStep,
         node::NodeView,
         observation::Observation,
         raft::{Membership, quorum as majority},
@@ -43,10 +41,8 @@ fn one_leader(preflight: &Preflight<'_>) -> Finding {
             let unheard = no_response(&preflight.survey.observed);
             Finding::unknown(ID, format!("{}, and {unheard}", Blocker::NoLeader))
         }
-        Err(blocker) => Finding::fail(ID, blocker.to_string()).remedy(
-            "An election may be in progress, so try again. If the problem persists, find the \
-             cause before you restart any pod",
-        ),
+        Err(blocker) => Finding::fail(ID, blocker.to_string())
+            .remedy("An election may be in progress, so try again"),
     }
 }
 
@@ -170,24 +166,14 @@ fn compare(id: &str, membership: &Membership, workload: &Workload) -> Finding {
         return Finding::pass(id, format!("{} voters", membership.voters().count()));
     }
     let names: Vec<&str> = missing.iter().map(PodName::as_str).collect();
-    // Whoever lost its vote is still listed, and nobody gives it back by itself.
-    let demoted = missing
-        .iter()
-        .filter(|name| membership.peer(name).is_some());
-    let mut remedy: Vec<NextStep> = demoted
-        .map(|pod| promotion(pod, Some(membership)))
-        .collect();
-    if remedy.is_empty() {
-        remedy.push(NextStep::run(
-            "A server that was removed from Raft can still look healthy. To list the members",
-            Command::new("bao", "operator raft list-peers"),
-        ));
-    }
     Finding::fail(
         id,
         format!("these pods are not Raft voters: {}", names.join(", ")),
     )
-    .steps(remedy)
+    .run(
+        "To list the members",
+        Command::new("bao", "operator raft list-peers"),
+    )
 }
 
 /// A voter that is no pod counts for the quorum and never answers again: no run
@@ -210,7 +196,6 @@ fn no_strangers(preflight: &Preflight<'_>) -> Finding {
                 strangers.join(", ")
             ),
         )
-        .steps(quorum::removal_steps(membership, observed))
     })
 }
 
@@ -267,11 +252,13 @@ fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
                      no voter can be restarted"
                 ),
             )
-            .remedy(if serving == voters {
-                "Add a third voter before you upgrade"
-            } else {
-                "Bring every voter back online before you upgrade"
-            })
+            .remedy(
+                if serving == voters && voters >= workload.replicas as usize {
+                    "Add a third voter before you upgrade"
+                } else {
+                    "Bring every voter back online before you upgrade"
+                },
+            )
         }
     })
 }

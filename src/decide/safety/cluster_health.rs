@@ -4,11 +4,11 @@ use jiff::Timestamp;
 
 use crate::{
     decide::{
-        facts::{absence, leadership},
+        facts::{absence, leadership, members},
         safety::quorum::strangers,
     },
     model::{
-        cluster_health::ClusterHealth,
+        cluster_health::{ClusterHealth, REMOVED},
         node::NodeView,
         observation::Observation,
         raft::{Membership, quorum},
@@ -43,6 +43,7 @@ pub fn cluster_health(observed: &Observation, before: Option<&Membership>) -> Cl
         strangers: membership.map_or_else(Vec::new, |members| strangers(members, observed)),
         ..ClusterHealth::default()
     };
+    let is_blue_green = members::are_changing(observed);
     for name in observed.possible_voters() {
         let node = observed.node(&name);
         let version = node
@@ -53,11 +54,17 @@ pub fn cluster_health(observed: &Observation, before: Option<&Membership>) -> Cl
             |membership: &&Membership| membership.peer(&name).is_some_and(|peer| peer.voter);
         let has_one = membership.as_ref().is_none_or(has_vote);
         let is_unsealed = node.is_some_and(NodeView::is_unsealed);
-        if has_one && is_unsealed {
+        if is_unsealed && members::stale_address(&name, observed).is_some() {
+            let why = "cut off by an outdated Raft address".to_owned();
+            health.away.insert(name.clone(), why);
+        } else if has_one && is_unsealed {
             health.serving += 1;
         }
         if !has_one && version.is_some() {
             health.without_vote.push(name.clone());
+        }
+        if !is_blue_green && is_unsealed && members::is_removed(&name, observed) {
+            health.away.insert(name.clone(), REMOVED.to_owned());
         }
         if !is_unsealed {
             let why = absence::in_short(&name, observed);

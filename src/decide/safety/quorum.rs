@@ -6,12 +6,11 @@
 
 use crate::{
     decide::{
-        facts::{downtime, leadership},
+        facts::{downtime, leadership, members},
         world::World,
     },
     model::{
         blocker::Blocker,
-        command::Command,
         fact::Fact,
         names::PodName,
         next_step::NextStep,
@@ -110,8 +109,7 @@ pub(crate) fn removal_steps(membership: &Membership, observed: &Observation) -> 
             } else {
                 "was never a pod of this StatefulSet"
             };
-            let command = Command::new("bao", "operator raft remove-peer");
-            let command = command.args(id.starts_with('-').then_some("--")).arg(&id);
+            let command = members::removal(&id);
             NextStep::run(format!("To remove the voter {id}, which {what}"), command)
         })
         .collect()

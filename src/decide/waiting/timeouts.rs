@@ -6,7 +6,7 @@ use super::{blocked_eviction, merge_blockers::joined};
 use crate::{
     decide::{
         Decision,
-        facts::{limits::START_TIMEOUT, pod_failure, pod_state, unseal},
+        facts::{limits::START_TIMEOUT, members, pod_failure, pod_state, unseal},
         observed::catch_up_progress::CatchUp,
         safety::{gates, leader_candidates, leaderless},
         world::World,
@@ -160,6 +160,7 @@ fn start_timeout(world: &World<'_>) -> Duration {
 }
 
 /// The timeout for one wait, and what it becomes when it is used up.
+#[expect(clippy::too_many_lines, reason = "one arm for each wait")]
 fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
     let pod = blocker.pod().and_then(|name| world.pod(name));
     let start = |old| {
@@ -241,6 +242,17 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
             (Duration::ZERO, HaltReason::NoQuorumMargin)
         }
         Blocker::NoQuorumMargin { .. } => (5 * MINUTE, HaltReason::NoQuorumMargin),
+        // Nothing adds a removed server again, or corrects its address.
+        Blocker::NotVoter { pod }
+            if members::is_removed(pod, world.observed) && world.run.kind().replaces_pods() =>
+        {
+            (5 * SECOND, HaltReason::NotVoter)
+        }
+        Blocker::NotCaughtUp { pod, .. }
+            if members::stale_address(pod, world.observed).is_some() =>
+        {
+            (5 * SECOND, HaltReason::NotCaughtUp)
+        }
         // One that lost its volume gets its vote back once it is in step.
         Blocker::NotVoter { .. } => (start(10 * MINUTE), HaltReason::NotVoter),
         Blocker::NotCaughtUp { .. } => (start(10 * MINUTE), HaltReason::NotCaughtUp),

@@ -44,14 +44,16 @@ impl<C: Clock + 'static> Kube<C> {
     ) -> PodEvidence {
         let mut log = Vec::new();
         let name = pod.pod.name.as_str();
-        let (container, restarts) = container.map_or((CONTAINER, pod.restarts), |other| {
-            (other.name.as_str(), other.restarts)
-        });
+        // A panic is followed by hundreds of lines, so the server's log is read in full.
+        let (container, restarts, size) = match container {
+            None => (CONTAINER, pod.restarts, SEARCHED),
+            Some(other) => (other.name.as_str(), other.restarts, (LINES, BYTES)),
+        };
         if restarts > 0 {
-            let lines = self.log(name, container, true).await;
+            let lines = self.lines(name, container, true, size).await;
             log.extend(lines.into_iter().map(|line| format!("previous: {line}")));
         }
-        log.extend(self.log(name, container, false).await);
+        log.extend(self.lines(name, container, false, size).await);
         PodEvidence {
             events: self.warnings_about(&pod.pod.uid).await,
             log,
@@ -89,7 +91,17 @@ impl<C: Clock + 'static> Kube<C> {
 
     /// The last lines of a container.
     pub(crate) async fn log(&self, pod: &str, container: &str, previous: bool) -> Vec<String> {
-        let log = self.read_log(pod, container, previous, (LINES, BYTES));
+        self.lines(pod, container, previous, (LINES, BYTES)).await
+    }
+
+    async fn lines(
+        &self,
+        pod: &str,
+        container: &str,
+        previous: bool,
+        size: (i64, i64),
+    ) -> Vec<String> {
+        let log = self.read_log(pod, container, previous, size);
         let log = without_audit_entries(&log.await);
         // A private key spans several lines.
         let log = redacted(&log);

@@ -39,14 +39,12 @@ pub struct FleetReport {
 /// Adds the fleet's fields of `SupplementedDocument` to the schema of the report.
 #[cfg(test)]
 fn with_credentials(schema: &mut schemars::Schema) {
-    let settings = schemars::generate::SchemaSettings::draft2020_12().for_serialize();
-    let settings = settings.with(|it| it.inline_subschemas = true);
-    let mut credentials = settings
-        .into_generator()
-        .subschema_for::<Vec<crate::model::fleet::CredentialUse>>();
     let description = "The credentials that the file names, with the clusters that receive each.";
-    credentials.insert("description".to_owned(), description.into());
-    schema.get_mut("properties").expect("fields")["credentials"] = credentials.into();
+    super::add_to_schema::<Vec<crate::model::fleet::CredentialUse>>(
+        schema,
+        "credentials",
+        description,
+    );
 }
 
 impl FleetReport {

@@ -15,6 +15,7 @@ pub mod write;
 use serde::{Deserialize, Serialize};
 
 use crate::model::{
+    assessment::Assessment,
     exit_code::ExitCode,
     finding::Finding,
     fleet::CredentialUse,
@@ -80,6 +81,39 @@ pub(crate) struct SupplementedDocument<'a> {
     pub(crate) document: &'a Document,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     pub(crate) credentials: &'a [CredentialUse],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) assessment: Option<&'a Assessment>,
+}
+
+impl<'a> SupplementedDocument<'a> {
+    pub(crate) const fn of(document: &'a Document) -> Self {
+        Self {
+            document,
+            credentials: &[],
+            assessment: None,
+        }
+    }
+
+    pub(crate) const fn assessed(document: &'a Document, assessment: &'a Assessment) -> Self {
+        Self {
+            assessment: Some(assessment),
+            ..Self::of(document)
+        }
+    }
+}
+
+/// Adds an optional field of [`SupplementedDocument`] to the schema of a document.
+#[cfg(test)]
+fn add_to_schema<T: schemars::JsonSchema>(
+    schema: &mut schemars::Schema,
+    name: &str,
+    description: &str,
+) {
+    let settings = schemars::generate::SchemaSettings::draft2020_12().for_serialize();
+    let settings = settings.with(|it| it.inline_subschemas = true);
+    let mut field = settings.into_generator().subschema_for::<T>();
+    field.insert("description".to_owned(), description.into());
+    schema.get_mut("properties").expect("fields")[name] = field.into();
 }
 
 /// What went wrong.

@@ -4,6 +4,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::model::{
+    assessment::{Assessment, ProblemId},
     blue_green::{BlueGreenPhase, Colour},
     blue_green_run::Until,
     cluster::{Condition, OperationLock},
@@ -26,6 +27,7 @@ use super::{API_VERSION, ErrorBody, PodRole, PodStatus, pod_status::pods};
 /// The result of `status`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(transform = with_assessment))]
 #[serde(rename_all = "camelCase")]
 pub struct UpgradeStatus {
     /// Version of the schema.
@@ -107,6 +109,12 @@ pub struct UpgradeStatus {
     /// The same commands as steps, with descriptions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next_steps: Vec<NextStep>,
+}
+
+#[cfg(test)]
+fn with_assessment(schema: &mut schemars::Schema) {
+    let description = "The state of each server, and the problems of the cluster.";
+    super::add_to_schema::<Assessment>(schema, "assessment", description);
 }
 
 /// A run whose lease has ended without having been given back.
@@ -264,6 +272,29 @@ impl UpgradeStatus {
         view.pods = pods(observed);
         view.health = Some(health);
         view
+    }
+
+    /// Corrects the rows of the servers that look healthy by themselves.
+    pub(crate) fn correct_pods(&mut self, assessment: &Assessment) {
+        for (row, server) in self.pods.iter_mut().filter_map(|row| {
+            let server = assessment.servers.iter().find(|it| it.pod == row.pod)?;
+            Some((row, server))
+        }) {
+            let (state, is_member) = match server.condition {
+                Some(ProblemId::SeveralClusters) => ("in another cluster", false),
+                Some(ProblemId::Removed) => ("removed from Raft", false),
+                Some(ProblemId::StaleAddress | ProblemId::NotReplicating) => {
+                    ("not replicating", true)
+                }
+                Some(ProblemId::CannotLead) => ("cannot lead", true),
+                Some(ProblemId::AuditFailing) => ("audit device fails", true),
+                _ => continue,
+            };
+            state.clone_into(&mut row.state);
+            if !is_member {
+                (row.role, row.lag) = (PodRole::Unknown, None);
+            }
+        }
     }
 
     /// Removes what applies only to Raft.

@@ -5,9 +5,6 @@ use std::{
     io::{self, Write as _},
 };
 
-use serde::Serialize;
-
-use super::table;
 use crate::{
     event::{
         EventKind,
@@ -15,8 +12,8 @@ use crate::{
     },
     model::fleet::{ClusterId, MemberReport, MemberState},
     ui::{
-        Format, Screen,
-        document::{Document, SupplementedDocument, write},
+        Closing, Format, Screen,
+        document::SupplementedDocument,
         ndjson::Ndjson,
         status_line::StatusLine,
         style::Tone,
@@ -31,12 +28,6 @@ pub(crate) struct FleetView {
     stream: Option<Ndjson<io::Stdout>>,
     status: Option<StatusLine>,
     running: BTreeMap<ClusterId, Row>,
-}
-
-/// The last line of the event stream.
-#[derive(Serialize)]
-struct Closing<'a> {
-    result: &'a SupplementedDocument<'a>,
 }
 
 /// A cluster whose upgrade is running.
@@ -98,17 +89,7 @@ impl FleetView {
         if let Some(stream) = &mut self.stream {
             return stream.write(&Closing { result });
         }
-        let mut out = io::stdout().lock();
-        match (self.screen.format, result.document) {
-            (Format::Json, _) => write::json_of(&mut out, result)?,
-            (Format::Yaml, _) => write::yaml_of(&mut out, result)?,
-            (Format::JsonPath(template), _) => write::filled_from(&mut out, template, result)?,
-            (Format::Human, Document::FleetReport(report)) => {
-                table(&mut out, self.screen.out, report, result.credentials)?;
-            }
-            (_, document) => self.screen.present(document)?,
-        }
-        out.flush()
+        self.screen.present_supplemented(result)
     }
 
     /// Updates the rows, and returns the line that stays in the scrollback.

@@ -6,7 +6,7 @@ from . import (blue_disturbed, blue_green, broken, by_hand, candidates, chart, c
                guarded, hook, hung_step_down, in_cluster_job, interrupted, killed, kubebao, leading, left_config,
                locked, none_can_lead, operated, operator_role, pinned, pinned_client, pod_trouble, read_replicas,
                readme, restarted, rights, rolling, shapes, shown, snapshots, stored_token, support_bundle, taken_over,
-               voters, write_gap)
+               unhealthy, voters, write_gap)
 
 
 def all_scenarios():
@@ -23,4 +23,4 @@ def all_scenarios():
             *colours_killed.SCENARIOS, *claim_retention.SCENARIOS, *support_bundle.SCENARIOS, *operated.SCENARIOS,
             *hung_step_down.SCENARIOS, *kubebao.SCENARIOS, *chart_login.SCENARIOS, *in_cluster_job.SCENARIOS,
             *fleet_terminal.SCENARIOS, *fleet_jobs.SCENARIOS, *operator_role.SCENARIOS, *stored_token.SCENARIOS,
-            *none_can_lead.SCENARIOS]
+            *none_can_lead.SCENARIOS, *unhealthy.SCENARIOS]

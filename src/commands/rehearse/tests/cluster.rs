@@ -159,7 +159,7 @@ impl Cluster {
             let session = open_session(&self.world, &self.scenario, &request).await;
             let session = session.expect("the cluster");
             let look = Box::pin(status::observe(&session, None));
-            session.reusing_token(token, look).await.0
+            session.reusing_token(token, look).await.status
         };
         match self.executor.play(Box::pin(look)) {
             Ended::With(status) => status,

@@ -1,0 +1,144 @@
+//! Servers that belong to several clusters, and which of those was there first.
+
+use std::collections::BTreeMap;
+
+use crate::{
+    decide::facts::cluster_ids,
+    model::{
+        assessment::{Evidence, Problem, ProblemId},
+        fact::Fact,
+        names::PodName,
+        next_step::NextStep,
+        node::NodeView,
+        observation::Observation,
+    },
+};
+
+pub(super) struct Split {
+    /// The observation without the responses of the foreign servers.
+    pub(super) own: Observation,
+    /// The servers of the other clusters.
+    pub(super) foreign: Vec<PodName>,
+    /// If false, `own` is only the cluster with the most Raft entries.
+    pub(super) is_certain: bool,
+    /// The servers of `own`.
+    members: Vec<PodName>,
+    evidence: Vec<String>,
+}
+
+type Groups<'a> = BTreeMap<&'a str, Vec<&'a PodName>>;
+
+/// Returns `None` if at most one cluster ID was reported.
+pub(super) fn split(observed: &Observation, evidence: &Evidence) -> Option<Split> {
+    let groups = cluster_ids::groups(observed);
+    if groups.len() < 2 {
+        return None;
+    }
+    let index = |pods: &[&PodName]| {
+        let indexes = pods.iter().map(|pod| observed.node(pod)?.applied_index());
+        indexes.flatten().max()
+    };
+    let (&longest, _) = groups.iter().max_by_key(|(_, pods)| index(pods))?;
+    let recorded = cluster_ids::recorded(observed).filter(|id| groups.contains_key(id));
+    let (id, proof) = match recorded {
+        Some(id) => (id, Some("the unfinished run recorded its ID")),
+        None => (
+            longest,
+            lost_members_to_the_others(longest, &groups, evidence).then_some(
+                "it has the most Raft entries, and its logs list pods that have since left it",
+            ),
+        ),
+    };
+    let lines = groups.iter().map(|(id, pods)| {
+        let index = index(pods).map_or_else(|| "unknown".to_owned(), |it| it.to_string());
+        format!("cluster {id}: {}; Raft index {index}", joined(pods))
+    });
+    let proof = proof.map(|why| format!("cluster {id} is the original: {why}"));
+    let others = groups.iter().filter(|(other, _)| **other != id);
+    let foreign: Vec<PodName> = others
+        .flat_map(|(_, pods)| pods)
+        .copied()
+        .cloned()
+        .collect();
+    let mut own = observed.clone();
+    for pod in &foreign {
+        let before = own
+            .nodes
+            .insert(pod.clone(), NodeView::unknown("another cluster"));
+        if before.is_some_and(|node| node.is_active()) && Some(id) != recorded {
+            own.membership = Fact::Unknown("the leader belongs to another cluster".to_owned());
+        }
+        // Kubernetes counts them as Ready, which would suggest that only the connection is broken.
+        let pods = own.workloads_mut().flat_map(|set| &mut set.pods);
+        pods.filter(|it| it.pod.name == *pod)
+            .for_each(|it| it.ready = false);
+    }
+    Some(Split {
+        own,
+        foreign,
+        is_certain: proof.is_some(),
+        members: groups[id].iter().copied().cloned().collect(),
+        evidence: lines.chain(proof).collect(),
+    })
+}
+
+/// Whether pods have moved from this cluster to each of the others, and none to this one. A
+/// server changes its cluster only by losing its data.
+fn lost_members_to_the_others(id: &str, groups: &Groups<'_>, evidence: &Evidence) -> bool {
+    let lists = |loggers: &[&PodName], members: &[&PodName]| {
+        let logs = loggers
+            .iter()
+            .filter_map(|pod| evidence.member_lists.get(*pod));
+        logs.flatten().any(|line| {
+            let names = |pod| [format!("ID:{pod} "), format!("Address:{pod}.")];
+            members
+                .iter()
+                .flat_map(names)
+                .any(|name| line.contains(&name))
+        })
+    };
+    let has_log = |pod: &&PodName| {
+        evidence
+            .member_lists
+            .get(*pod)
+            .is_some_and(|it| !it.is_empty())
+    };
+    let own = &groups[id];
+    let mut others = groups.iter().filter(|(other, _)| **other != id);
+    others.all(|(_, pods)| lists(own, pods) && pods.iter().all(has_log) && !lists(pods, own))
+}
+
+pub(super) fn problem(split: &Split) -> Problem {
+    let (own, foreign) = (joined(&split.members), joined(&split.foreign));
+    let (message, warning) = if split.is_certain {
+        (
+            format!(
+                "the servers belong to different clusters: the original data is on {own}, and not on {foreign}"
+            ),
+            format!("Do not delete or empty the volumes of {own}"),
+        )
+    } else {
+        (
+            format!(
+                "the servers belong to different clusters, and it is unknown whether the original data is on {own} or on {foreign}"
+            ),
+            "Do not delete or empty any volume until you know which cluster has your data"
+                .to_owned(),
+        )
+    };
+    let restored = NextStep::note(
+        "Services send clients to every cluster. If you have just restored a snapshot, restart \
+         the standbys, which keep the previous cluster ID until then",
+    );
+    Problem {
+        pods: split.foreign.clone(),
+        ..Problem::new(ProblemId::SeveralClusters, message)
+            .evidence(split.evidence.clone())
+            .steps([NextStep::note(warning), restored])
+    }
+}
+
+fn joined(pods: &[impl ToString]) -> String {
+    let names: Vec<String> = pods.iter().map(ToString::to_string).collect();
+    names.join(", ")
+}

@@ -1,0 +1,138 @@
+//! Assesses a cluster from what its servers report. `docs/problems.md` describes the result.
+
+mod clusters;
+mod repair;
+mod servers;
+#[cfg(test)]
+mod tests;
+
+use self::servers::Context;
+pub(crate) use self::servers::{lagging, shows_symptom};
+use super::{
+    facts::{cluster_ids, storage_type},
+    safety::{cluster_health::cluster_health, quorum},
+};
+use crate::model::{
+    assessment::{Assessment, Evidence, Problem, ProblemId, Role, Server},
+    cluster_health::ClusterHealth,
+    names::PodName,
+    next_step::NextStep,
+    node::NodeView,
+    observation::Observation,
+    workload::Workload,
+};
+
+pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment {
+    // Every other conclusion would mix the clusters, so the foreign servers are set aside first.
+    let split = clusters::split(observed, evidence);
+    let own = split.as_ref().map_or(observed, |split| &split.own);
+    let foreign = split.as_ref().map_or(&[][..], |split| &split.foreign);
+    let context = Context {
+        observed: own,
+        evidence,
+    };
+    let mut health = cluster_health(own, None);
+    let (mut servers, mut problems) = (Vec::new(), Vec::new());
+    for pod in observed.workloads().flat_map(Workload::pod_names) {
+        let is_foreign = foreign.contains(&pod);
+        // If no server can be reached, the fault is in the connection.
+        let is_assessed = !is_foreign && health.unseen.is_none();
+        let problem = is_assessed.then(|| context.problem(&pod)).flatten();
+        let node = observed.node(&pod);
+        let (role, condition) = if is_foreign {
+            (Role::Foreign, Some(ProblemId::SeveralClusters))
+        } else if is_assessed {
+            (role(&pod, own), problem.as_ref().map(|it| it.id))
+        } else {
+            (Role::Unknown, Some(ProblemId::Unavailable))
+        };
+        servers.push(Server {
+            role,
+            version: node.and_then(NodeView::version).cloned(),
+            cluster_id: node.and_then(cluster_ids::of).map(str::to_owned),
+            condition,
+            pod: pod.clone(),
+        });
+        problems.extend(problem.map(|problem| Problem {
+            pods: vec![pod],
+            ..problem
+        }));
+    }
+    correct(&mut health, &servers, own);
+    problems.extend(split.as_ref().map(clusters::problem));
+    if storage_type::other_than_raft(own).is_none() {
+        problems.extend(no_leader(&health).into_iter().chain(strangers(own)));
+    }
+    let mut assessment = Assessment {
+        servers,
+        problems,
+        health,
+    };
+    let is_original_known = split.as_ref().is_none_or(|split| split.is_certain);
+    repair::add_steps(&mut assessment, own, is_original_known);
+    assessment
+        .problems
+        .sort_by_key(|problem| (problem.severity, problem.id));
+    assessment
+}
+
+fn role(pod: &PodName, observed: &Observation) -> Role {
+    if observed.node(pod).is_some_and(NodeView::is_active) {
+        return Role::Leader;
+    }
+    match observed.membership.known().filter(|list| !list.assumed) {
+        None => Role::Unknown,
+        Some(list) => match list.peer(pod) {
+            Some(peer) if peer.voter => Role::Voter,
+            Some(_) => Role::NonVoter,
+            None => Role::NotMember,
+        },
+    }
+}
+
+/// Adds what only the evidence shows to the summary of leader and quorum.
+fn correct(health: &mut ClusterHealth, servers: &[Server], observed: &Observation) {
+    for server in servers {
+        let pod = &server.pod;
+        let why = match server.condition {
+            Some(ProblemId::SeveralClusters) => "member of another cluster",
+            Some(ProblemId::NotReplicating) => "not replicating",
+            Some(ProblemId::CannotLead) => "cannot become leader",
+            _ => continue,
+        };
+        if !observed.possible_voters().any(|voter| voter == *pod) {
+            continue;
+        }
+        if server.condition == Some(ProblemId::NotReplicating) && !health.without_vote.contains(pod)
+        {
+            health.serving = health.serving.saturating_sub(1);
+        }
+        health.away.insert(pod.clone(), why.to_owned());
+    }
+}
+
+fn no_leader(health: &ClusterHealth) -> Option<Problem> {
+    let (up, voters, quorum) = (health.serving, health.voters, health.quorum);
+    let message = format!(
+        "no leader has a majority, so writes fail: {up} of {voters} voters are up, and quorum requires {quorum}"
+    );
+    let step = if up < quorum {
+        "Bring the other voters back. If their data is lost, restore a snapshot, or recover quorum \
+         from a surviving server with raft/peers.json"
+    } else {
+        "An election can take 20 seconds. If it takes longer, read the servers' logs before you \
+         restart any of them"
+    };
+    let problem = Problem::new(ProblemId::NoLeader, message).steps([NextStep::note(step)]);
+    health.is_down().then_some(problem)
+}
+
+fn strangers(observed: &Observation) -> Option<Problem> {
+    let membership = observed.membership.known()?;
+    let ids = quorum::strangers(membership, observed);
+    (!ids.is_empty()).then(|| {
+        let message = format!("these Raft voters have no matching pod: {}", ids.join(", "));
+        Problem::new(ProblemId::VoterWithoutPod, message)
+            .steps(quorum::removal_steps(membership, observed))
+    })
+}

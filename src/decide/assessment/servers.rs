@@ -1,0 +1,272 @@
+//! The problem of one server. Each has at most one: the cause, and not its symptoms.
+
+use crate::{
+    decide::facts::{
+        absence, leadership, members,
+        pod_failure::{self, Class},
+        pod_state,
+        server_log::{self, Cause},
+        unseal,
+    },
+    model::{
+        assessment::{Evidence, Problem, ProblemId},
+        command::Command,
+        fact::Fact,
+        halt::log_evidence,
+        names::{PodName, Pool},
+        next_step::NextStep,
+        node::{Health, NodeView},
+        observation::Observation,
+        workload::Pod,
+    },
+};
+
+/// The standbys that have not applied everything that the leader has committed.
+pub(crate) fn lagging(observed: &Observation) -> impl Iterator<Item = &Pod> {
+    let committed = committed(observed);
+    let pods = observed.workloads().flat_map(|set| &set.pods);
+    pods.filter(move |pod| {
+        let node = observed.node(&pod.pod.name).filter(|it| !it.is_active());
+        let applied = node.and_then(NodeView::applied_index);
+        applied.is_some_and(|applied| Some(applied) < committed)
+    })
+}
+
+fn committed(observed: &Observation) -> Option<u64> {
+    let leader = observed.node(&leadership::followed(observed)?)?;
+    leader.leader.known()?.committed_index
+}
+
+/// Whether the log of this server could explain a problem.
+pub(crate) fn shows_symptom(pod: &Pod, observed: &Observation, evidence: &Evidence) -> bool {
+    let name = &pod.pod.name;
+    match observed.node(name).and_then(|node| node.health.known()) {
+        None => pod_failure::own(pod) == Some(Class::CrashLoop),
+        Some(health) if health.sealed => health.initialized && health.keys.is_none(),
+        Some(_) => evidence
+            .reads
+            .get(name)
+            .is_some_and(|read| *read != Fact::Known(true)),
+    }
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Context<'a> {
+    pub(super) observed: &'a Observation,
+    pub(super) evidence: &'a Evidence,
+}
+
+impl<'a> Context<'a> {
+    pub(super) fn problem(self, name: &PodName) -> Option<Problem> {
+        let node = self.observed.node(name);
+        let pod = self.observed.pod(name).filter(|pod| !pod.terminating);
+        match (pod, node.and_then(|node| node.health.known())) {
+            (Some(pod), None) if pod_failure::class(pod).is_some() => Some(self.failing(pod)),
+            (Some(_), Some(health)) if !health.initialized => Some(empty(name)),
+            (Some(_), Some(health)) if health.sealed => Some(self.sealed(name, health)),
+            (Some(pod), Some(_)) => self
+                .cut_off(name)
+                .or_else(|| self.not_serving(name))
+                .or_else(|| self.not_replicating(name))
+                .or_else(|| pod_failure::class(pod).map(|_| self.failing(pod)))
+                .or_else(|| self.non_voter(name)),
+            _ => {
+                let why = absence::why(name, self.observed);
+                let why = why.unwrap_or_else(|| "is terminating".to_owned());
+                let problem = Problem::new(ProblemId::Unavailable, format!("{name} {why}"));
+                Some(problem.steps([self.details(name)]))
+            }
+        }
+    }
+
+    fn kubectl(self, words: &'static str) -> Command {
+        let cluster = self.observed.cluster.known();
+        Command::kubectl(cluster.map_or("", |it| &it.reference.namespace), words)
+    }
+
+    fn details(self, name: &PodName) -> NextStep {
+        let command = match self.observed.set_of(name) {
+            Some(set) if self.observed.pod(name).is_none() => {
+                self.kubectl("describe statefulset").arg(&set.name)
+            }
+            _ => self.kubectl("describe pod").arg(name),
+        };
+        NextStep::run("For details", command)
+    }
+
+    fn logs(self, name: &PodName) -> Command {
+        self.kubectl("logs").arg(name)
+    }
+
+    fn restart(self, name: &PodName) -> NextStep {
+        NextStep::run("Then restart the pod", self.kubectl("delete pod").arg(name))
+    }
+
+    fn log(self, name: &PodName) -> &'a [String] {
+        self.evidence.logs.get(name).map_or(&[], Vec::as_slice)
+    }
+
+    /// The line that names the cause, or else the lines that are most likely to.
+    fn quoted(self, name: &PodName, cause: Option<Cause<'_>>) -> Vec<String> {
+        let lines = server_log::quotable(self.log(name), cause);
+        lines
+            .into_iter()
+            .map(|line| log_evidence(None, line))
+            .collect()
+    }
+
+    fn failing(self, pod: &Pod) -> Problem {
+        let name = &pod.pod.name;
+        let message = format!("pod {name} cannot start: {}", pod_state::state(pod));
+        if pod_failure::own(pod) != Some(Class::CrashLoop) {
+            return Problem::new(ProblemId::StartFailing, message).steps([self.details(name)]);
+        }
+        let cause = server_log::cause(self.log(name));
+        let problem = match cause.map(|cause| cause.what) {
+            Some(what @ server_log::CORRUPT) => Problem::new(
+                ProblemId::CorruptData,
+                format!("{name} cannot start: {what}"),
+            ),
+            what => {
+                let what = what.unwrap_or("baoctl does not know the cause");
+                let logs = self.logs(name).arg("--previous");
+                Problem::new(ProblemId::StartFailing, format!("{message}; {what}"))
+                    .steps([NextStep::run("To read the whole log", logs)])
+            }
+        };
+        problem.evidence(self.quoted(name, cause))
+    }
+
+    fn sealed(self, name: &PodName, health: &Health) -> Problem {
+        if let Some(keys) = health.keys {
+            let (given, needed) = (keys.given, keys.needed);
+            let message = format!("{name} is sealed, and has {given} of {needed} unseal keys");
+            let cluster = self.observed.cluster.known();
+            let command = unseal::command(name, cluster.map(|it| it.reference.namespace.as_str()));
+            // A Shamir server that is joining is not listed either until it is unsealed.
+            let unlisted = members::is_removed(name, self.observed)
+                .then(|| format!("the leader does not list {name}: it was removed, or is joining"));
+            return Problem::new(ProblemId::Sealed, message)
+                .evidence(unlisted)
+                .steps([NextStep::run("Run this once for each key", command)]);
+        }
+        let cause = server_log::cause(self.log(name));
+        let problem = match cause.map(|cause| cause.what) {
+            Some(what @ server_log::SEAL_KEY_MISSING) => {
+                let restore = NextStep::note(
+                    "Put the key with the ID in the log back into the static seal, as its current \
+                     or previous key",
+                );
+                Problem::new(
+                    ProblemId::SealKeyMissing,
+                    format!("{name} is sealed: {what}"),
+                )
+                .steps([restore, self.restart(name)])
+            }
+            Some(what @ server_log::UNSEAL_FAILED) => {
+                let fix = NextStep::note("Fix the seal's error. The server retries by itself");
+                Problem::new(
+                    ProblemId::UnsealFailing,
+                    format!("{name} is sealed: {what}"),
+                )
+                .steps([fix])
+            }
+            what => {
+                let what = what.unwrap_or("baoctl does not know the cause");
+                Problem::new(ProblemId::Sealed, format!("{name} is sealed; {what}"))
+                    .steps([NextStep::run("To read its log", self.logs(name))])
+            }
+        };
+        problem.evidence(self.quoted(name, cause))
+    }
+
+    fn cut_off(self, name: &PodName) -> Option<Problem> {
+        if let Some(address) = members::stale_address(name, self.observed) {
+            let ip = self.observed.pod(name)?.ip.as_ref()?;
+            let message = format!(
+                "{name} receives no Raft entries: Raft lists it at {address}, but its IP is now {ip}"
+            );
+            let fix = NextStep::note(
+                "Restart no other pod: each would be cut off too. First set cluster_addr to the \
+                 pod's DNS name. In the Helm chart, remove server.ha.clusterAddr",
+            );
+            return Some(Problem::new(ProblemId::StaleAddress, message).steps([fix]));
+        }
+        let is_removed =
+            members::is_removed(name, self.observed) && !members::are_changing(self.observed);
+        is_removed.then(|| {
+            let message = format!("{name} was removed from Raft, and serves outdated data");
+            let why = NextStep::note(
+                "If nobody removed it, autopilot did: raise dead_server_last_contact_threshold \
+                 above the time that a restart takes",
+            );
+            Problem::new(ProblemId::Removed, message).steps([why])
+        })
+    }
+
+    /// A standby also declines a read if standby reads are off, so only its log proves a problem.
+    fn not_serving(self, name: &PodName) -> Option<Problem> {
+        let read = self.evidence.reads.get(name)?;
+        let is_wanted = |cause: &Cause<'_>| match read {
+            Fact::Known(is_served) => !is_served && server_log::is_setup_failure(cause),
+            Fact::Unknown(_) => cause.what == server_log::AUDIT_WRITE_FAILED,
+        };
+        let cause = server_log::causes(self.log(name)).find(is_wanted)?;
+        let problem = if cause.what == server_log::AUDIT_WRITE_FAILED {
+            let fix =
+                "Repair the audit device that the log names. If its volume is full, free space";
+            let message = format!("{name} rejects requests: {}", cause.what);
+            Problem::new(ProblemId::AuditFailing, message).steps([NextStep::note(fix)])
+        } else {
+            let fix = if cause.what == server_log::TOO_OLD_TO_LEAD {
+                "Give the pod the version that the leader runs"
+            } else {
+                "Fix the error in the log"
+            };
+            let message = format!("{name} cannot become leader: {}", cause.what);
+            Problem::new(ProblemId::CannotLead, message)
+                .steps([NextStep::note(fix), self.restart(name)])
+        };
+        Some(problem.evidence(self.quoted(name, Some(cause))))
+    }
+
+    fn not_replicating(self, name: &PodName) -> Option<Problem> {
+        let applied = self.observed.node(name)?.applied_index()?;
+        let committed = committed(self.observed)?;
+        let leader = leadership::followed(self.observed)?;
+        let is_stuck = *self.evidence.applied_later.get(name)? == applied && applied < committed;
+        (is_stuck && !members::is_removed(name, self.observed)).then(|| {
+            let message = format!(
+                "{name} does not replicate: it stays at Raft index {applied}, and the leader is at {committed}"
+            );
+            let logs = NextStep::run("The leader logs why it cannot send entries", self.logs(&leader));
+            Problem::new(ProblemId::NotReplicating, message).steps([logs])
+        })
+    }
+
+    fn non_voter(self, name: &PodName) -> Option<Problem> {
+        let list = self.observed.membership.known()?;
+        let mut voters = self.observed.workload(Pool::Voters)?.pod_names();
+        let lacks_vote = !list.peer(name)?.voter && voters.any(|voter| voter == *name);
+        (lacks_vote && !members::are_changing(self.observed)).then(|| {
+            Problem::new(
+                ProblemId::NonVoter,
+                format!("{name} is a member without a vote"),
+            )
+            .steps([members::promotion(name, Some(list))])
+        })
+    }
+}
+
+fn empty(name: &PodName) -> Problem {
+    let step = NextStep::note(
+        "If the cluster had data, do not initialize this server. Check that its Raft path and \
+         volume are the previous ones. If its data is gone, join it to the cluster, or restore a \
+         snapshot if no other server has the data",
+    );
+    Problem::new(
+        ProblemId::Empty,
+        format!("{name} has no data (not initialized)"),
+    )
+    .steps([step])
+}

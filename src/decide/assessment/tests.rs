@@ -1,0 +1,390 @@
+//! The logs are those of real servers in the scenarios of `tests/real/scenarios/unhealthy.py`.
+
+use std::time::Duration;
+
+use super::*;
+use crate::{
+    decide::{Decision, example::Example, fleet},
+    model::{
+        exit_code::ExitCode,
+        fact::Fact,
+        halt::HaltReason,
+        intent::Order,
+        next_step,
+        node::{Health, LeaderAnswer, UnsealKeys},
+        raft::Peer,
+        workload::ContainerState,
+    },
+};
+
+const AUDIT_FULL: &str = "2026-12-26T14:00:00.000Z [ERROR] audit: backend failed to log request: \
+    backend=disk/ error=\"write /openbao/data/audit.log: no space left on device\"";
+
+struct Case {
+    world: Example,
+    evidence: Evidence,
+}
+
+fn pod(ordinal: u32) -> PodName {
+    PodName::of("prod", ordinal)
+}
+
+fn recorded(name: &str) -> Vec<String> {
+    let folder = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/tests/it/fixtures/unhealthy-logs"
+    );
+    let text = std::fs::read_to_string(format!("{folder}/{name}.log")).expect("a log");
+    text.lines().map(|line| line.trim().to_owned()).collect()
+}
+
+impl Case {
+    fn healthy() -> Self {
+        Self {
+            world: Example::three("2.6.2"),
+            evidence: Evidence::default(),
+        }
+    }
+
+    fn health(&mut self, ordinal: u32) -> &mut Health {
+        let Fact::Known(health) = &mut self.world.node(ordinal).health else {
+            panic!("no response")
+        };
+        health
+    }
+
+    fn raft(&mut self, ordinal: u32) -> &mut LeaderAnswer {
+        let Fact::Known(answer) = &mut self.world.node(ordinal).leader else {
+            panic!("no response")
+        };
+        answer
+    }
+
+    fn peers(&mut self) -> &mut Vec<Peer> {
+        let Fact::Known(list) = &mut self.world.observed.membership else {
+            panic!("no list")
+        };
+        &mut list.peers
+    }
+
+    fn crashes(&mut self, ordinal: u32, log: Vec<String>) {
+        *self.world.node(ordinal) = NodeView::unknown("connection refused");
+        let crashed = &mut self.world.voters_mut().pods[ordinal as usize];
+        (crashed.ready, crashed.container_ready) = (false, false);
+        crashed.container = ContainerState::Waiting {
+            reason: "CrashLoopBackOff".to_owned(),
+            message: None,
+        };
+        self.evidence.logs.insert(pod(ordinal), log);
+    }
+
+    fn moves_to_new_cluster(&mut self, ordinal: u32) {
+        self.health(ordinal).cluster_id = Some("new".to_owned());
+        self.raft(ordinal).applied_index = Some(32);
+    }
+
+    fn lists_pod_ips(&mut self) {
+        for (peer, last) in self.peers().iter_mut().zip([10, 11, 99]) {
+            peer.address = format!("10.244.0.{last}:8201");
+        }
+    }
+
+    fn assessed(&self) -> Assessment {
+        assess(&self.world.observed, &self.evidence)
+    }
+
+    /// The ids of the problems, and all of their text.
+    fn problems(&self) -> (Vec<&'static str>, String) {
+        let problems = self.assessed().problems;
+        let text = |it: &Problem| {
+            [
+                vec![it.message.clone()],
+                it.evidence.clone(),
+                next_step::lines(&it.next_steps),
+            ]
+            .concat()
+        };
+        let lines: Vec<String> = problems.iter().flat_map(text).collect();
+        (
+            problems.iter().map(|it| it.id.name()).collect(),
+            lines.join("\n"),
+        )
+    }
+
+    #[track_caller]
+    fn expect(&self, ids: &[&str], said: &[&str], unsaid: &[&str]) {
+        let (found, text) = self.problems();
+        assert_eq!(found, ids, "{text}");
+        for words in said {
+            assert!(text.contains(words), "{words} is not in:\n{text}");
+        }
+        for words in unsaid {
+            assert!(!text.contains(words), "{words} is in:\n{text}");
+        }
+    }
+
+    fn gate(&self) -> Result<(), ExitCode> {
+        let version = "2.6.2".parse().expect("a version");
+        let health = fleet::health(&self.world.observed, &self.evidence, &version);
+        health.map(drop).map_err(|why| why.code)
+    }
+}
+
+#[test]
+fn a_healthy_cluster_has_no_problem() {
+    let case = Case::healthy();
+    case.expect(&[], &[], &[]);
+    let roles: Vec<Role> = case.assessed().servers.iter().map(|it| it.role).collect();
+    assert_eq!(roles, [Role::Leader, Role::Voter, Role::Voter]);
+    assert_eq!(case.gate(), Ok(()));
+}
+
+fn two_volumes_lost() -> Case {
+    let mut case = Case::healthy();
+    case.moves_to_new_cluster(0);
+    case.moves_to_new_cluster(1);
+    case.raft(2).leader_address = None;
+    case.peers().truncate(2);
+    let lists = (0..3).map(|it| (pod(it), recorded(&format!("two-clusters-{it}"))));
+    case.evidence.member_lists = lists.collect();
+    case
+}
+
+#[test]
+fn the_last_copy_of_the_data_is_named_and_nothing_is_to_be_deleted() {
+    let case = two_volumes_lost();
+    let said = [
+        "the original data is on prod-2",
+        "Do not delete or empty the volumes of prod-2",
+    ];
+    case.expect(
+        &["several-clusters", "no-leader"],
+        &said,
+        &["kubectl", "remove-peer"],
+    );
+    let health = case.assessed().health;
+    assert_eq!((health.leader, health.serving, health.voters), (None, 1, 3));
+    assert_eq!(case.gate(), Err(ExitCode::HaltedAtRisk));
+    assert!(cluster_ids::leader_for_token(&case.world.observed).is_err());
+}
+
+#[test]
+fn a_longer_log_alone_does_not_make_a_cluster_the_original() {
+    let mut without_logs = two_volumes_lost();
+    without_logs.evidence = Evidence::default();
+    let mut busy = two_volumes_lost();
+    busy.raft(0).applied_index = Some(5000);
+    for case in [without_logs, busy] {
+        let (ids, text) = case.problems();
+        assert_eq!(ids[0], "several-clusters");
+        assert!(
+            text.contains("it is unknown whether") && !text.contains("kubectl"),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn a_server_that_initialized_itself_is_replaced_if_the_original_has_a_quorum() {
+    let mut case = Case::healthy();
+    case.world.lead(2);
+    case.moves_to_new_cluster(0);
+    case.raft(0).is_self = true;
+    case.world.observed.membership = Fact::Unknown("two leaders".to_owned());
+    let lists = [(0, 0), (1, 2), (2, 2)]
+        .map(|(it, log)| (pod(it), recorded(&format!("two-clusters-{log}"))));
+    case.evidence.member_lists = lists.into();
+    case.evidence
+        .member_lists
+        .get_mut(&pod(0))
+        .expect("a log")
+        .retain(|line| !line.contains("prod-1"));
+    case.expect(
+        &["several-clusters"],
+        &["on prod-1, prod-2", "delete pvc data-prod-0"],
+        &["data-prod-1"],
+    );
+    let health = case.assessed().health;
+    assert_eq!((health.leader, health.serving), (Some(pod(2)), 2));
+}
+
+#[test]
+fn corrupt_data_is_quoted_and_replaced_only_while_a_quorum_has_the_data() {
+    let mut case = Case::healthy();
+    case.crashes(2, recorded("corrupt"));
+    let said = [
+        "panic: assertion failed",
+        "remove-peer prod-2",
+        "delete pvc data-prod-2",
+    ];
+    case.expect(&["corrupt-data"], &said, &["image"]);
+    case.crashes(1, recorded("corrupt"));
+    let ids = ["no-leader", "corrupt-data", "corrupt-data"];
+    case.expect(&ids, &["Do not delete its volume"], &["delete pvc"]);
+}
+
+#[test]
+fn another_panic_is_not_taken_for_corrupt_data() {
+    let mut case = Case::healthy();
+    let log = recorded("corrupt").into_iter();
+    case.crashes(
+        2,
+        log.map(|line| line.replacen("go.etcd.io/bbolt/internal", "main", 1))
+            .collect(),
+    );
+    case.expect(
+        &["start-failing"],
+        &["panicked", "panic: "],
+        &["delete pvc"],
+    );
+}
+
+#[test]
+fn an_unknown_cause_is_shown_by_the_repeated_error() {
+    let mut case = Case::healthy();
+    let line = |second, text| format!("2026-12-26T14:00:0{second}.000Z {text}");
+    let texts = [
+        "[ERROR] core: odd",
+        "[ERROR] core: odd",
+        "[ERROR] core: once",
+        "[INFO] a",
+        "[INFO] b",
+    ];
+    case.crashes(
+        2,
+        (0..)
+            .zip(texts)
+            .map(|(second, text)| line(second, text))
+            .collect(),
+    );
+    case.expect(
+        &["start-failing"],
+        &["does not know the cause", "core: odd"],
+        &["once"],
+    );
+}
+
+#[test]
+fn a_voter_at_an_outdated_pod_ip_is_not_up() {
+    let mut case = Case::healthy();
+    case.lists_pod_ips();
+    case.expect(
+        &["stale-address"],
+        &["10.244.0.99:8201", "clusterAddr"],
+        &[],
+    );
+    assert_eq!(case.assessed().health.serving, 2);
+    // Addresses of Services never match a pod.
+    for (peer, last) in case.peers().iter_mut().zip(1..) {
+        peer.address = format!("10.96.0.{last}:8201");
+    }
+    case.expect(&[], &[], &[]);
+}
+
+#[test]
+fn a_standby_is_up_only_if_it_advances() {
+    let mut case = Case::healthy();
+    case.raft(2).applied_index = Some(90);
+    case.evidence.applied_later.insert(pod(2), 91);
+    case.expect(&[], &[], &[]);
+    case.evidence.applied_later.insert(pod(2), 90);
+    case.expect(&["not-replicating"], &["logs prod-0"], &["delete"]);
+    assert_eq!(case.assessed().health.serving, 2);
+}
+
+#[test]
+fn a_removed_server_is_told_from_a_non_voter() {
+    let mut case = Case::healthy();
+    case.peers()[2].voter = false;
+    case.expect(&["non-voter"], &["promote"], &["delete"]);
+    case.peers().pop();
+    case.expect(
+        &["removed"],
+        &["delete pvc data-prod-2"],
+        &["remove-peer", "promote"],
+    );
+    // The member that matches no pod could be that server.
+    let stranger = Peer {
+        id: "a1".to_owned(),
+        pod: None,
+        ..case.peers()[1].clone()
+    };
+    case.peers().push(stranger);
+    case.expect(&["voter-without-pod"], &[], &["delete"]);
+}
+
+#[test]
+fn a_run_does_not_wait_for_a_server_that_cannot_return() {
+    type Fault = fn(&mut Case);
+    let faults: [(Fault, HaltReason); 2] = [
+        (|case| case.peers().truncate(2), HaltReason::NotVoter),
+        (Case::lists_pod_ips, HaltReason::NotCaughtUp),
+    ];
+    for (fault, reason) in faults {
+        let mut case = Case::healthy();
+        case.world = Example::under_way("2.6.2", Order::LeaderLast);
+        case.world.finish(2);
+        fault(&mut case);
+        case.world.voters_mut().pods[2].pod.uid = "restarted".to_owned();
+        case.world.voters_mut().pods[2].ip = Some("10.244.0.12".to_owned());
+        case.raft(2).applied_index = Some(1);
+        for _ in 0..3 {
+            case.world.pass(Duration::from_secs(3));
+            case.world.decide();
+        }
+        let decision = case.world.decide();
+        assert!(
+            matches!(&decision, Decision::Halt(halt) if halt.reason == reason),
+            "{decision:?}"
+        );
+    }
+}
+
+#[test]
+fn a_full_audit_volume_fails_the_fleet_gate() {
+    let mut case = Case::healthy();
+    case.evidence
+        .logs
+        .insert(pod(2), vec![AUDIT_FULL.to_owned()]);
+    case.evidence.reads.insert(pod(2), Fact::Known(true));
+    case.expect(&[], &[], &[]);
+    case.evidence
+        .reads
+        .insert(pod(2), Fact::Unknown("status 500".to_owned()));
+    case.expect(
+        &["audit-failing"],
+        &["backend=disk/", "no space left"],
+        &["8201"],
+    );
+    assert_eq!(case.gate(), Err(ExitCode::Halted));
+}
+
+#[test]
+fn a_standby_cannot_lead_only_if_its_log_says_why() {
+    let mut case = Case::healthy();
+    case.evidence.reads.insert(pod(2), Fact::Known(false));
+    case.expect(&[], &[], &[]);
+    case.evidence.logs.insert(pod(2), recorded("audit-setup"));
+    case.expect(
+        &["cannot-lead"],
+        &["is a directory", "delete pod prod-2"],
+        &["pvc"],
+    );
+}
+
+#[test]
+fn a_static_seal_without_its_key_needs_no_unseal_keys() {
+    let mut case = Case::healthy();
+    case.health(2).sealed = true;
+    case.evidence.logs.insert(pod(2), recorded("seal-key"));
+    case.expect(
+        &["seal-key-missing"],
+        &["unknown key id for data: `1`"],
+        &["operator unseal"],
+    );
+    case.health(2).keys = Some(UnsealKeys {
+        given: 0,
+        needed: 3,
+    });
+    case.expect(&["sealed"], &["operator unseal"], &["delete"]);
+}

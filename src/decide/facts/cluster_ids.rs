@@ -1,0 +1,36 @@
+//! Which OpenBao cluster each server belongs to.
+
+use std::collections::BTreeMap;
+
+use super::leadership;
+use crate::model::{names::PodName, node::NodeView, observation::Observation, workload::Pod};
+
+pub(crate) fn of(node: &NodeView) -> Option<&str> {
+    node.health.known()?.cluster_id.as_deref()
+}
+
+/// The pods by the cluster ID that their servers report.
+pub(crate) fn groups(observed: &Observation) -> BTreeMap<&str, Vec<&PodName>> {
+    let mut groups = BTreeMap::<_, Vec<_>>::new();
+    for (pod, node) in &observed.nodes {
+        if let Some(id) = of(node) {
+            groups.entry(id).or_default().push(pod);
+        }
+    }
+    groups
+}
+
+/// The ID that the unfinished run recorded when it started.
+pub(crate) fn recorded(observed: &Observation) -> Option<&str> {
+    observed.recorded_run()?.target.cluster_id.as_deref()
+}
+
+/// The agreed leader, if it may receive the token. Among several clusters, only the one that a run
+/// recorded is known to be the one that issued it.
+pub(crate) fn leader_for_token(observed: &Observation) -> Result<&Pod, String> {
+    let leader = leadership::leader(observed).map_err(|blocker| blocker.to_string())?;
+    if groups(observed).len() > 1 && of(leader.node) != recorded(observed) {
+        return Err("the servers belong to several clusters, so none received a token".to_owned());
+    }
+    Ok(leader.pod)
+}

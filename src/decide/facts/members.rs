@@ -1,0 +1,62 @@
+//! What the leader's list of members shows about one pod.
+
+use std::net::IpAddr;
+
+use crate::model::{
+    command::Command,
+    names::PodName,
+    next_step::NextStep,
+    observation::Observation,
+    raft::{Membership, Peer},
+};
+
+/// Whether a blue/green upgrade is unfinished. It adds, demotes and removes members on purpose.
+pub(crate) fn are_changing(observed: &Observation) -> bool {
+    let cluster = observed.cluster.known();
+    cluster.is_some_and(|cluster| cluster.colours().is_some())
+}
+
+/// Whether the leader does not list a server that has data. If the list has a member that matches
+/// no pod, that could be this server, so the result is false.
+pub(crate) fn is_removed(pod: &PodName, observed: &Observation) -> bool {
+    let health = observed.node(pod).and_then(|node| node.health.known());
+    health.is_some_and(|health| health.initialized)
+        && observed.membership.known().is_some_and(|list| {
+            list.peer(pod).is_none() && list.peers.iter().all(|peer| peer.pod.is_some())
+        })
+}
+
+/// The address that Raft lists for a pod, if it is a pod IP that the pod no longer has.
+pub(crate) fn stale_address<'a>(pod: &PodName, observed: &'a Observation) -> Option<&'a str> {
+    let has_pod_ip = |peer: &Peer| {
+        let listed = peer.address.rsplit_once(':')?.0.trim_matches(['[', ']']);
+        let current = observed.pod(peer.pod.as_ref()?)?.ip.as_ref()?;
+        let (listed, current): (IpAddr, IpAddr) = (listed.parse().ok()?, current.parse().ok()?);
+        // A dual-stack pod can advertise its other address.
+        (listed.is_ipv4() == current.is_ipv4()).then_some(listed == current)
+    };
+    let list = observed.membership.known()?;
+    let peer = list.peer(pod)?;
+    // Otherwise the addresses may belong to Services, which stay valid.
+    let lists_pod_ips = list.peers.iter().any(|it| has_pod_ip(it) == Some(true));
+    (lists_pod_ips && has_pod_ip(peer) == Some(false)).then_some(peer.address.as_str())
+}
+
+/// Promotes a server by its Raft ID, which can differ from the name of its pod.
+pub(crate) fn promotion(pod: &PodName, members: Option<&Membership>) -> NextStep {
+    let peer = members.and_then(|members| members.peer(pod));
+    let id = peer.map_or(pod.as_str(), |peer| &peer.id);
+    // bao reads a value that starts with @ from a file, unless it is escaped.
+    let escape = if id.starts_with('@') { "\\" } else { "" };
+    let command = Command::new("bao", "write sys/storage/raft/promote");
+    NextStep::run(
+        format!("To promote {pod} to a voter"),
+        command.arg(format!("server_id={escape}{id}")),
+    )
+}
+
+/// Removes a server from Raft.
+pub(crate) fn removal(id: &str) -> Command {
+    let command = Command::new("bao", "operator raft remove-peer");
+    command.args(id.starts_with('-').then_some("--")).arg(id)
+}

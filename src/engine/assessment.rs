@@ -1,0 +1,78 @@
+//! Gathers the evidence for an assessment. A healthy cluster costs one request for each server.
+
+use std::time::Duration;
+
+use futures::future::join_all;
+
+use super::{Kube, Ports};
+use crate::{
+    decide::{
+        assessment::{lagging, shows_symptom},
+        facts::{cluster_ids, leadership},
+    },
+    model::{assessment::Evidence, node::NodeView, observation::Observation, workload::Pod},
+    ports::{BaoNodes, Clock, Workloads},
+};
+
+/// How often, and at what interval, a standby that is behind is asked for its index again. Under
+/// load every standby is behind, but advances at once.
+const READINGS: (u32, Duration) = (10, Duration::from_millis(300));
+/// Part of every log line that lists the Raft members, in both log formats.
+const MEMBER: &str = "Suffrage:";
+
+pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
+    ports: Ports<'_, K, B, C>,
+    observed: &Observation,
+) -> Evidence {
+    let (kube, nodes) = (&ports.kube, &ports.nodes);
+    let pods = || observed.workloads().flat_map(|set| &set.pods);
+    let name = |pod: &Pod| pod.pod.name.clone();
+    // Without a leader, every server fails the read.
+    let has_leader = leadership::is_claimed(observed);
+    let serves = |pod: &&Pod| {
+        observed
+            .node(&pod.pod.name)
+            .is_some_and(NodeView::is_unsealed)
+    };
+    let reads = pods().filter(|_| has_leader).filter(serves);
+    let reads =
+        reads.map(|pod| async move { (name(pod), Box::pin(nodes.could_lead(pod)).await.into()) });
+    let indexes = lagging(observed).map(|pod| async move {
+        let applied = Box::pin(applied_later(ports, pod, observed)).await?;
+        Some((name(pod), applied))
+    });
+    let (reads, indexes) = futures::join!(join_all(reads), join_all(indexes));
+    let mut evidence = Evidence {
+        reads: reads.into_iter().collect(),
+        applied_later: indexes.into_iter().flatten().collect(),
+        ..Evidence::default()
+    };
+    // The logs are read afterwards, because a failed read adds its cause to them.
+    let logs = pods().filter(|pod| shows_symptom(pod, observed, &evidence));
+    let logs = logs.map(|pod| async move { (name(pod), kube.evidence(pod, None).await.log) });
+    let is_split = cluster_ids::groups(observed).len() > 1;
+    let lists = pods().filter(|_| is_split);
+    let lists = lists.map(|pod| async move { (name(pod), kube.log_lines(pod, MEMBER).await) });
+    let (logs, lists) = futures::join!(join_all(logs), join_all(lists));
+    evidence.logs = logs.into_iter().collect();
+    evidence.member_lists = lists.into_iter().collect();
+    evidence
+}
+
+/// A server's applied index as soon as it has changed, or after the last reading.
+async fn applied_later<K, B: BaoNodes, C: Clock>(
+    ports: Ports<'_, K, B, C>,
+    pod: &Pod,
+    observed: &Observation,
+) -> Option<u64> {
+    let before = observed.node(&pod.pod.name)?.applied_index()?;
+    let (readings, interval) = READINGS;
+    for _ in 1..readings {
+        let applied = ports.nodes.probe(pod).await.applied_index()?;
+        if applied != before {
+            return Some(applied);
+        }
+        ports.clock.sleep(interval).await;
+    }
+    ports.nodes.probe(pod).await.applied_index()
+}

@@ -1,0 +1,289 @@
+//! What is wrong with a cluster. `status`, preflight, halts and the fleet gate all report this.
+
+use std::collections::BTreeMap;
+
+use serde::{Serialize, Serializer};
+
+use super::{
+    cluster_health::ClusterHealth, fact::Fact, names::PodName, next_step::NextStep,
+    version::Version,
+};
+
+/// The state of each server, and the problems of the cluster.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Assessment {
+    /// Every server that the cluster should have, voters first.
+    pub(crate) servers: Vec<Server>,
+    /// The problems, the most severe first. Empty if the cluster is healthy.
+    pub(crate) problems: Vec<Problem>,
+    /// Leader and quorum, counting only the voters that replicate.
+    #[serde(skip)]
+    pub(crate) health: ClusterHealth,
+}
+
+impl Assessment {
+    /// Whether data or availability is at risk.
+    pub(crate) fn is_at_risk(&self) -> bool {
+        let is_critical = |problem: &Problem| problem.severity == Severity::Critical;
+        self.health.at_risk() || self.problems.iter().any(is_critical)
+    }
+}
+
+/// One server.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Server {
+    /// The name of its pod.
+    pub(crate) pod: PodName,
+    /// Its role in Raft.
+    pub(crate) role: Role,
+    /// The version that it reports.
+    pub(crate) version: Option<Version>,
+    /// The cluster ID that it reports. A sealed or empty server reports none.
+    pub(crate) cluster_id: Option<String>,
+    /// `healthy`, or the id of its problem.
+    #[serde(serialize_with = "condition")]
+    #[cfg_attr(test, schemars(with = "String"))]
+    pub(crate) condition: Option<ProblemId>,
+}
+
+#[expect(
+    clippy::ref_option,
+    clippy::trivially_copy_pass_by_ref,
+    reason = "serde's signature"
+)]
+fn condition<S: Serializer>(id: &Option<ProblemId>, to: S) -> Result<S::Ok, S::Error> {
+    to.serialize_str(id.map_or("healthy", ProblemId::name))
+}
+
+/// The role of a server in Raft.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum Role {
+    /// It reports that it is the leader.
+    Leader,
+    /// The leader lists it as a voter.
+    Voter,
+    /// The leader lists it as a non-voter.
+    NonVoter,
+    /// The leader does not list it.
+    NotMember,
+    /// It belongs to another cluster.
+    Foreign,
+    /// No leader's list was read.
+    Unknown,
+}
+
+/// One problem of the cluster.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Problem {
+    /// A stable identifier. The manual page `problems.md` lists them.
+    #[cfg_attr(test, schemars(with = "String"))]
+    pub(crate) id: ProblemId,
+    /// How urgent it is.
+    pub(crate) severity: Severity,
+    /// The pods that have the problem. Empty if it concerns the whole cluster.
+    pub(crate) pods: Vec<PodName>,
+    /// What is wrong, in one sentence.
+    pub(crate) message: String,
+    /// What the servers reported or logged.
+    pub(crate) evidence: Vec<String>,
+    /// Whether it can end without anyone's action.
+    pub(crate) may_clear: bool,
+    /// What to do, in order.
+    pub(crate) next_steps: Vec<NextStep>,
+}
+
+impl Problem {
+    pub(crate) fn new(id: ProblemId, message: impl Into<String>) -> Self {
+        let entry = id.entry();
+        Self {
+            id,
+            severity: entry.severity,
+            pods: Vec::new(),
+            message: message.into(),
+            evidence: Vec::new(),
+            may_clear: entry.may_clear,
+            next_steps: Vec::new(),
+        }
+    }
+
+    pub(crate) fn evidence(mut self, lines: impl IntoIterator<Item = String>) -> Self {
+        self.evidence.extend(lines);
+        self
+    }
+
+    pub(crate) fn steps(mut self, steps: impl IntoIterator<Item = NextStep>) -> Self {
+        self.next_steps.extend(steps);
+        self
+    }
+}
+
+/// How urgent a problem is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum Severity {
+    /// Data is at risk, or the cluster does not serve requests.
+    Critical,
+    /// A server does not do its work.
+    Error,
+    /// The state may be intended or temporary.
+    Warning,
+}
+
+/// The row of a problem in the manual.
+pub(crate) struct Entry {
+    pub(crate) name: &'static str,
+    pub(crate) severity: Severity,
+    pub(crate) may_clear: bool,
+    #[cfg(test)]
+    pub(crate) meaning: &'static str,
+    #[cfg(test)]
+    pub(crate) remedy: &'static str,
+}
+
+macro_rules! problems {
+    ($($id:ident $name:literal $severity:ident $may_clear:literal, $meaning:literal, $remedy:literal;)*) => {
+        /// The kinds of problem. Scripts contain their names, so none may change.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+        pub(crate) enum ProblemId {
+            $($id,)*
+        }
+
+        impl ProblemId {
+            #[cfg(test)]
+            pub(crate) const ALL: &[Self] = &[$(Self::$id,)*];
+
+            pub(crate) const fn entry(self) -> Entry {
+                match self {
+                    $(Self::$id => Entry {
+                        name: $name,
+                        severity: Severity::$severity,
+                        may_clear: $may_clear,
+                        #[cfg(test)]
+                        meaning: $meaning,
+                        #[cfg(test)]
+                        remedy: $remedy,
+                    },)*
+                }
+            }
+        }
+    };
+}
+
+problems! {
+    SeveralClusters "several-clusters" Critical false,
+        "The servers report different cluster IDs, usually because a server lost its volume and was initialized again.",
+        "Do not delete any volume of the original cluster. If that cluster has a leader, [replace](#replace-a-member) the other servers.";
+    NoLeader "no-leader" Critical true,
+        "No leader has a majority, so writes fail.",
+        "Fix the problems of the servers. Do not restart a server that responds.";
+    CorruptData "corrupt-data" Error false,
+        "A server exits because its Raft files are damaged.",
+        "[Replace the member](#replace-a-member).";
+    SealKeyMissing "seal-key-missing" Error false,
+        "The static seal no longer lists the key that encrypts the data.",
+        "Restore that key and its ID in the seal's configuration, then restart the pod.";
+    AuditFailing "audit-failing" Error false,
+        "No audit device can write, so the server rejects requests.",
+        "Free space on the audit volume, or repair the device that the log names.";
+    Removed "removed" Error false,
+        "A server has data, but the leader does not list it. It serves outdated reads.",
+        "[Replace the member](#replace-a-member). Check autopilot's cleanup of dead servers.";
+    StaleAddress "stale-address" Error false,
+        "Raft lists a pod IP that the pod no longer has.",
+        "Use DNS names as cluster addresses, then [replace the member](#replace-a-member).";
+    CannotLead "cannot-lead" Error false,
+        "A standby is Ready, but its setup failed, so it would not become active if elected.",
+        "Fix the error in its log, then restart the pod.";
+    StartFailing "start-failing" Error true,
+        "A pod or its server does not start.",
+        "Fix the cause that the evidence shows.";
+    UnsealFailing "unseal-failing" Error true,
+        "A server logs that it cannot unseal itself.",
+        "Fix the seal's error in the evidence. The server tries again every five seconds.";
+    Sealed "sealed" Error true,
+        "A server is sealed.",
+        "With a Shamir seal, enter the keys. Otherwise, read the server's log.";
+    Empty "empty" Error true,
+        "A server has no data.",
+        "Check its volume. If the data is gone, join it to the cluster. Do not initialize it.";
+    NotReplicating "not-replicating" Error true,
+        "A standby is behind the leader and applies no entries.",
+        "Read the leader's log for the reason.";
+    Unavailable "unavailable" Error true,
+        "A pod is missing or terminating, or its server does not respond.",
+        "Wait if the pod is restarting. Otherwise, read its events.";
+    VoterWithoutPod "voter-without-pod" Error true,
+        "Raft lists a voter that matches no pod. It counts towards the quorum.",
+        "Remove the voter from Raft.";
+    NonVoter "non-voter" Warning true,
+        "A server of the voters' StatefulSet has no vote.",
+        "Autopilot promotes a new member within about 20 seconds. Promote a demoted one yourself.";
+}
+
+impl ProblemId {
+    pub(crate) const fn name(self) -> &'static str {
+        self.entry().name
+    }
+}
+
+impl Serialize for ProblemId {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        to.serialize_str(self.name())
+    }
+}
+
+/// What an assessment needs beyond an observation. Anything may be missing.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Evidence {
+    /// The logs of the servers that show a symptom.
+    pub(crate) logs: BTreeMap<PodName, Vec<String>>,
+    /// The log lines that list Raft members, if the servers belong to several clusters.
+    pub(crate) member_lists: BTreeMap<PodName, Vec<String>>,
+    /// Whether each server handled a read itself.
+    pub(crate) reads: BTreeMap<PodName, Fact<bool>>,
+    /// For each standby that was behind, its applied index a few seconds later.
+    pub(crate) applied_later: BTreeMap<PodName, u64>,
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{env, fmt::Write as _, fs};
+
+    use super::*;
+
+    #[test]
+    fn the_manual_lists_every_problem() {
+        const START: &str = "<!-- Generated by: BLESS=1 cargo test --lib assessment -->\n";
+        const END: &str = "<!-- End of generated text -->\n";
+        let mut table = "| Id | Severity | Waiting may clear it | Meaning | Remedy |\n".to_owned();
+        table.push_str("| --- | --- | --- | --- | --- |\n");
+        for entry in ProblemId::ALL.iter().map(|id| id.entry()) {
+            let severity = format!("{:?}", entry.severity).to_lowercase();
+            let may_clear = if entry.may_clear { "yes" } else { "no" };
+            let (name, meaning, remedy) = (entry.name, entry.meaning, entry.remedy);
+            let _ = writeln!(
+                table,
+                "| `{name}` | {severity} | {may_clear} | {meaning} | {remedy} |"
+            );
+        }
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/problems.md");
+        let page = fs::read_to_string(path).expect("the page");
+        let (before, rest) = page.split_once(START).expect("a start marker");
+        let (_, after) = rest.split_once(END).expect("an end marker");
+        let expected = format!("{before}{START}\n{table}\n{END}{after}");
+        if env::var_os("BLESS").is_some() {
+            fs::write(path, expected).expect("a writable file");
+        } else {
+            assert!(page == expected, "docs/problems.md is outdated");
+        }
+    }
+}

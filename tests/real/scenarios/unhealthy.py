@@ -1,0 +1,214 @@
+"""Unhealthy clusters, for which status, preflight and a run must report the same cause."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+from fixture.chart import ChartCluster
+from fixture.waiting import until
+from stack.scenarios_run import Context
+
+from .base import Baoctl, Scenario, check, entry, image_of
+from .chart import run_on
+from .chart_case import FROM, GROUP, TO, Entry, check_secret, installed
+
+_DATA = "/openbao/data"
+_AUDIT_LOG = f"{_DATA}/audit.log"
+_AUDIT = f'audit "file" "disk" {{\n  options {{\n    file_path = "{_AUDIT_LOG}"\n  }}\n}}\n'
+
+
+def _installed(ctx: Context, version: str = FROM, **values: Any) -> ChartCluster:
+    cluster = installed(ctx, version, policy="Parallel", set_node_id=True, **values)
+    cluster.token()
+    return cluster
+
+
+def _shell(ctx: Context, cluster: ChartCluster, ordinal: int, script: str) -> None:
+    ctx.stack.kubectl("exec", "-n", cluster.namespace, f"{cluster.name}-{ordinal}", "--", "sh", "-c", script)
+
+
+def _restart(cluster: ChartCluster, *ordinals: int) -> None:
+    before = {ordinal: cluster.delete_pod(ordinal) for ordinal in ordinals}
+
+    def is_back() -> bool:
+        nodes = [(cluster.node(ordinal), uid) for ordinal, uid in before.items()]
+        return all(node.uid != uid and node.health() for node, uid in nodes)
+
+    until(is_back, 90, "the pods are recreated", every=0.3)
+
+
+def _empty(ctx: Context, cluster: ChartCluster, *ordinals: int) -> None:
+    for ordinal in ordinals:
+        _shell(ctx, cluster, ordinal, f"rm -rf {_DATA}/vault.db {_DATA}/raft")
+    _restart(cluster, *ordinals)
+
+
+def _initialize(cluster: ChartCluster, ordinal: int) -> None:
+    request = {"recovery_shares": 1, "recovery_threshold": 1}
+    answer = cluster.node(ordinal).ask("PUT", "sys/init", request, timeout=60.0)
+    check(answer.status == 200, f"sys/init responded with {answer.status}")
+    until(cluster.node(ordinal).leads, 30, "the new cluster has a leader", every=0.3)
+
+
+def _problem(ctx: Context, cluster: ChartCluster, problem_id: str, code: int = 5) -> dict[str, Any]:
+    """Return the problem, once `status --check` reports it."""
+
+    def reported() -> dict[str, Any] | None:
+        status = run_on(ctx, cluster, "status", "--check").finish(expect=(0, 5, 6, 10), seconds=60)
+        found = [problem for problem in status.result["assessment"]["problems"] if problem["id"] == problem_id]
+        return found[0] if found and status.result["exitCode"] == code else None
+
+    problem: dict[str, Any] = until(reported, 60, f"status reports {problem_id} and exits with {code}", every=2)
+    ctx.say(run_on(ctx, cluster, "status", output="human").finish(expect=(0, 10), seconds=60).stdout)
+    return problem
+
+
+def _refused(ctx: Context, cluster: ChartCluster, problem: dict[str, Any]) -> Baoctl:
+    """Check that a new upgrade is refused for the same cause, with the same commands."""
+    cluster.helm_upgrade(image_of(TO))
+    run = run_on(ctx, cluster, "upgrade", "rolling", "--yes", "--allow-downtime").finish(expect=3, seconds=90)
+    cluster.helm_upgrade(image_of(FROM))
+    findings = [finding for finding in run.result["findings"] if problem["message"] in finding["message"]]
+    check(findings and findings[0]["verdict"] == "fail", f"no check reports {problem['message']}: {run.result}")
+    check(_commands(findings[0]) == _commands(problem), f"the commands differ: {findings[0]}")
+    return run
+
+
+def _commands(report: dict[str, Any]) -> list[list[str]]:
+    commands = [step["command"] for step in report.get("nextSteps", ()) if "command" in step]
+    return [[command["program"], *command["args"]] for command in commands]
+
+
+def _follow(ctx: Context, cluster: ChartCluster, report: dict[str, Any]) -> None:
+    """Run the printed commands that repair the cluster, and wait until status finds no problem."""
+    for program, *arguments in _commands(report):
+        if program == "bao":
+            server = cluster.shape.pods()[0] if arguments[-1] == "NODE_ID" else arguments[-1]
+            leader = next(node for node in reversed(cluster.nodes()) if node.leads())
+            answer = leader.ask("POST", "sys/storage/raft/remove-peer", {"server_id": server}, cluster.token())
+            check(answer.status < 300, f"remove-peer responded with {answer.status}")
+        elif "join" in arguments:
+            until(lambda words=arguments: ctx.stack.kubectl(*words), 90, "the new server joins", every=2)
+        elif program == "kubectl":
+            ctx.stack.kubectl(*arguments)
+
+    def is_healthy() -> bool:
+        status = run_on(ctx, cluster, "status", "--check").finish(expect=(0, 5, 6, 10), seconds=60)
+        return bool(status.result["exitCode"] == 0)
+
+    until(is_healthy, 90, "status finds no problem", every=2)
+    check_secret(cluster)
+
+
+def _halts(run: Baoctl, reason: str, *words: str) -> dict[str, Any]:
+    halt: dict[str, Any] = run.finish(expect=(5, 6), seconds=150).result["halt"]
+    check(halt["reason"] == reason and all(word in json.dumps(halt) for word in words), f"it halted for {halt}")
+    check("--start-timeout" not in json.dumps(halt), f"it suggests waiting: {halt}")
+    return halt
+
+
+def two_clusters(ctx: Context) -> Entry:
+    """An emptied server initializes itself and is repaired. Then two do, which leaves one copy of the data."""
+    cluster = _installed(ctx)
+    cluster.place_leader(2)
+    _empty(ctx, cluster, 0)
+    _initialize(cluster, 0)
+    problem = _problem(ctx, cluster, "several-clusters", code=6)
+    check("original data is on prod-1, prod-2" in problem["message"], problem["message"])
+    runs = [_refused(ctx, cluster, problem)]
+    _follow(ctx, cluster, problem)
+
+    _empty(ctx, cluster, 0, 1)
+    _initialize(cluster, 0)
+    cluster.join(1)
+    problem = _problem(ctx, cluster, "several-clusters", code=6)
+    check("original data is on prod-2," in problem["message"] and not _commands(problem), str(problem))
+    runs.append(_refused(ctx, cluster, problem))
+    return entry(FROM, FROM, runs)
+
+
+def corrupt(ctx: Context) -> Entry:
+    """A standby's vault.db is damaged, which shows only when the upgrade restarts it."""
+    cluster = _installed(ctx)
+    cluster.place_leader(0)
+    cluster.helm_upgrade(image_of(TO))
+    # The running server keeps the intact file open.
+    damage = "dd if=/dev/zero of=copy bs=4096 seek=2 count=64 conv=notrunc"
+    _shell(ctx, cluster, 2, f"cd {_DATA} && cp vault.db copy && {damage} && mv copy vault.db")
+    run = run_on(ctx, cluster, "upgrade", "rolling", "--yes")
+    halt = _halts(run, "CrashLoop", "its Raft data is corrupt", "panic: ")
+    problem = _problem(ctx, cluster, "corrupt-data")
+    check(_commands(halt)[:-1] == _commands(problem), f"the commands differ: {halt}")
+    _follow(ctx, cluster, halt)
+    resumed = run_on(ctx, cluster, "resume", "--yes").finish()
+    check(set(cluster.versions().values()) == {TO}, f"the servers run {cluster.versions()}")
+    return entry(FROM, TO, [run, resumed])
+
+
+def removed(ctx: Context) -> Entry:
+    """A standby is removed from Raft, and keeps running."""
+    cluster = _installed(ctx)
+    cluster.place_leader(0)
+    cluster.admin("POST", "sys/storage/raft/remove-peer", {"server_id": "prod-2"})
+    problem = _problem(ctx, cluster, "removed")
+    run = _refused(ctx, cluster, problem)
+    _follow(ctx, cluster, problem)
+    return entry(FROM, FROM, [run])
+
+
+def stale_address(ctx: Context) -> Entry:
+    """Raft lists pod IPs, and the upgrade gives a standby another one."""
+    cluster = _installed(ctx, cluster_addr="https://$(POD_IP):8201")
+    cluster.place_leader(0)
+    cluster.helm_upgrade(image_of(TO))
+    run = run_on(ctx, cluster, "upgrade", "rolling", "--yes")
+    halt = _halts(run, "NotCaughtUp", "receives no Raft entries")
+    check(run.result["health"]["serving"] == 2, f"the health is {run.result['health']}")
+    problem = _problem(ctx, cluster, "stale-address")
+    check(problem["message"] in halt["message"], f"the causes differ: {halt}")
+    cluster.helm_upgrade(cluster_addr="")
+    _follow(ctx, cluster, problem)
+    return entry(FROM, FROM, [run])
+
+
+def audit(ctx: Context) -> Entry:
+    """The audit log of one standby is on a full volume, and later cannot be opened."""
+    cluster = _installed(ctx, "2.7.2", extra_config=_AUDIT)
+    cluster.place_leader(0)
+    _shell(ctx, cluster, 2, f"ln -sf /dev/shm/audit.log {_AUDIT_LOG}")
+    _restart(cluster, 2)
+    _shell(ctx, cluster, 2, "cat /dev/zero >>/dev/shm/audit.log || true")
+    problem = _problem(ctx, cluster, "audit-failing")
+    check("no space left" in json.dumps(problem["evidence"]), str(problem))
+    run = run_on(ctx, cluster, "upgrade", "rolling", "--restart", "--yes").finish(expect=3, seconds=90)
+    check(problem["message"] in json.dumps(run.result["findings"]), f"another cause: {run.result['error']}")
+
+    _shell(ctx, cluster, 2, f"rm {_AUDIT_LOG}; mkdir {_AUDIT_LOG}")
+    _restart(cluster, 2)
+    problem = _problem(ctx, cluster, "cannot-lead")
+    _shell(ctx, cluster, 2, f"rmdir {_AUDIT_LOG}")
+    _follow(ctx, cluster, problem)
+    return entry("2.7.2", "2.7.2", [run])
+
+
+def seal_key(ctx: Context) -> Entry:
+    """The static seal of a single server no longer lists the key that encrypts its data."""
+    cluster = _installed(ctx, replicas=1)
+    cluster.helm_upgrade(seal_key_id="2")
+    _restart(cluster, 0)
+    problem = _problem(ctx, cluster, "seal-key-missing", code=6)
+    run = _refused(ctx, cluster, problem)
+    cluster.helm_upgrade(seal_key_id="1")
+    _follow(ctx, cluster, problem)
+    return entry(FROM, FROM, [run], replicas=1)
+
+
+SCENARIOS = [
+    Scenario("unhealthy-two-clusters", GROUP, "emptied servers form a new cluster", two_clusters),
+    Scenario("unhealthy-corrupt", GROUP, "a standby's data is corrupt", corrupt),
+    Scenario("unhealthy-removed", GROUP, "a standby was removed from Raft", removed),
+    Scenario("unhealthy-stale-address", GROUP, "Raft lists a pod IP that no longer exists", stale_address),
+    Scenario("unhealthy-audit", GROUP, "a standby cannot write its audit log", audit),
+    Scenario("unhealthy-seal-key", GROUP, "a static seal lost its key", seal_key),
+]
