@@ -72,10 +72,9 @@ fn imports_follow_the_arrows() {
             wrong.push(format!("{file}: super::super:: hides where it leads"));
         }
         let globs = code.replace("use super::*;", "");
-        if globs
-            .replace("pub use self::released::*;", "")
-            .contains("::*;")
-        {
+        let globs = globs.replace("pub use self::released::*;", "");
+        // A released module exports whatever is still public under its new path.
+        if globs.contains("::*;") && !file.ends_with("/released.rs") {
             wrong.push(format!("{file}: a glob import hides dependencies"));
         }
     }

@@ -30,9 +30,9 @@ mod token;
 mod version;
 mod workload;
 
-pub use catalog::CHECKS;
 #[doc(hidden)]
-pub use released::*;
+pub use self::released::*;
+pub use catalog::CHECKS;
 
 use super::{assessment::assess, safety::irreversible};
 use crate::model::{
