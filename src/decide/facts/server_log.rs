@@ -189,9 +189,9 @@ pub(crate) fn quotable<'a>(log: &'a [String], cause: Option<Cause<'a>>) -> Vec<&
     const LAST_LINES: usize = 3;
     let lines = || log.iter().map(String::as_str);
     if let Some(cause) = cause {
-        // The line before a failed setup says what failed.
+        // The error before a failed setup says what failed. The teardown logs a few lines between.
         let before = lines().rev().skip_while(|line| *line != cause.line).skip(1);
-        let detail = before.take(LAST_LINES).find(|line| is_error(line));
+        let detail = before.take(10).find(|line| is_error(line));
         let detail = detail.filter(|it| is_setup_failure(&cause) && !it.contains("storage.raft"));
         return detail.into_iter().chain([cause.line]).collect();
     }

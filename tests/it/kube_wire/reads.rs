@@ -383,9 +383,12 @@ async fn evidence_is_clean_and_short() {
     assert_eq!(events, ["BackOff: b", "Old: a"]);
     assert_eq!(evidence.log, ["previous: before", "[31mpanic", "last"]);
     let asked = api.asked();
-    let log = "GET /api/v1/namespaces/vault/pods/prod-0/log?&container=openbao&limitBytes=16384";
-    assert_eq!(asked[3].line, format!("{log}&previous=true&tailLines=40"));
-    assert_eq!(asked[4].line, format!("{log}&tailLines=40"));
+    let log = "GET /api/v1/namespaces/vault/pods/prod-0/log?&container=openbao&limitBytes=4194304";
+    assert_eq!(
+        asked[3].line,
+        format!("{log}&previous=true&tailLines=10000")
+    );
+    assert_eq!(asked[4].line, format!("{log}&tailLines=10000"));
     assert!(
         asked[5].line.contains("involvedObject.uid%3D"),
         "{}",
@@ -398,14 +401,14 @@ async fn evidence_is_clean_and_short() {
 #[tokio::test]
 async fn the_newest_line_of_a_log_is_read_however_long_the_lines_are() {
     let api = Api::default();
-    let line = |number: usize| format!("{number}: {}\n", "x".repeat(1020));
-    let cut: String = (0..40).map(line).collect();
+    let line = |number: usize| format!("{number:04}: {}\n", "x".repeat(1017));
+    let cut: String = (0..4096).map(line).collect();
     let whole: String = (28..39).map(line).chain(["no seal\n".to_owned()]).collect();
     api.answer(200, one("stuck-rolling/openbaoclusters"))
         .answer(200, one("stuck-rolling/statefulsets"))
         .answer(200, list(&recorded("stuck-rolling/pods")))
         .answer(200, json!(""))
-        .answer(200, json!(&cut[..16 * 1024]))
+        .answer(200, json!(cut))
         .answer(200, json!(whole))
         .answer(200, list(&[]));
     let kube = api.kube();
@@ -417,8 +420,16 @@ async fn the_newest_line_of_a_log_is_read_however_long_the_lines_are() {
     let evidence = kube.evidence(&voters.pods[0], None).await;
     assert_eq!(evidence.log.last().map(String::as_str), Some("no seal"));
     let asked = api.asked();
-    assert!(asked[4].line.ends_with("tailLines=40"), "{}", asked[4].line);
-    assert!(asked[5].line.ends_with("tailLines=12"), "{}", asked[5].line);
+    assert!(
+        asked[4].line.ends_with("tailLines=10000"),
+        "{}",
+        asked[4].line
+    );
+    assert!(
+        asked[5].line.ends_with("tailLines=3072"),
+        "{}",
+        asked[5].line
+    );
 }
 
 /// In the break-glass case the resource, or its kind, may be what is gone.

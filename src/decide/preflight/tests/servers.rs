@@ -239,7 +239,10 @@ fn a_voter_that_is_no_pod_is_named_and_so_is_a_pod_that_does_not_vote() {
             membership.peers.remove(2);
         }
     });
-    assert!(removed.message.ends_with(": prod-2"), "{removed:?}");
+    assert!(
+        removed.message.starts_with("prod-2 was removed"),
+        "{removed:?}"
+    );
     let fine = finding(|_| ());
     assert_eq!(fine.message, "3 voters");
 }

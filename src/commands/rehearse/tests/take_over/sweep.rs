@@ -119,6 +119,8 @@ impl Sweep<'_> {
         } else {
             to
         };
+        // The sweep waives the snapshot, so that no state writes a file.
+        let command = command.replace(" --snapshot prod.snap", "");
         Some(cluster.problems_after(&format!("{command} {}", self.flags), &version))
     }
 }
