@@ -17,7 +17,10 @@ use rustls_pki_types::CertificateDer;
 use tokio::{sync::Mutex, task::JoinHandle};
 
 use crate::{
-    model::names::{PodName, PodRef},
+    model::{
+        connection_failure::ConnectionFailure,
+        names::{PodName, PodRef},
+    },
     ports::PortError,
 };
 
@@ -40,13 +43,20 @@ impl Connection {
     pub(super) fn new(
         sender: SendRequest<Full<Bytes>>,
         certificates: Vec<CertificateDer<'static>>,
-        driver: JoinHandle<()>,
+        driver: JoinHandle<Option<PortError>>,
     ) -> Self {
         Self {
             sender,
             certificates,
             driver: Driver(driver),
         }
+    }
+
+    /// The error that closed the connection, if its cause is known. If no request was pending, hyper
+    /// reports only that it is closed, which hides a closed port or a required client certificate.
+    pub(super) fn into_error(mut self) -> Option<PortError> {
+        let error = (&mut self.driver.0).now_or_never()?.ok()??;
+        ConnectionFailure::in_error(&error.to_string()).map(|_| error)
     }
 
     /// Whether it is known to be unusable.
@@ -57,7 +67,7 @@ impl Connection {
 
 /// The task that runs a connection, ended with it: a request whose answer
 /// nobody waits for any more must not linger on a socket.
-struct Driver(JoinHandle<()>);
+struct Driver(JoinHandle<Option<PortError>>);
 
 impl Drop for Driver {
     fn drop(&mut self) {

@@ -30,6 +30,7 @@ use crate::{
     },
     model::{
         certificate::ServerCertificate,
+        connection_failure::ConnectionFailure,
         names::{PodName, PodRef},
         workload::Pod,
     },
@@ -235,8 +236,10 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         }
         let mut connection = self.connect(pod).await?;
         check(&connection)?;
-        let response = connection.sender.send_request(request).await;
-        Ok((response.map_err(|error| lost(&error))?, connection))
+        match connection.sender.send_request(request).await {
+            Ok(response) => Ok((response, connection)),
+            Err(error) => Err(connection.into_error().unwrap_or_else(|| lost(&error))),
+        }
     }
 
     /// Reads the whole response, and keeps the connection for the next request.
@@ -421,14 +424,14 @@ async fn over<S: Stream + 'static>(
         .await
         .map_err(|error| lost(&error))?;
     let driver = tokio::spawn(async move {
-        if let Err(error) = connection.await {
-            tracing::debug!("the connection closed: {}", chain(&error));
-        }
+        let error = connection.await.err()?;
+        tracing::debug!("the connection closed: {}", chain(&error));
+        Some(lost(&error))
     });
     Ok(Connection::new(sender, certificates, driver))
 }
 
-const ALGORITHMS: &str = "baoctl supports P-256, P-384, Ed25519 and RSA keys, but not P-521";
+const ALGORITHMS: ConnectionFailure = ConnectionFailure::UnsupportedAlgorithm;
 
 /// A handshake that failed. What waiting does not mend is told apart.
 fn no_tls(error: &io::Error) -> PortError {
@@ -456,7 +459,8 @@ fn no_tls(error: &io::Error) -> PortError {
                 _ => "",
             };
             let seen = clean(&format!(
-                "the server's certificate failed verification: {error}"
+                "{}: {error}",
+                ConnectionFailure::InvalidCertificate
             ));
             PortError::Other(format!("{seen}{way}"))
         }
@@ -466,7 +470,10 @@ fn no_tls(error: &io::Error) -> PortError {
             ))
         }
         Some(rustls::Error::InvalidMessage(_)) => {
-            PortError::Other(clean(&format!("the server does not use TLS: {error}")))
+            PortError::Other(clean(&format!("{}: {error}", ConnectionFailure::NoTls)))
+        }
+        _ if error.kind() == io::ErrorKind::ConnectionRefused => {
+            PortError::NoAnswer(clean(&error.to_string()))
         }
         _ => PortError::NoAnswer(clean(&format!("the TLS handshake failed: {error}"))),
     }
@@ -482,11 +489,10 @@ fn demands_certificate(error: &(dyn Error + 'static)) -> Option<PortError> {
             AlertDescription::CertificateRequired | AlertDescription::BadCertificate,
         )) = demanded
         {
-            return Some(PortError::Other(
-                "the server requires a client certificate that it trusts; pass --client-cert \
-                 FILE --client-key FILE"
-                    .to_owned(),
-            ));
+            return Some(PortError::Other(format!(
+                "{}; pass --client-cert FILE --client-key FILE",
+                ConnectionFailure::ClientCertificateRequired
+            )));
         }
         next = cause.source();
     }

@@ -21,6 +21,7 @@ pub mod cluster_health;
 pub mod colour_parts;
 pub mod command;
 pub mod config_file;
+pub(crate) mod connection_failure;
 pub mod exit_code;
 pub mod fact;
 pub mod finding;

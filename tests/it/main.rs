@@ -21,6 +21,7 @@ mod cli; // the binary as it is typed
 mod cluster_list; // status --all-namespaces
 mod compatibility; // released interfaces and stored data still work
 mod completion; // what a shell offers on Tab, and one value for a script
+mod connection_failures; // which failures preflight retries, and a rotated CA
 mod documents; // pipelines and documents say only what the program accepts
 mod downtime;
 mod exit_codes; // every exit code of the table is one a process ends with

@@ -27,9 +27,25 @@ pub(crate) struct Pods {
     pub(crate) script: Box<Script>,
 }
 
+/// What is behind a pod's port.
+pub(crate) enum Listener {
+    Tls(Arc<ServerConfig>),
+    Plain,
+    /// The kubelet reports this error and closes the port-forward.
+    Error(&'static str),
+}
+
+type Listeners = dyn Fn(&str) -> Listener + Send + Sync;
+
 impl Pods {
     /// Serves the pods in front of this API server, and returns a kubeconfig for both.
     pub(crate) fn serve(self, api: SocketAddr) -> String {
+        let tls = Arc::clone(&self.tls);
+        self.serve_with(api, Arc::new(move |_| Listener::Tls(Arc::clone(&tls))))
+    }
+
+    /// Like `serve`, but chooses the listener for each connection to the named pod.
+    pub(crate) fn serve_with(self, api: SocketAddr, listeners: Arc<Listeners>) -> String {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
         let kubeconfig = format!(
             "current-context: c\ncontexts: [{{name: c, context: {{cluster: c}}}}]\n\
@@ -39,8 +55,8 @@ impl Pods {
         let pods = Arc::new(self);
         thread::spawn(move || {
             for socket in listener.incoming().flatten() {
-                let pods = Arc::clone(&pods);
-                thread::spawn(move || route(socket, api, &pods));
+                let (pods, listeners) = (Arc::clone(&pods), Arc::clone(&listeners));
+                thread::spawn(move || route(socket, api, &pods, &*listeners));
             }
         });
         kubeconfig
@@ -48,7 +64,12 @@ impl Pods {
 }
 
 /// Serves a port-forward, and relays any other request to the API server.
-fn route(mut socket: TcpStream, api: SocketAddr, pods: &Pods) -> io::Result<()> {
+fn route(
+    mut socket: TcpStream,
+    api: SocketAddr,
+    pods: &Pods,
+    listeners: &Listeners,
+) -> io::Result<()> {
     let mut head = [0; 256];
     socket.peek(&mut head)?;
     let head = String::from_utf8_lossy(&head);
@@ -74,10 +95,21 @@ fn route(mut socket: TcpStream, api: SocketAddr, pods: &Pods) -> io::Result<()> 
         let message = [&[channel][..], &8200_u16.to_le_bytes()].concat();
         socket.send(message.into()).map_err(io::Error::other)?;
     }
-    let channel = DataChannel(socket, VecDeque::new());
-    mock_api::serve(channel, Arc::clone(&pods.tls), &|request| {
-        (pods.script)(pod, request)
-    })
+    let mut channel = DataChannel(socket, VecDeque::new());
+    match listeners(pod) {
+        Listener::Tls(tls) => {
+            // After a failed handshake, the client must still receive the alert.
+            let _ = mock_api::serve(&mut channel, tls, &|request| (pods.script)(pod, request));
+        }
+        Listener::Plain => channel.write_all(b"HTTP/1.1 400 Bad Request\r\n\r\n")?,
+        Listener::Error(text) => {
+            let message = [&[1], text.as_bytes()].concat();
+            channel.0.send(message.into()).map_err(io::Error::other)?;
+        }
+    }
+    channel.0.close(None).map_err(io::Error::other)?;
+    // Unread data would reset the connection.
+    io::copy(&mut channel, &mut io::sink()).map(drop)
 }
 
 /// Channel 0 of a port-forward, with the bytes that are not read yet.

@@ -2,14 +2,12 @@
 
 use std::time::Duration;
 
+use super::retry::Retry;
 use crate::{
     bao::Transport,
-    commands::connect::{
-        first_reads::{PATIENCE, PAUSE},
-        session::Session,
-    },
+    commands::connect::{first_reads::PATIENCE, session::Session},
     decide::{
-        preflight::{Invoker, Preflight, Supplement, check_with, only_unknown},
+        preflight::{Invoker, Preflight, Supplement, check_with},
         safety::services,
         steps::order_choice,
     },
@@ -40,7 +38,8 @@ pub(crate) struct Evaluation {
 
 impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
     /// Completes a new record from the cluster's state, and evaluates the checks. Retries for as
-    /// long as `patience` while some check could not be evaluated and none has failed.
+    /// long as `patience` while some check could not be evaluated, none has failed, and the cause
+    /// can clear.
     pub(crate) async fn evaluate(
         &self,
         mut observed: Observation,
@@ -48,8 +47,7 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
         patience: Duration,
     ) -> Evaluation {
         let session = self.session;
-        let clock = &session.kubernetes.clock;
-        let began = clock.monotonic();
+        let mut retry = Retry::new(&session.kubernetes.clock, patience);
         let is_blue_green = record.kind() == RunKind::BlueGreen;
         let mut order_reason = "chosen when the run started".to_owned();
         loop {
@@ -71,7 +69,8 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
                 record.services = services::to_track(all, &survey.observed);
             }
             let findings = self.findings(record, &survey).await;
-            if !again(clock, (began, patience), &findings).await {
+            let has_login_failure = session.nodes.login_failure().is_some();
+            if !retry.again(&findings, &survey, has_login_failure).await {
                 return Evaluation {
                     survey,
                     findings,
@@ -88,12 +87,12 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
         record: &RunRecord,
         survey: &mut Survey,
     ) -> Vec<Finding> {
-        let clock = &self.session.kubernetes.clock;
-        let began = clock.monotonic();
+        let mut retry = Retry::new(&self.session.kubernetes.clock, PATIENCE);
         loop {
             Box::pin(engine::catch_up(self.session.ports(), survey)).await;
             let findings = self.findings(record, survey).await;
-            if !again(clock, (began, PATIENCE), &findings).await {
+            let has_login_failure = self.session.nodes.login_failure().is_some();
+            if !retry.again(&findings, survey, has_login_failure).await {
                 return findings;
             }
         }
@@ -151,19 +150,4 @@ async fn complete_supplement<T: Transport, C: Clock + 'static>(
     };
     kube.supplement.borrow_mut().earlier_claims = Some(earlier);
     Ok(())
-}
-
-/// Whether to look again, once it is time to.
-async fn again<C: Clock>(
-    clock: &C,
-    (began, patience): (Duration, Duration),
-    findings: &[Finding],
-) -> bool {
-    let waited = clock.monotonic().saturating_sub(began);
-    let again = only_unknown(findings) && waited + PAUSE <= patience;
-    if again {
-        tracing::info!("some checks could not be evaluated; retrying");
-        clock.sleep(PAUSE).await;
-    }
-    again
 }

@@ -6,6 +6,7 @@ pub(super) mod first_observation;
 pub(super) mod flags;
 pub(super) mod outdated_config;
 pub(super) mod refusal;
+mod retry;
 mod targets;
 
 use std::time::Duration;

@@ -1,10 +1,12 @@
 //! Dials a pod by its own address, from inside the cluster's network.
 
+use std::io;
+
 use tokio::net::TcpStream;
 
 use super::{errors::clean, forward::API_PORT};
 use crate::{
-    model::{names::ClusterRef, workload::Pod},
+    model::{connection_failure::ConnectionFailure, names::ClusterRef, workload::Pod},
     ports::{Dial, PortError, Stream},
 };
 
@@ -35,7 +37,11 @@ impl Dial for Direct {
         let stream = TcpStream::connect((host.as_str(), API_PORT))
             .await
             .map_err(|error| {
-                PortError::NoAnswer(clean(&format!("pod {} at {host}: {error}", pod.pod)))
+                let why = match error.kind() {
+                    io::ErrorKind::ConnectionRefused => ConnectionFailure::PortClosed.to_string(),
+                    _ => error.to_string(),
+                };
+                PortError::NoAnswer(clean(&format!("pod {} at {host}: {why}", pod.pod)))
             })?;
         // Requests are small and answered one by one.
         stream

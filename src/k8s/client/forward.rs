@@ -1,17 +1,19 @@
 //! Dials a pod by a port-forward through the API server.
 
 use std::{
+    io,
     pin::Pin,
-    task::{Context, Poll},
+    task::{Context, Poll, ready},
 };
 
+use futures::{FutureExt, future::BoxFuture};
 use k8s_openapi::api::core::v1::Pod as Stored;
 use kube::{Api, Client, ResourceExt, api::Portforwarder};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use super::errors::{clean, port_error};
 use crate::{
-    model::workload::Pod,
+    model::{connection_failure::ConnectionFailure, workload::Pod},
     ports::{Dial, PortError, Stream},
 };
 
@@ -48,8 +50,13 @@ impl Dial for PortForward {
                 "{what}: the API server opened no stream"
             )));
         };
+        let error = forwarder.take_error(API_PORT).map(FutureExt::boxed);
         // Owned at once, so that every way out closes it.
-        let stream = Forwarded { inner, forwarder };
+        let stream = Forwarded {
+            inner,
+            forwarder,
+            error,
+        };
         // After the opening: incarnations follow one another, so the one that
         // is there now was there then.
         let found = self
@@ -88,6 +95,20 @@ fn refused(what: &str, error: kube::Error) -> PortError {
 struct Forwarded<S> {
     inner: S,
     forwarder: Portforwarder,
+    /// The kubelet's message, which arrives on a separate channel before the stream closes.
+    error: Option<BoxFuture<'static, Option<String>>>,
+}
+
+impl<S> Forwarded<S> {
+    /// Fails if the stream has closed because the pod refused the connection.
+    fn check_refused(&mut self) -> io::Result<()> {
+        let message = self.error.take().and_then(|it| it.now_or_never()?);
+        if message.is_some_and(|it| it.to_lowercase().contains("connection refused")) {
+            let why = ConnectionFailure::PortClosed.to_string();
+            return Err(io::Error::new(io::ErrorKind::ConnectionRefused, why));
+        }
+        Ok(())
+    }
 }
 
 impl<S> Drop for Forwarded<S> {
@@ -101,8 +122,13 @@ impl<S: AsyncRead + Unpin> AsyncRead for Forwarded<S> {
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
         buf: &mut ReadBuf<'_>,
-    ) -> Poll<std::io::Result<()>> {
-        Pin::new(&mut self.inner).poll_read(cx, buf)
+    ) -> Poll<io::Result<()>> {
+        let room = buf.remaining();
+        let result = ready!(Pin::new(&mut self.inner).poll_read(cx, buf));
+        if room > 0 && buf.remaining() == room {
+            self.check_refused()?;
+        }
+        Poll::Ready(result)
     }
 }
 
@@ -111,15 +137,19 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Forwarded<S> {
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
         data: &[u8],
-    ) -> Poll<std::io::Result<usize>> {
-        Pin::new(&mut self.inner).poll_write(cx, data)
+    ) -> Poll<io::Result<usize>> {
+        let result = ready!(Pin::new(&mut self.inner).poll_write(cx, data));
+        if result.is_err() {
+            self.check_refused()?;
+        }
+        Poll::Ready(result)
     }
 
-    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<std::io::Result<()>> {
+    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         Pin::new(&mut self.inner).poll_flush(cx)
     }
 
-    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<std::io::Result<()>> {
+    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         Pin::new(&mut self.inner).poll_shutdown(cx)
     }
 }

@@ -1,0 +1,86 @@
+//! Decides whether preflight repeats the checks that it could not evaluate.
+
+use std::time::Duration;
+
+use crate::{
+    commands::connect::first_reads::PAUSE,
+    decide::preflight::only_unknown,
+    model::{
+        check_id, connection_failure::ConnectionFailure, finding::Finding,
+        observation::Observation, survey::Survey,
+    },
+    ports::{Clock, PortError},
+};
+
+/// An API server that has just started can cause a refused login. If it serves all of baoctl's
+/// other requests in this many consecutive evaluations, it is not the cause.
+const REFUSED_LOGINS: u32 = 3;
+
+pub(super) struct Retry<'a, C> {
+    clock: &'a C,
+    deadline: Duration,
+    refused_logins: u32,
+}
+
+impl<'a, C: Clock> Retry<'a, C> {
+    pub(super) fn new(clock: &'a C, patience: Duration) -> Self {
+        Self {
+            clock,
+            deadline: clock.monotonic() + patience,
+            refused_logins: 0,
+        }
+    }
+
+    /// Returns whether to evaluate the checks again, and pauses first if so.
+    pub(super) async fn again(
+        &mut self,
+        findings: &[Finding],
+        survey: &Survey,
+        has_login_failure: bool,
+    ) -> bool {
+        let is_refused = has_login_failure || is_login_forbidden(survey);
+        if is_refused && causes(findings).all(|id| id == check_id::AUTH_LOGIN) {
+            self.refused_logins += 1;
+        } else {
+            self.refused_logins = 0;
+        }
+        // A resumed run only warns about unreachable servers, and so does a waived check.
+        let needs_servers =
+            causes(findings).any(|id| [check_id::BAO_UNSEALED, check_id::BAO_TLS].contains(&id));
+        let cannot_clear = self.refused_logins >= REFUSED_LOGINS
+            || (needs_servers && is_permanently_unreachable(&survey.observed));
+        let again = only_unknown(findings)
+            && !cannot_clear
+            && self.clock.monotonic() + PAUSE <= self.deadline;
+        if again {
+            tracing::info!("some checks could not be evaluated; retrying");
+            self.clock.sleep(PAUSE).await;
+        }
+        again
+    }
+}
+
+/// The ids of the checks that stop the run, without those that only depend on another check.
+fn causes(findings: &[Finding]) -> impl Iterator<Item = &str> {
+    let stopping = findings.iter().filter(|it| it.verdict.stops());
+    stopping.map(|it| it.blocked_by.as_deref().unwrap_or(&it.id))
+}
+
+/// This covers a token that baoctl withholds, for which no login failure is recorded.
+fn is_login_forbidden(survey: &Survey) -> bool {
+    let prefix = PortError::Forbidden(String::new()).to_string();
+    let why = survey.login.unknown();
+    why.is_some_and(|why| why.starts_with(&prefix))
+}
+
+/// One closed port can be a server that has just exited, so that requires every Ready pod.
+fn is_permanently_unreachable(observed: &Observation) -> bool {
+    let pods = observed.workloads().flat_map(|set| &set.pods);
+    let failures: Vec<Option<ConnectionFailure>> = pods
+        .filter(|pod| pod.ready && !pod.terminating)
+        .map(|pod| ConnectionFailure::in_error(observed.node(&pod.pod.name)?.health.unknown()?))
+        .collect();
+    let is_closed = |it: &Option<ConnectionFailure>| *it == Some(ConnectionFailure::PortClosed);
+    failures.iter().flatten().any(|it| it.is_permanent())
+        || (!failures.is_empty() && failures.iter().all(is_closed))
+}

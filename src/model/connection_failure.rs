@@ -1,0 +1,55 @@
+//! The known causes of a failed connection to an OpenBao server.
+
+use std::fmt;
+
+/// An observation stores only the text of an error, and its released types cannot gain a field.
+/// Errors therefore include this type's text, and [`Self::in_error`] recovers the value.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ConnectionFailure {
+    /// The pod was reached. This excludes an API server or kubelet that refuses a connection.
+    PortClosed,
+    InvalidCertificate,
+    UnsupportedAlgorithm,
+    NoTls,
+    ClientCertificateRequired,
+}
+
+impl ConnectionFailure {
+    const ALL: &[Self] = &[
+        Self::PortClosed,
+        Self::InvalidCertificate,
+        Self::UnsupportedAlgorithm,
+        Self::NoTls,
+        Self::ClientCertificateRequired,
+    ];
+
+    pub(crate) fn in_error(error: &str) -> Option<Self> {
+        let mut all = Self::ALL.iter().copied();
+        all.find(|failure| error.contains(failure.text()))
+    }
+
+    /// Whether it lasts until the server's configuration or baoctl's flags change.
+    pub(crate) const fn is_permanent(self) -> bool {
+        !matches!(self, Self::PortClosed)
+    }
+
+    const fn text(self) -> &'static str {
+        match self {
+            Self::PortClosed => "connection refused on the pod's port 8200",
+            Self::InvalidCertificate => "the server's certificate failed verification",
+            Self::UnsupportedAlgorithm => {
+                "baoctl supports P-256, P-384, Ed25519 and RSA keys, but not P-521"
+            }
+            Self::NoTls => "the server does not use TLS",
+            Self::ClientCertificateRequired => {
+                "the server requires a client certificate that it trusts"
+            }
+        }
+    }
+}
+
+impl fmt::Display for ConnectionFailure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.text())
+    }
+}
