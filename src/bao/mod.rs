@@ -34,4 +34,5 @@ pub use security::{Identity, NoIdentity, Security};
 pub(crate) use snapshot::FIRST_BYTE;
 pub use tls::{ServerNames, TlsTransport};
 pub use transport::{Chunks, Transport};
+pub(crate) use trust::CaReader;
 pub use trust::{NoTrust, Trust};

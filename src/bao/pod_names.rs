@@ -15,7 +15,7 @@ use super::trust::Trust;
 
 /// Verifies the chain as usual. For `POD.SERVICE.NAMESPACE.svc`, it also accepts the other
 /// names that cluster DNS resolves to the same pod.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct PodNameVerifier {
     pub(super) trust: Trust,
     /// Accept only the requested name.

@@ -1,10 +1,9 @@
 //! How a node's listener is spoken to: with TLS, and as whom, or without.
 
-use std::sync::Arc;
+use std::{cell::RefCell, sync::Arc};
 
 use rustls::{ClientConfig, crypto::ring, sign::CertifiedKey, version};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject};
-use tokio_rustls::TlsConnector;
 
 use crate::{
     bao::{pod_names::PodNameVerifier, trust::Trust},
@@ -86,10 +85,31 @@ impl Identity {
 }
 
 /// What makes a stream a TLS one, and the name that is asked for.
-#[derive(Clone)]
 pub(super) struct Connector {
-    pub(super) tls: TlsConnector,
+    config: RefCell<Arc<ClientConfig>>,
+    verifier: RefCell<PodNameVerifier>,
     pub(super) server_name: Option<String>,
+}
+
+impl Connector {
+    pub(super) fn config(&self) -> Arc<ClientConfig> {
+        Arc::clone(&self.config.borrow())
+    }
+
+    /// Replaces the configuration if `trust` has a new certificate, and returns whether it did.
+    /// The previous CAs stay, because servers change their certificates one at a time.
+    pub(super) fn add_trust(&self, trust: Trust) -> bool {
+        let mut verifier = self.verifier.borrow_mut();
+        let is_new = verifier.trust.extend(trust);
+        if is_new {
+            let mut config = ClientConfig::clone(&self.config());
+            config
+                .dangerous()
+                .set_certificate_verifier(Arc::new(verifier.clone()));
+            self.config.replace(Arc::new(config));
+        }
+        is_new
+    }
 }
 
 impl Security {
@@ -116,7 +136,7 @@ impl Security {
         };
         let config = config
             .dangerous()
-            .with_custom_certificate_verifier(Arc::new(verifier));
+            .with_custom_certificate_verifier(Arc::new(verifier.clone()));
         let mut config = match identity {
             None => config.with_no_client_auth(),
             Some(Identity { chain, key }) => {
@@ -127,7 +147,8 @@ impl Security {
         };
         config.alpn_protocols = vec![b"http/1.1".to_vec()];
         Ok(Some(Connector {
-            tls: TlsConnector::from(Arc::new(config)),
+            config: RefCell::new(Arc::new(config)),
+            verifier: RefCell::new(verifier),
             server_name,
         }))
     }

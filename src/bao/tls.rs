@@ -1,7 +1,7 @@
 //! The production transport: HTTP/1.1 over a dialled stream, with TLS wherever the
 //! listeners have it.
 
-use std::{error::Error, io, pin::pin, rc::Rc, time::Duration};
+use std::{error::Error, io, pin::pin, rc::Rc, sync::Arc, time::Duration};
 
 use futures::{
     StreamExt,
@@ -17,7 +17,7 @@ use hyper::{
 use hyper_util::rt::TokioIo;
 use rustls::{AlertDescription, CertificateError};
 use rustls_pki_types::{CertificateDer, ServerName};
-use tokio_rustls::TlsConnector;
+use tokio_rustls::{TlsConnector, client::TlsStream};
 
 use crate::{
     bao::{
@@ -26,6 +26,7 @@ use crate::{
         security::{Connector, Security},
         token_scope::{HEALTH_PATH, TokenScope},
         transport::{Chunks, Transport},
+        trust::CaReader,
         wire::clean,
     },
     model::{
@@ -65,7 +66,8 @@ pub struct TlsTransport<D, C> {
     dial: Rc<D>,
     clock: C,
     names: ServerNames,
-    connector: Option<Connector>,
+    connector: Option<Rc<Connector>>,
+    ca_reader: Option<Rc<CaReader>>,
     /// Pods whose spec disables TLS are reached without it.
     allows_plain_pods: bool,
     token_scope: Option<Box<TokenScope>>,
@@ -84,12 +86,13 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         names: ServerNames,
         security: impl Into<Security>,
     ) -> Result<Self, PortError> {
-        let connector = security.into().connector()?;
+        let connector = security.into().connector()?.map(Rc::new);
         Ok(Self {
             dial: Rc::new(dial),
             clock,
             names,
             connector,
+            ca_reader: None,
             allows_plain_pods: false,
             token_scope: None,
             connections: Connections::default(),
@@ -106,6 +109,12 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
     /// Refuses to send the scope's token to a server outside the scope.
     pub(crate) fn with_token_scope(mut self, scope: Option<Box<TokenScope>>) -> Self {
         self.token_scope = scope;
+        self
+    }
+
+    /// Reads the CA again if a certificate fails verification.
+    pub(crate) fn with_ca_reader(mut self, reader: Option<CaReader>) -> Self {
+        self.ca_reader = reader.map(Rc::new);
         self
     }
 
@@ -162,12 +171,16 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         let tls = match &self.connector {
             None => None,
             Some(_) if self.allows_plain_pods && pod.plain_http => None,
-            Some(Connector { tls, server_name }) => {
-                let name = server_name.clone();
+            Some(connector) => {
+                let name = connector.server_name.clone();
                 let name = name.unwrap_or_else(|| self.names.of(&pod.pod.name));
                 let name = ServerName::try_from(name)
                     .map_err(|error| PortError::Invalid(error.to_string()))?;
-                Some((tls.clone(), name))
+                Some(TlsTarget {
+                    connector: Rc::clone(connector),
+                    ca_reader: self.ca_reader.clone(),
+                    name,
+                })
             }
         };
         let connected = handshake(Rc::clone(&self.dial), tls, pod.clone());
@@ -395,21 +408,73 @@ fn chain(error: &dyn Error) -> String {
     text
 }
 
+/// How to verify one server.
+struct TlsTarget {
+    connector: Rc<Connector>,
+    ca_reader: Option<Rc<CaReader>>,
+    name: ServerName<'static>,
+}
+
 /// Dials a pod and shakes hands with the server of this name; with any, where
 /// there is no TLS to tell by.
 async fn handshake<D: Dial>(
     dial: Rc<D>,
-    tls: Option<(TlsConnector, ServerName<'static>)>,
+    tls: Option<TlsTarget>,
     pod: Pod,
 ) -> Result<Connection, PortError> {
     let stream = dial.dial(&pod).await?;
-    let Some((connector, name)) = tls else {
+    let Some(TlsTarget {
+        connector,
+        ca_reader,
+        name,
+    }) = tls
+    else {
         return over(stream, Vec::new()).await;
     };
-    let stream = connector
-        .connect(name, stream)
-        .await
-        .map_err(|error| no_tls(&error))?;
+    let connect = |config, stream| TlsConnector::from(config).connect(name.clone(), stream);
+    let config = connector.config();
+    let stream = match (connect(Arc::clone(&config), stream).await, ca_reader) {
+        (Err(mut error), Some(reader)) if another_ca_may_help(&error) => {
+            let source = &reader.source;
+            let trust = (reader.read)().await.map_err(|why| {
+                let (failure, why) = (ConnectionFailure::CaUnreadable, clean(&why));
+                PortError::Other(format!(
+                    "{}; {failure} from {source}: {why}",
+                    no_tls(&error)
+                ))
+            })?;
+            if connector.add_trust(trust) {
+                tracing::warn!(
+                    "the CA in {source} has changed; trusting both the new and the previous CA"
+                );
+            }
+            // Another connection may have added the CA since this handshake began.
+            if !Arc::ptr_eq(&config, &connector.config()) {
+                let stream = dial.dial(&pod).await?;
+                match connect(connector.config(), stream).await {
+                    Ok(stream) => return over_tls(stream).await,
+                    Err(again) if another_ca_may_help(&again) => error = again,
+                    Err(other) => return Err(no_tls(&other)),
+                }
+            }
+            let error = no_tls(&error);
+            return Err(PortError::Other(format!(
+                "{error}; the current CA in {source} does not verify it"
+            )));
+        }
+        (result, _) => result.map_err(|error| no_tls(&error))?,
+    };
+    over_tls(stream).await
+}
+
+/// The name is checked after the chain, so a wrong name means that the CA is right.
+fn another_ca_may_help(error: &io::Error) -> bool {
+    use CertificateError::{NotValidForName, NotValidForNameContext};
+    matches!(refused(error), Some(rustls::Error::InvalidCertificate(why))
+        if !matches!(why, NotValidForName | NotValidForNameContext { .. }))
+}
+
+async fn over_tls(stream: TlsStream<Box<dyn Stream>>) -> Result<Connection, PortError> {
     let presented = stream.get_ref().1.peer_certificates();
     let certificates = presented.unwrap_or_default().to_vec();
     over(stream, certificates).await

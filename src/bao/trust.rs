@@ -1,5 +1,6 @@
 //! Whom a cluster's servers are verified against.
 
+use futures::future::LocalBoxFuture;
 use rustls::{
     CertificateError, Error, RootCertStore, client::verify_server_cert_signed_by_trust_anchor,
     crypto::WebPkiSupportedAlgorithms, server::ParsedCertificate,
@@ -18,6 +19,14 @@ pub struct Trust {
     pub(super) certificates: Vec<CertificateDer<'static>>,
     /// A name that is accepted in addition to a pod's own.
     pub(super) other_name: Option<ServerName<'static>>,
+}
+
+/// Reads the CA again from the source that provided it at the start.
+pub(crate) struct CaReader {
+    /// Such as `--ca-cert`.
+    pub(crate) source: String,
+    /// Limits its own rate, and returns its last result in between.
+    pub(crate) read: Box<dyn Fn() -> LocalBoxFuture<'static, Result<Trust, String>>>,
 }
 
 /// A CA bundle that cannot be used.
@@ -98,6 +107,19 @@ impl Trust {
             )?;
         }
         Ok(certificate)
+    }
+
+    /// Also trusts the certificates of `other`. Returns whether any of them is new.
+    pub(super) fn extend(&mut self, other: Self) -> bool {
+        let before = self.certificates.len();
+        for certificate in other.certificates {
+            if !self.certificates.contains(&certificate)
+                && self.roots.add(certificate.clone()).is_ok()
+            {
+                self.certificates.push(certificate);
+            }
+        }
+        self.certificates.len() > before
     }
 
     /// Also accepts a certificate for this name, if it is a valid one.

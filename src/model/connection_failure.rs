@@ -8,6 +8,8 @@ use std::fmt;
 pub(crate) enum ConnectionFailure {
     /// The pod was reached. This excludes an API server or kubelet that refuses a connection.
     PortClosed,
+    /// The certificate failed verification, but the CA that baoctl has may be outdated.
+    CaUnreadable,
     InvalidCertificate,
     UnsupportedAlgorithm,
     NoTls,
@@ -15,8 +17,10 @@ pub(crate) enum ConnectionFailure {
 }
 
 impl ConnectionFailure {
+    /// The first match applies: an error for `CaUnreadable` also describes the certificate.
     const ALL: &[Self] = &[
         Self::PortClosed,
+        Self::CaUnreadable,
         Self::InvalidCertificate,
         Self::UnsupportedAlgorithm,
         Self::NoTls,
@@ -30,12 +34,13 @@ impl ConnectionFailure {
 
     /// Whether it lasts until the server's configuration or baoctl's flags change.
     pub(crate) const fn is_permanent(self) -> bool {
-        !matches!(self, Self::PortClosed)
+        !matches!(self, Self::PortClosed | Self::CaUnreadable)
     }
 
     const fn text(self) -> &'static str {
         match self {
             Self::PortClosed => "connection refused on the pod's port 8200",
+            Self::CaUnreadable => "baoctl could not read the CA again",
             Self::InvalidCertificate => "the server's certificate failed verification",
             Self::UnsupportedAlgorithm => {
                 "baoctl supports P-256, P-384, Ed25519 and RSA keys, but not P-521"

@@ -3,7 +3,7 @@
 use std::{
     fs,
     sync::{
-        Arc,
+        Arc, Once,
         atomic::{AtomicUsize, Ordering},
     },
     time::Duration,
@@ -101,8 +101,8 @@ impl Cluster {
 #[track_caller]
 fn assert_refused((code, text): (Option<i32>, String), cause: &str, retries: usize) {
     assert!(text.contains(cause), "{text}");
-    let retried = text.matches("could not be evaluated; retrying").count();
-    assert_eq!((code, retried), (Some(3), retries), "{text}");
+    let count = text.matches("could not be evaluated; retrying").count();
+    assert_eq!((code, count), (Some(3), retries), "{text}");
 }
 
 #[test]
@@ -169,4 +169,79 @@ fn a_port_that_one_pod_refuses_is_retried() {
     });
     assert!(text.contains("the login returned no token"), "{text}");
     assert!(!text.contains("cannot reach"), "{text}");
+}
+
+/// Lets `prod-1` and `prod-2` use a new CA, which `publish` receives when baoctl first connects.
+/// The first connection to `prod-0`, which keeps the previous CA, fails.
+fn rotate(
+    cluster: &Cluster,
+    line: &str,
+    previous: Arc<ServerConfig>,
+    publish: impl Fn(&str) + Send + Sync + 'static,
+) -> String {
+    let (new, ca) = mock_api::tls();
+    let (published, dials) = (Once::new(), AtomicUsize::new(0));
+    let listeners = move |pod: &str| {
+        published.call_once(|| publish(&ca));
+        match pod {
+            "prod-0" if dials.fetch_add(1, Ordering::SeqCst) == 0 => Listener::Error("timeout"),
+            "prod-0" => Listener::Tls(Arc::clone(&previous)),
+            _ => Listener::Tls(Arc::clone(&new)),
+        }
+    };
+    cluster.run(line, listeners).1
+}
+
+#[track_caller]
+fn assert_rotated(text: &str, source: &str) {
+    let notice = format!("the CA in {source} has changed");
+    assert_eq!(text.matches(&notice).count(), 1, "{text}");
+    assert!(text.contains("the login returned no token"), "{text}");
+    assert!(!text.contains("failed verification"), "{text}");
+}
+
+#[test]
+fn a_rotated_secret_is_read_again() {
+    let (tls, ca) = mock_api::tls();
+    let cluster = Cluster::new("rotated-secret", &ca);
+    let server = Arc::clone(&cluster.server);
+    let text = rotate(&cluster, UPGRADE, tls, move |ca| set_secret(&server, ca));
+    assert_rotated(&text, "Secret prod-tls-ca");
+}
+
+#[test]
+fn a_rotated_file_is_read_again_and_no_other_source_is() {
+    let (tls, ca) = mock_api::tls();
+    let cluster = Cluster::new("rotated-file", &ca);
+    let file = cluster.directory.0.join("ca.pem");
+    fs::write(&file, &ca).expect("written");
+    let line = format!("{UPGRADE} --ca-cert ca.pem");
+
+    let server = Arc::clone(&cluster.server);
+    let text = rotate(&cluster, &line, Arc::clone(&tls), move |ca| {
+        set_secret(&server, ca);
+    });
+    assert!(
+        text.contains("the current CA in --ca-cert does not verify it"),
+        "{text}"
+    );
+
+    let text = rotate(&cluster, &line, tls, move |ca| {
+        fs::write(&file, ca).expect("written");
+    });
+    assert_rotated(&text, "--ca-cert");
+}
+
+#[test]
+fn a_ca_that_cannot_be_read_again_is_retried() {
+    let cluster = Cluster::new("unreadable", &mock_api::tls().1);
+    let server = Arc::clone(&cluster.server);
+    let (tls, ca) = mock_api::tls();
+    let dials = AtomicUsize::new(0);
+    let (_, text) = cluster.run(UPGRADE, move |_| {
+        let is_late = dials.fetch_add(1, Ordering::SeqCst) >= 6;
+        set_secret(&server, if is_late { &ca } else { "incomplete" });
+        Listener::Tls(Arc::clone(&tls))
+    });
+    assert_rotated(&text, "Secret prod-tls-ca");
 }

@@ -52,7 +52,9 @@ fn home(cli: BaoCli, purpose: Purpose) -> Result<Home, String> {
     let address = address(cli);
     let trust = match (listeners::ca_of_environment(cli), purpose) {
         (Some(found), _) => {
-            let (bundle, variable) = found.map_err(|error| error.body().message)?;
+            // This CA is never read again, so a rotation cannot widen the token's scope.
+            let (bundle, source) = found.map_err(|error| error.body().message)?;
+            let variable = source.name;
             let trust = Trust::from_pem(&bundle);
             let trust = trust.map_err(|error| format!("{variable} is invalid ({error})"))?;
             Some((trust, format!("the CA in {variable}")))

@@ -4,7 +4,7 @@ use std::{fs, path::Path};
 
 use secrecy::{ExposeSecret as _, SecretSlice};
 
-use super::{Listeners, bao_cli::BaoCli, session::KubeSession};
+use super::{Listeners, bao_cli::BaoCli, ca_reload::CaLocation, session::KubeSession};
 use crate::{
     bao::{Identity, Security, Trust},
     cli::access::AccessArgs,
@@ -18,12 +18,17 @@ use crate::{
 };
 
 /// Where the CA certificates come from.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum CaSource {
-    /// The Secret `CLUSTER-tls-ca`.
-    OperatorSecret,
-    /// A flag, a variable or another Secret.
-    Other(String),
+pub(super) struct CaSource {
+    /// Such as `--ca-cert` or `Secret prod-tls-ca`.
+    pub(super) name: String,
+    /// `None` if they cannot be read again.
+    pub(super) location: Option<CaLocation>,
+}
+
+impl CaSource {
+    pub(super) const fn is_operator_secret(&self) -> bool {
+        matches!(self.location, Some(CaLocation::OperatorSecret))
+    }
 }
 
 /// How to connect to the listeners, and where the CA came from if they use TLS.
@@ -48,7 +53,7 @@ pub(super) async fn security(
     // The shell may be set up for another cluster, so its name never replaces the pods' own.
     if let Some(name) = BaoCli::of(access)
         .server_name()
-        .filter(|_| source != CaSource::OperatorSecret)
+        .filter(|_| !source.is_operator_secret())
     {
         trust.accept_name(&name);
     }
@@ -67,21 +72,21 @@ async fn bundle(
     cluster: &Cluster,
 ) -> Result<(Vec<u8>, CaSource), Error> {
     if let Some(file) = &access.ca_cert {
-        return Ok((
-            read("--ca-cert", file)?,
-            CaSource::Other("--ca-cert".to_owned()),
-        ));
+        let (name, location) = ("--ca-cert".to_owned(), CaLocation::file(file.clone()));
+        return Ok((read(&name, file)?, CaSource { name, location }));
     }
     let cli = BaoCli::of(access);
     let (reads, clock, kube) = (kubernetes.first_reads, &kubernetes.clock, &kubernetes.kube);
     let message = match Conventions::of(cluster).ca {
         CaLookup::Environment => {
             if let Some(found) = ca_of_environment(cli) {
-                return found.map(|(bundle, variable)| (bundle, CaSource::Other(variable)));
+                return found;
             }
             match reads.read(clock, || kube.listener_ca(cluster)).await {
-                Ok((bundle, name)) => {
-                    return Ok((bundle, CaSource::Other(format!("Secret {name}"))));
+                Ok((bundle, keys)) => {
+                    let name = format!("Secret {}", keys.first().map_or("", |(secret, _)| secret));
+                    let location = Some(CaLocation::SecretKeys(keys));
+                    return Ok((bundle, CaSource { name, location }));
                 }
                 Err(error) => {
                     format!("no CA certificate is available to verify the servers: {error}")
@@ -89,9 +94,13 @@ async fn bundle(
             }
         }
         CaLookup::OperatorSecret => match reads.read(clock, || kube.ca_bundle()).await {
-            Ok(bundle) => return Ok((bundle, CaSource::OperatorSecret)),
+            Ok(bundle) => {
+                let name = format!("Secret {}-tls-ca", cluster.reference.name);
+                let location = Some(CaLocation::OperatorSecret);
+                return Ok((bundle, CaSource { name, location }));
+            }
             Err(error) => match ca_of_environment(cli) {
-                Some(Ok((bundle, variable))) => return Ok((bundle, CaSource::Other(variable))),
+                Some(Ok(found)) => return Ok(found),
                 _ => format!("cannot read the servers' CA certificate: {error}"),
             },
         },
@@ -100,17 +109,24 @@ async fn bundle(
     Err(Error::new(ExitCode::Unreachable, message).hint("Pass --ca-cert FILE or set BAO_CACERT"))
 }
 
-/// The CA certificates that `bao` would use, and the name of their variable.
-pub(super) fn ca_of_environment(cli: BaoCli) -> Option<Result<(Vec<u8>, String), Error>> {
-    let (bundle, variable) = if let Some(file) = cli.variable("CACERT") {
-        (read(&file.name, file.path()), file)
+/// The CA certificates that `bao` would use, and the variable that provides them.
+pub(super) fn ca_of_environment(cli: BaoCli) -> Option<Result<(Vec<u8>, CaSource), Error>> {
+    let (bundle, location, variable) = if let Some(file) = cli.variable("CACERT") {
+        let location = CaLocation::file(file.path().to_owned());
+        (read(&file.name, file.path()), location, file)
     } else if let Some(bytes) = cli.variable("CACERT_BYTES") {
-        (Ok(bytes.text().into_bytes()), bytes)
+        (Ok(bytes.text().into_bytes()), None, bytes)
     } else {
         let directory = cli.variable("CAPATH")?;
-        (read_all(&directory.name, directory.path()), directory)
+        let location = Some(CaLocation::Directory(directory.path().to_owned()));
+        (
+            read_all(&directory.name, directory.path()),
+            location,
+            directory,
+        )
     };
-    Some(bundle.map(|bundle| (bundle, variable.name)))
+    let name = variable.name;
+    Some(bundle.map(|bundle| (bundle, CaSource { name, location })))
 }
 
 fn unreadable(name: &str, path: &Path) -> Error {
@@ -124,7 +140,7 @@ fn read(name: &str, file: &Path) -> Result<Vec<u8>, Error> {
     input::read_pem(file).map_err(|error| unreadable(name, file).because(error))
 }
 
-fn read_all(name: &str, directory: &Path) -> Result<Vec<u8>, Error> {
+pub(super) fn read_all(name: &str, directory: &Path) -> Result<Vec<u8>, Error> {
     let entries =
         fs::read_dir(directory).map_err(|error| unreadable(name, directory).because(error))?;
     let mut bundle = Vec::new();

@@ -2,6 +2,7 @@
 
 pub(super) mod api_server;
 mod bao_cli;
+mod ca_reload;
 mod credential;
 pub(super) mod first_reads;
 mod implicit_token;
@@ -182,10 +183,15 @@ impl KubeSession<SystemClock> {
         let token_conditions = scope
             .filter(|_| credential.spare.is_none())
             .and_then(|scope| scope.conditions());
-        let transport = transport.with_token_scope(credential.scope);
+        let ca_reader = ca
+            .as_ref()
+            .and_then(|ca| Some(ca.location.clone()?.into_reader(ca.name.clone(), &self)));
+        let transport = transport
+            .with_token_scope(credential.scope)
+            .with_ca_reader(ca_reader);
         let way = ConnectOptions {
             forward: forwards(access, self.in_cluster),
-            ca_from_secret: ca == Some(CaSource::OperatorSecret)
+            ca_from_secret: ca.as_ref().is_some_and(CaSource::is_operator_secret)
                 || (no_trust.is_some() && Conventions::of(&cluster).ca == CaLookup::OperatorSecret),
             keeps_files: true,
             step_down,
@@ -197,10 +203,7 @@ impl KubeSession<SystemClock> {
         session.nodes.keep_spare(credential.spare);
         session.missing_flags = Vec::from_iter(no_trust.as_ref().map(|_| "--ca-cert FILE"));
         session.missing_flags.extend(credential.missing_flags);
-        session.ca_source = ca.map(|ca| match ca {
-            CaSource::OperatorSecret => format!("Secret {}-tls-ca", session.cluster.reference.name),
-            CaSource::Other(source) => source,
-        });
+        session.ca_source = ca.map(|ca| ca.name);
         session.access.no_trust = no_trust.as_ref().map(|error| error.body().message);
         session.no_trust = no_trust;
         Ok(session)

@@ -15,12 +15,12 @@ use crate::{
 };
 
 impl<C: Clock + 'static> Kube<C> {
-    /// The certificates to trust, and the name of the listener's Secret. They include the
-    /// listener's own certificate, because many Secrets hold no CA.
+    /// The certificates to trust, and the Secret and key of each. The first is the listener's own
+    /// certificate, because many Secrets hold no CA.
     pub(crate) async fn listener_ca(
         &self,
         cluster: &Cluster,
-    ) -> Result<(Vec<u8>, String), PortError> {
+    ) -> Result<(Vec<u8>, Vec<(String, String)>), PortError> {
         let set = self
             .statefulset(&self.reference.name, Pool::Voters, Freshness::Fresh)
             .await?;
@@ -53,14 +53,30 @@ impl<C: Clock + 'static> Kube<C> {
             .iter()
             .chain(variables.filter_map(|it| it.value.as_ref()));
         let beside = (secret.clone(), "ca.crt".to_owned());
+        let mut keys = vec![(secret, key)];
         for (secret, key) in [beside].into_iter().chain(named.filter_map(locate)) {
             if let Ok(authority) = read(&secret, &key).await {
                 bundle.push(b'\n');
                 bundle.extend(authority);
+                keys.push((secret, key));
                 break;
             }
         }
-        Ok((bundle, secret))
+        Ok((bundle, keys))
+    }
+
+    /// The current content of the keys that `listener_ca` returned.
+    pub(crate) async fn certificates_in(
+        &self,
+        keys: &[(String, String)],
+    ) -> Result<Vec<u8>, PortError> {
+        let mut bundle = Vec::new();
+        for (secret, key) in keys {
+            bundle
+                .extend(wire::secret_key(&self.own, &self.reference.namespace, secret, key).await?);
+            bundle.push(b'\n');
+        }
+        Ok(bundle)
     }
 }
 
