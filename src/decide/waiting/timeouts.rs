@@ -13,6 +13,7 @@ use crate::{
     },
     model::{
         blocker::Blocker,
+        connection_failure::ConnectionFailure,
         halt::{Halt, HaltReason},
         names::PodName,
         workload::{Disruption, Pod, Workload},
@@ -171,6 +172,13 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         }
     };
     match blocker {
+        // baoctl has read the CA again, so only a change by the user can fix the connection.
+        Blocker::NodeSilent { why, .. } | Blocker::Unseen { why, .. }
+            if ConnectionFailure::in_error(why)
+                .is_some_and(|it| it != ConnectionFailure::PortClosed) =>
+        {
+            (45 * SECOND, HaltReason::Unobservable)
+        }
         Blocker::Unseen { .. } | Blocker::NotObserved { .. } | Blocker::NotAsked { .. } => {
             (2 * MINUTE, HaltReason::Unobservable)
         }
