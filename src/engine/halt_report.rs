@@ -8,7 +8,7 @@ use crate::{
     decide::{
         assessment::assess,
         diagnosis::advice::{self, Halted},
-        facts::{pod_failure, server_log},
+        facts::{leadership, pod_failure, server_log},
         observed::voters_from_logs::LISTS_MEMBERS,
         safety::cluster_health::is_seen,
     },
@@ -143,6 +143,7 @@ pub(super) fn advise(
     run: &RunRecord,
     start_timeout: Duration,
 ) {
+    let was_led = leadership::followed(&on.observed).is_some();
     let observed = if is_seen(&now) && now.cluster.known().is_some() {
         Observation {
             // Who could lead is asked before a step-down alone.
@@ -160,7 +161,9 @@ pub(super) fn advise(
             run,
             observed: &observed,
         };
-        halt.advise(match on.cause {
+        // A repair that was safe with a leader may not be safe without one.
+        let has_leader = leadership::followed(&observed).is_some();
+        halt.advise(match on.cause.filter(|_| has_leader || !was_led) {
             Some(cause) => halted.after_repair(cause),
             None => halted.next_steps(start_timeout),
         });

@@ -125,20 +125,25 @@ pub(super) async fn run(
         let Report {
             mut status,
             assessment,
+            is_complete,
             ..
         } = observe().await;
         status.require_a_response();
         let has_problem = !assessment.problems.is_empty() || !status.problems.is_empty();
         if supplement.check && status.exit_code == ExitCode::Ok {
-            status.ended(
-                match (has_problem && assessment.is_at_risk(), has_problem) {
-                    (true, _) => ExitCode::HaltedAtRisk,
-                    (false, true) => ExitCode::Halted,
-                    // What could not be read may hide a problem.
-                    (false, false) if !status.unknown.is_empty() => ExitCode::Unreachable,
-                    (false, false) => ExitCode::Ok,
-                },
-            );
+            let code = match (has_problem && assessment.is_at_risk(), has_problem) {
+                (true, _) => ExitCode::HaltedAtRisk,
+                (false, true) => ExitCode::Halted,
+                // What could not be read may hide a problem.
+                (false, false) if !status.unknown.is_empty() => ExitCode::Unreachable,
+                (false, false) if !is_complete => {
+                    let why = "--check needs a token that can read the Raft configuration, and a response to a read from every server";
+                    status.unknown.push(why.to_owned());
+                    ExitCode::Unreachable
+                }
+                (false, false) => ExitCode::Ok,
+            };
+            status.ended(code);
         }
         let code = status.exit_code;
         let document = carried_flags.document(Document::UpgradeStatus(Box::new(status)));
@@ -155,6 +160,8 @@ pub(super) async fn run(
 pub(super) struct Report {
     pub(super) status: UpgradeStatus,
     pub(super) assessment: Assessment,
+    /// Whether the assessment had the leader's list and a response from every server.
+    is_complete: bool,
     /// The holder of the Lease.
     holder: Fact<Option<String>>,
 }
@@ -239,7 +246,10 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
         }
         status.advise(steps);
     }
+    let has_list = observed.membership.known().is_some_and(|it| !it.assumed);
+    let has_reads = evidence.reads.values().all(|it| it.known().is_some());
     Report {
+        is_complete: status.storage.is_some() || has_list && has_reads,
         status,
         assessment,
         holder,

@@ -68,7 +68,9 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         problems,
         health,
     };
-    let is_original_known = split.as_ref().is_none_or(|split| split.is_certain);
+    let is_recorded = |id| cluster_ids::groups(own).contains_key(id);
+    let is_original_known = split.as_ref().is_none_or(|split| split.is_certain)
+        && cluster_ids::recorded(observed).is_none_or(is_recorded);
     repair::add_steps(&mut assessment, own, is_original_known);
     assessment
         .problems

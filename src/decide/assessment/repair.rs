@@ -18,28 +18,50 @@ pub(super) fn add_steps(
     is_original_known: bool,
 ) {
     let has_other_copies = is_original_known && has_healthy_quorum(assessment, observed);
+    let leader = assessment
+        .health
+        .leader
+        .clone()
+        .filter(|_| has_other_copies);
     for problem in &mut assessment.problems {
-        let steps: Vec<NextStep> = match (problem.id, has_other_copies) {
-            (ProblemId::CorruptData | ProblemId::Removed | ProblemId::StaleAddress, false) => {
-                vec![NextStep::note(
-                    "Do not delete its volume yet: without a leader and a healthy majority of \
-                     other voters, it may hold the newest data. Recover those first, or restore a \
-                     snapshot",
-                )]
-            }
-            (
-                ProblemId::CorruptData
+        let id = problem.id;
+        if !matches!(
+            id,
+            ProblemId::CorruptData
                 | ProblemId::Removed
                 | ProblemId::StaleAddress
-                | ProblemId::SeveralClusters,
-                true,
-            ) => {
-                let replace = |pod| replacement(pod, problem.id, observed).unwrap_or_default();
-                problem.pods.iter().flat_map(replace).collect()
+                | ProblemId::SeveralClusters
+        ) {
+            continue;
+        }
+        for pod in &problem.pods {
+            let leader = leader
+                .as_ref()
+                .filter(|it| has_data_of(it, pod, id, observed));
+            let steps = leader.and_then(|leader| replacement(pod, leader, id, observed));
+            if steps.is_none() && id != ProblemId::SeveralClusters {
+                problem.next_steps.push(NextStep::note(
+                    "Do not delete its volume: it may hold data that no other server has. baoctl \
+                     prints the repair once the other voters are healthy, no blue/green upgrade \
+                     is unfinished, and a token can read the Raft configuration",
+                ));
             }
-            _ => continue,
-        };
-        problem.next_steps.extend(steps);
+            problem.next_steps.extend(steps.into_iter().flatten());
+        }
+    }
+}
+
+/// Whether the leader's cluster is known to continue the history of this server.
+fn has_data_of(leader: &PodName, pod: &PodName, id: ProblemId, observed: &Observation) -> bool {
+    let index = |pod| observed.node(pod)?.applied_index();
+    match id {
+        // It reports no cluster ID. The others could be a new cluster, which never listed it.
+        ProblemId::CorruptData => {
+            let list = observed.membership.known().filter(|list| !list.assumed);
+            list.is_some_and(|list| list.peer(pod).is_some())
+        }
+        ProblemId::Removed => index(pod) <= index(leader),
+        _ => true,
     }
 }
 
@@ -58,10 +80,15 @@ fn has_healthy_quorum(assessment: &Assessment, observed: &Observation) -> bool {
             .any(|it| Some(&it.pod) == health.leader.as_ref())
 }
 
-fn replacement(pod: &PodName, id: ProblemId, observed: &Observation) -> Option<Vec<NextStep>> {
+fn replacement(
+    pod: &PodName,
+    leader: &PodName,
+    id: ProblemId,
+    observed: &Observation,
+) -> Option<Vec<NextStep>> {
     let cluster = observed.cluster.known()?;
-    // A blue/green upgrade creates and removes its own servers.
-    if members::are_changing(observed) {
+    // A blue/green upgrade creates and removes its own servers, and an unreadable record may be one.
+    if members::are_changing(observed) || cluster.run.known().is_none() {
         return None;
     }
     let kubectl = |words| Command::kubectl(&cluster.reference.namespace, words);
@@ -75,25 +102,32 @@ fn replacement(pod: &PodName, id: ProblemId, observed: &Observation) -> Option<V
             NextStep::run(format!("Remove {pod} from Raft"), members::removal(&peer.id))
         })),
         None => steps.push(NextStep::run(
-            format!("At the leader, look up the node ID of {pod} with `bao operator raft list-peers`, and remove it"),
+            format!("At {leader} and no other server, look up the node ID of {pod} with `bao operator raft list-peers`, and remove it"),
             members::removal("NODE_ID"),
         )),
     }
     let delete = if id == ProblemId::SeveralClusters {
         format!("Save any data that clients wrote to the cluster on {pod}, then delete its volume")
+    } else if id == ProblemId::Removed {
+        format!(
+            "If the cluster was restored or recovered with peers.json, {pod} may hold writes that the others lack, so copy its volume first. Then delete it"
+        )
     } else {
         format!("Delete the volume of {pod}. The other voters have the data")
     };
     let claim = kubectl("delete pvc").arg(format!("data-{pod}"));
     steps.push(NextStep::run(delete, claim.arg("--wait=false")));
-    steps.push(NextStep::run(
-        "Recreate the pod",
-        kubectl("delete pod").arg(pod),
-    ));
+    let recreate = match observed.recorded_run() {
+        Some(_) => "Recreate the pod. It can start on the target version of the unfinished run",
+        None => "Recreate the pod",
+    };
+    steps.push(NextStep::run(recreate, kubectl("delete pod").arg(pod)));
     let mut answers = observed.nodes.values().filter_map(|it| it.leader.known());
     let leader = answers.find(|it| it.is_self)?.leader_address.as_ref();
     steps.extend(leader.filter(|it| it.starts_with("http")).map(|address| {
         let join = kubectl("exec").arg(pod).words("-- bao operator raft join");
+        let is_voter = observed.possible_voters().any(|voter| voter == *pod);
+        let join = join.args((!is_voter).then_some("-non-voter"));
         let description = "Without retry_join, join the new server. With TLS, add -leader-ca-cert";
         NextStep::run(description, join.arg(address))
     }));

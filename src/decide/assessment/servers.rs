@@ -195,7 +195,7 @@ impl<'a> Context<'a> {
         let is_removed =
             members::is_removed(name, self.observed) && !members::are_changing(self.observed);
         is_removed.then(|| {
-            let message = format!("{name} was removed from Raft, and serves outdated data");
+            let message = format!("{name} was removed from Raft, and no longer receives writes");
             let why = NextStep::note(
                 "If nobody removed it, autopilot did: raise dead_server_last_contact_threshold \
                  above the time that a restart takes",
@@ -209,7 +209,9 @@ impl<'a> Context<'a> {
         let read = self.evidence.reads.get(name)?;
         let is_wanted = |cause: &Cause<'_>| match read {
             Fact::Known(is_served) => !is_served && server_log::is_setup_failure(cause),
-            Fact::Unknown(_) => cause.what == server_log::AUDIT_WRITE_FAILED,
+            Fact::Unknown(why) => {
+                why.contains("status 500") && cause.what == server_log::AUDIT_WRITE_FAILED
+            }
         };
         let cause = server_log::causes(self.log(name)).find(is_wanted)?;
         let problem = if cause.what == server_log::AUDIT_WRITE_FAILED {

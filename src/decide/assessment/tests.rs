@@ -224,6 +224,32 @@ fn corrupt_data_is_quoted_and_replaced_only_while_a_quorum_has_the_data() {
 }
 
 #[test]
+fn a_volume_is_kept_unless_the_leader_is_known_to_have_its_data() {
+    // The two others are a new cluster, which never listed it.
+    let mut survivor = two_volumes_lost();
+    survivor.crashes(2, recorded("corrupt"));
+    survivor.expect(&["corrupt-data"], &["Do not delete"], &["delete pvc"]);
+    let mut ahead = Case::healthy();
+    ahead.peers().pop();
+    ahead.raft(2).applied_index = Some(500);
+    ahead.expect(&["removed"], &["Do not delete"], &["delete pvc"]);
+}
+
+#[test]
+fn no_voter_is_removed_while_the_run_record_is_unreadable() {
+    let mut case = Case::healthy();
+    let green = Peer {
+        id: "green-0".to_owned(),
+        pod: None,
+        ..case.peers()[1].clone()
+    };
+    case.peers().push(green);
+    case.expect(&["voter-without-pod"], &["remove-peer green-0"], &[]);
+    case.world.cluster().run = Fact::Unknown("a newer format".to_owned());
+    case.expect(&["voter-without-pod"], &[], &["remove-peer"]);
+}
+
+#[test]
 fn another_panic_is_not_taken_for_corrupt_data() {
     let mut case = Case::healthy();
     let log = recorded("corrupt").into_iter();

@@ -88,7 +88,10 @@ pub(crate) fn causes(log: &[String]) -> impl Iterator<Item = Cause<'_>> {
         // A later start shows that a startup error is resolved.
         let is_resolved = started.is_some_and(|started| index < started);
         let what = startup_error(text).filter(|_| !is_resolved);
-        let is_corrupt = is_crash(text) && !is_resolved && crashed_in_database(&log[index..]);
+        let is_corrupt = is_crash(text)
+            && !text.contains("out of memory")
+            && !is_resolved
+            && crashed_in_database(&log[index..]);
         let what = what.or(is_corrupt.then_some(CORRUPT));
         let what = what.or_else(|| runtime_error(text))?;
         Some(Cause { what, line })

@@ -72,7 +72,7 @@ fn verdict(preflight: &Preflight<'_>, finding: &Finding, problem: &Problem) -> O
         (verdict, _) if problem.may_clear && problem.id != ProblemId::NotReplicating => {
             (verdict == Verdict::Warn).then_some(verdict)
         }
-        (Verdict::Unknown, ProblemId::SeveralClusters) => Some(Verdict::Fail),
+        (Verdict::Unknown, ProblemId::SeveralClusters) if is_unfinished => None,
         // Replacing the pod may fix it, and an unfinished run must stay able to roll back.
         (Verdict::Pass | Verdict::Warn | Verdict::Skipped, ProblemId::CannotLead) => {
             Some(Verdict::Warn)

@@ -93,7 +93,15 @@ pub(crate) fn removal_steps(membership: &Membership, observed: &Observation) -> 
         let serves = observed.node(&pod).is_some_and(NodeView::is_unsealed);
         serves && membership.peer(&pod).is_none()
     };
-    if observed.other_colour.known().is_none() || observed.possible_voters().any(is_unlisted) {
+    // An unreadable record may be that of a blue/green run, whose servers would be the strangers.
+    let is_run_unknown = observed
+        .cluster
+        .known()
+        .is_some_and(|it| it.run.known().is_none());
+    if is_run_unknown
+        || observed.other_colour.known().is_none()
+        || observed.possible_voters().any(is_unlisted)
+    {
         return Vec::new();
     }
     let was_of = |id: &str, set: &Workload| {

@@ -172,12 +172,12 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         }
     };
     match blocker {
-        // baoctl has read the CA again, so only a change by the user can fix the connection.
-        Blocker::NodeSilent { why, .. } | Blocker::Unseen { why, .. }
-            if ConnectionFailure::in_error(why)
-                .is_some_and(|it| it != ConnectionFailure::PortClosed) =>
+        // baoctl has read the CA again. A renewed Secret reaches a pod within about 90 s.
+        Blocker::NodeSilent { why, .. }
+            if ConnectionFailure::in_error(why).is_some_and(ConnectionFailure::is_permanent)
+                && world.start_timeout == START_TIMEOUT =>
         {
-            (45 * SECOND, HaltReason::Unobservable)
+            (2 * MINUTE, HaltReason::PodNotReady)
         }
         Blocker::Unseen { .. } | Blocker::NotObserved { .. } | Blocker::NotAsked { .. } => {
             (2 * MINUTE, HaltReason::Unobservable)

@@ -54,7 +54,7 @@ def outdated_file(ctx: Context) -> Entry:
     file = ca_file(ctx, cluster)
     flags = (*ON, "--yes", "--ca-cert", file)
     began = time.monotonic()
-    run = Baoctl(ctx, "upgrade", "rolling", *flags, environment=token(cluster)).finish(expect=5, seconds=120)
+    run = Baoctl(ctx, "upgrade", "rolling", *flags, environment=token(cluster)).finish(expect=5, seconds=200)
     ctx.say(f"the run halted after {time.monotonic() - began:.0f} s")
     halt = run.result["halt"]
     check("the current CA in --ca-cert does not verify it" in halt["message"], f"it halted for {halt}")
