@@ -21,6 +21,7 @@ use crate::{
         action::Action,
         assessment::{Assessment, Problem, ProblemId},
         command::Command,
+        connection_failure::ConnectionFailure,
         fact::Fact,
         halt::{Halt, HaltReason},
         hook::HookJob,
@@ -117,10 +118,14 @@ impl Halted<'_> {
         steps.extend(self.repair());
         steps.extend(self.no_old_leader());
         steps.extend(self.rollback());
-        if matches!(
-            halt.reason,
-            HaltReason::PodNotReady | HaltReason::NotCaughtUp
-        ) {
+        let failure = ConnectionFailure::in_error(&halt.message);
+        let may_clear = !failure.is_some_and(ConnectionFailure::is_permanent);
+        if may_clear
+            && matches!(
+                halt.reason,
+                HaltReason::PodNotReady | HaltReason::NotCaughtUp
+            )
+        {
             let minutes = (start_timeout * 2).max(LONGER).as_secs() / 60;
             let command = self.resume().flag("--start-timeout", format!("{minutes}m"));
             steps.push(NextStep::run("To wait longer", command));
