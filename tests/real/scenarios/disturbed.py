@@ -74,7 +74,7 @@ def foreign_changes(ctx):
         meddle(cluster, {"version": "2.7.1"})
         stopped(cluster, second, "TargetChanged", "2.7.1")
         allowed.owner(beside.before, "kubectl-patch")
-        type_in(ctx, second, "kubectl patch openbaocluster", TO)
+        type_in(ctx, second, "kubectl patch openbaocluster.openbao.org", TO)
         last = type_in(ctx, second, "baoctl resume")
         last.finish()
     return entry(FROM, TO, [first, second, last], beside)

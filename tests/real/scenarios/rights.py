@@ -38,6 +38,9 @@ def without(rules):
     """[(verb, resource, the rules without it)] for each verb on each resource."""
     cases = []
     for place, rule in enumerate(rules):
+        # This rule detects a migration, and is needed only if the other API group is served.
+        if rule["apiGroups"] == ["kubebao.org"]:
+            continue
         for resource, verb in itertools.product(rule["resources"], rule["verbs"]):
             rest = [verb_ for verb_ in rule["verbs"] if verb_ != verb]
             others = [other for other in rule["resources"] if other != resource]
