@@ -17,8 +17,8 @@ use crate::{
     },
 };
 
-const AUDIT_FULL: &str = "2026-12-26T14:00:00.000Z [ERROR] audit: backend failed to log request: \
-    backend=disk/ error=\"write /openbao/data/audit.log: no space left on device\"";
+const AUDIT_FULL: &str = "2026-12-26T15:29:26.175Z [ERROR] audit: backend failed to log response: \
+    backend=disk/ error=\"write /openbao/data/audit.log: file already closed\"";
 
 struct Case {
     world: Example,
@@ -379,7 +379,7 @@ fn a_full_audit_volume_fails_the_fleet_gate() {
         .insert(pod(2), Fact::Unknown("status 500".to_owned()));
     case.expect(
         &["audit-failing"],
-        &["backend=disk/", "no space left"],
+        &["backend=disk/", "volume is full"],
         &["8201"],
     );
     assert_eq!(case.gate(), Err(ExitCode::Halted));

@@ -180,7 +180,7 @@ def audit(ctx: Context) -> Entry:
     _restart(cluster, 2)
     _shell(ctx, cluster, 2, "cat /dev/zero >>/dev/shm/audit.log || true")
     problem = _problem(ctx, cluster, "audit-failing")
-    check("no space left" in json.dumps(problem["evidence"]), str(problem))
+    check("backend=disk/" in json.dumps(problem["evidence"]), str(problem))
     run = run_on(ctx, cluster, "upgrade", "rolling", "--restart", "--yes").finish(expect=3, seconds=90)
     check(problem["message"] in json.dumps(run.result["findings"]), f"another cause: {run.result['error']}")
 
