@@ -92,8 +92,8 @@ pub mod in_the_way {
     use super::*;
     use crate::decide::{diagnosis::in_the_way::obstacles, facts::members::promotion};
 
-    /// What to settle before an unfinished run goes on, one line each, with what to type.
-    /// `about` is the pod that is told of already.
+    /// What to fix before an unfinished run can continue, one line each. `about` is a pod that
+    /// was already reported.
     #[must_use]
     pub fn in_the_way(
         about: Option<&PodName>,

@@ -56,7 +56,7 @@ use crate::{
 /// enough for a round trip of 800 ms.
 const ATTEMPTS: u32 = 3;
 
-/// Whoever has nobody answering before this is refused a connection, and will be again.
+/// An observation that fails faster than this was refused a connection, so a retry cannot help.
 const REFUSED: Duration = Duration::from_secs(1);
 
 /// Runs it.

@@ -28,8 +28,8 @@ const PAUSE: Duration = Duration::from_secs(2);
 /// an API server that has just started forbids everything for a moment.
 const REFUSED: u32 = 3;
 
-/// Runs it. `observe` gives the status, and who is at work; `refusal` says why the resource
-/// cannot be read, where that will not pass.
+/// Watches the cluster. `observe` returns its status and the holder of the Lease. `refusal`
+/// returns the error if the resource is permanently unreadable.
 pub(super) async fn run<F, G>(
     observe: impl Fn() -> F,
     refusal: impl Fn() -> G,

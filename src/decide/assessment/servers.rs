@@ -164,7 +164,7 @@ impl<'a> Context<'a> {
                 .steps([restore, self.restart(name)])
             }
             Some(what @ server_log::UNSEAL_FAILED) => {
-                let fix = NextStep::note("Fix the seal's error. The server retries by itself");
+                let fix = NextStep::note("Fix the seal's error. The server tries again");
                 Problem::new(
                     ProblemId::UnsealFailing,
                     format!("{name} is sealed: {what}"),
@@ -197,7 +197,7 @@ impl<'a> Context<'a> {
         is_removed.then(|| {
             let message = format!("{name} was removed from Raft, and no longer receives writes");
             let why = NextStep::note(
-                "If nobody removed it, autopilot did: raise dead_server_last_contact_threshold \
+                "If autopilot removed it, raise dead_server_last_contact_threshold \
                  above the time that a restart takes",
             );
             Problem::new(ProblemId::Removed, message).steps([why])

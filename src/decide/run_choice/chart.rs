@@ -128,7 +128,7 @@ fn needs_operator(
     beginning: &Beginning<'_>,
 ) -> Refusal {
     let cluster = &beginning.cluster.reference;
-    // Forward may be through the door that somebody wants to go back from.
+    // A user who asks for a rollback must not be told to continue past the point of no return.
     let unfinished = stored.filter(|_| matches!(goal, ColourGoal::Abort | ColourGoal::Rollback));
     let why = format!("{cluster} uses the Helm chart, and this command requires the operator");
     let refusal = Refusal::new(why);

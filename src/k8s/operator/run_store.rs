@@ -17,8 +17,7 @@ use crate::{
     ports::{Clock, PortError, WriteMode},
 };
 
-/// How often baoctl's last trace on the resource is removed: each time somebody may have
-/// written to it meanwhile.
+/// How often to try removing baoctl's field ownership. A concurrent write fails an attempt.
 const TRIES: u32 = 5;
 
 impl<C: Clock + 'static> Kube<C> {
@@ -92,8 +91,8 @@ impl<C: Clock + 'static> Kube<C> {
             }
             stored => stored?,
         };
-        // Putting a value back for `spec.paused` makes its writer the owner
-        // again. The operator, which goes on by then, may write at any moment.
+        // Restoring `spec.paused` makes baoctl its owner again. The operator is running by now,
+        // and can write at any time.
         for _ in 0..TRIES {
             let patch = ownership::strip_only(&*stored).filter(|_| mode == WriteMode::Real);
             let Some(patch) = patch else { return Ok(()) };

@@ -165,8 +165,8 @@ impl Rule {
     }
 }
 
-/// The groups of the operator's ServiceAccount, which are named beside it: each has
-/// to be allowed by itself, and across the cluster, for groups have no namespace.
+/// The groups of the operator's ServiceAccount. Impersonating each needs its own cluster-wide
+/// permission, because groups have no namespace.
 #[must_use]
 pub fn operator_groups(namespace: &str) -> [String; 3] {
     [
