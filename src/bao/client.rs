@@ -25,6 +25,7 @@ use crate::{
     model::{
         backends::Backends,
         certificate::ServerCertificate,
+        connection_failure::ConnectionFailure,
         fact::Fact,
         login_failure::LoginFailure,
         names::PodName,
@@ -110,6 +111,9 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
                 })
             }
             (200, Err(why)) => Err(PortError::Other(why)),
+            (400, Err(_)) if answer.body().starts_with(b"Client sent an HTTP request") => {
+                Err(PortError::Other(ConnectionFailure::TlsRequired.to_string()))
+            }
             _ => Err(refusal(answer.status(), answer.body())),
         }
     }

@@ -13,6 +13,7 @@ pub(crate) enum ConnectionFailure {
     InvalidCertificate,
     UnsupportedAlgorithm,
     NoTls,
+    TlsRequired,
     ClientCertificateRequired,
 }
 
@@ -24,6 +25,7 @@ impl ConnectionFailure {
         Self::InvalidCertificate,
         Self::UnsupportedAlgorithm,
         Self::NoTls,
+        Self::TlsRequired,
         Self::ClientCertificateRequired,
     ];
 
@@ -45,6 +47,7 @@ impl ConnectionFailure {
             Self::UnsupportedAlgorithm => {
                 "baoctl supports P-256, P-384, Ed25519 and RSA keys, but not P-521"
             }
+            Self::TlsRequired => "the server requires TLS, but its pod specifies plain HTTP",
             Self::NoTls => "the server does not use TLS",
             Self::ClientCertificateRequired => {
                 "the server requires a client certificate that it trusts"
