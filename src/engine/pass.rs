@@ -294,6 +294,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if is_signal && run_state.cancel_verification() {
             return Some(End::Stopped { why, safe: false });
         }
+        let is_urgent = is_signal || why == StopReason::TimedOut;
+        if is_urgent && safe_point::is_out_of_reach(&self.world(run_state, observed)) {
+            return Some(End::Stopped { why, safe: false });
+        }
         // A process before this one has left it so. To go on to a safe point would be to
         // begin, which is what whoever asks does not want.
         let is_locked = |cluster| is_only_locked(&self.run, cluster);

@@ -1,9 +1,11 @@
 //! Where a run may stop because somebody asks.
 
+use std::time::Duration;
+
 use crate::{
     decide::{
-        blue_green, observed::history::History, operator::operation_lock::is_only_locked,
-        safety::gates,
+        blue_green, facts::leadership, observed::history::History,
+        operator::operation_lock::is_only_locked, safety::gates, world::World,
     },
     model::{names::Pool, observation::Observation, record::RunRecord, workload::Pod},
 };
@@ -64,6 +66,16 @@ pub fn safe_point(
         .as_ref()
         .is_some_and(|newest| *newest >= run.target.version);
     !(one_way && old_left && passed)
+}
+
+/// Whether a wait has lasted so long that a signal or `--timeout` must not wait for its end.
+pub(crate) fn is_out_of_reach(world: &World<'_>) -> bool {
+    // The run ends an outage that it caused within a minute, and must stay until then.
+    let is_serving =
+        world.history.pending_step_down().is_none() && leadership::leader(world.observed).is_ok();
+    let patience = Duration::from_secs(if is_serving { 45 } else { 90 });
+    let mut waits = world.history.waits(world.now);
+    waits.any(|(_, waited)| waited >= patience)
 }
 
 /// Whether a pod's server is sealed, and people hold what unseals it.

@@ -53,6 +53,7 @@ pub(super) struct Cluster {
     pub(super) refusal: Option<ErrorBody>,
     /// When each command receives SIGTERM.
     pub(super) terminate_after: Option<Duration>,
+    pub(super) terminated_by: StopReason,
 }
 
 impl Cluster {
@@ -69,6 +70,7 @@ impl Cluster {
             processes: 0,
             refusal: None,
             terminate_after: None,
+            terminated_by: StopReason::Terminated,
         }
     }
 
@@ -98,7 +100,7 @@ impl Cluster {
         let signal = async {
             if let Some(delay) = self.terminate_after {
                 VirtualClock::start(&self.world).sleep(delay).await;
-                stopper.ask(StopReason::Terminated);
+                stopper.ask(self.terminated_by);
             }
             pending().await
         };

@@ -11,5 +11,6 @@ mod operator_role;
 mod outages;
 mod recent_operators;
 mod stale_image;
+mod stuck_waits;
 mod take_over;
 mod verify;
