@@ -25,7 +25,7 @@ use crate::{
         fact::Fact,
         halt::{Halt, HaltReason},
         observation::Observation,
-        record_supplement::SharedSupplement,
+        record_supplement::{LastHalt, SharedSupplement},
     },
     ports::{BaoNodes, Clock, PortError, WriteMode},
 };
@@ -84,11 +84,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let (halt, halted_on) = evidence.unwrap_or_else(|| (halt, HaltedOn::new(observed)));
         run_state.halted_on = Some(halted_on);
         let last_word = async {
-            // Without a resource there is no status to write it to.
-            if run_state.history.begun
-                && !halt.is_by_another()
-                && self.run.kind().replaces_operator()
-            {
+            if !run_state.history.begun || halt.is_by_another() {
+                return Ok(());
+            }
+            if self.run.kind().replaces_operator() {
                 self.publish(ownership, &halt, observed).await?;
                 let is_untouched = observed
                     .cluster
@@ -97,6 +96,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 if !run_state.changed && is_untouched && given_back(&halt) {
                     self.give_back(ownership, observed).await?;
                 }
+            } else {
+                self.record_halt(ownership, &run_state.supplement, &halt, observed)
+                    .await;
             }
             Ok(())
         };
@@ -186,6 +188,38 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             clock.sleep(SETTLE).await;
         }
         Ok(())
+    }
+
+    /// Stores the halt with the run record, for `status`. The run does not depend on it.
+    async fn record_halt(
+        &self,
+        ownership: &Ownership,
+        supplement: &SharedSupplement,
+        halt: &Halt,
+        observed: &Observation,
+    ) {
+        let Claim::Ours(cluster) = self.claim(ownership).await else {
+            return;
+        };
+        let Fact::Known(Some(stored)) = &cluster.run else {
+            return;
+        };
+        supplement.borrow_mut().last_halt = Some(LastHalt {
+            reason: halt.reason.code(),
+            message: halt.message.clone(),
+            at: self.ports.clock.wall(),
+        });
+        let action = Action::Record {
+            record: Box::new(stored.clone()),
+        };
+        let (act, observed) = (
+            self.under(ownership, supplement.clone()),
+            with(*cluster, observed),
+        );
+        let write = act.perform(&action, &observed, &self.run, WriteMode::Real);
+        if let Err(error) = self.while_held(ownership, write).await {
+            tracing::warn!(%error, "could not record the halt in the cluster");
+        }
     }
 
     /// Nothing was changed but ownership: hand the resource back at once.

@@ -11,7 +11,7 @@ use crate::{
         fact::Fact,
         pause::PauseRequest,
         record::RunRecord,
-        record_supplement::{RecordSupplement, SnapshotSource},
+        record_supplement::{LastHalt, RecordSupplement, SnapshotSource},
         sanitize::sanitized,
         waiver::Waiver,
     },
@@ -128,6 +128,13 @@ fn supplement_of(stored: &Value) -> RecordSupplement {
             version,
         }),
         earlier_claims: Vec::deserialize(&stored["blueGreen"]["earlierClaims"]).ok(),
+        last_halt: LastHalt::deserialize(&stored["lastHalt"])
+            .ok()
+            .map(|halt| LastHalt {
+                reason: clean(&halt.reason),
+                message: sanitized(&halt.message, LONGEST_IN_RECORD),
+                at: halt.at,
+            }),
     }
 }
 
@@ -138,6 +145,9 @@ fn to_text(record: &RunRecord, supplement: &RecordSupplement, stored: Option<&St
     }
     if let (Some(_), Some(claims)) = (&record.blue_green, &supplement.earlier_claims) {
         value["blueGreen"]["earlierClaims"] = json!(claims);
+    }
+    if let Some(halt) = &supplement.last_halt {
+        value["lastHalt"] = json!(halt);
     }
     if let Some(stored) = stored {
         keep_unknown_fields(record, stored, &mut value);

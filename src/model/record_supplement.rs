@@ -2,6 +2,9 @@
 
 use std::{cell::RefCell, rc::Rc};
 
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
 use super::{record::RunRecord, version::Version};
 
 /// The supplement of this process's run. The Kubernetes adapter stores it with every record.
@@ -13,6 +16,16 @@ pub(crate) struct RecordSupplement {
     pub(crate) snapshot_source: Option<SnapshotSource>,
     /// UIDs of the claims with green's name that this upgrade did not create.
     pub(crate) earlier_claims: Option<Vec<String>>,
+    /// Set only on a platform without a status to hold it.
+    pub(crate) last_halt: Option<LastHalt>,
+}
+
+/// Why a process of this run halted. The reason is text, because later releases add reasons.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct LastHalt {
+    pub(crate) reason: String,
+    pub(crate) message: String,
+    pub(crate) at: Timestamp,
 }
 
 /// The version of the server that wrote a snapshot.

@@ -36,6 +36,7 @@ use crate::{
     error::Error,
     model::{
         assessment::Assessment,
+        cluster::{Cluster, Condition},
         command::Command,
         exit_code::ExitCode,
         fact::Fact,
@@ -220,6 +221,9 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
             .map_or((problems, next), |(why, steps)| (vec![why], steps));
         status.problems = problems;
         status.advise(next);
+        if kind.is_some_and(|kind| !kind.replaces_operator()) {
+            status.degraded = Box::pin(last_halt(&session.kubernetes, cluster)).await;
+        }
     }
     if let Some(storage) = storage_type::other_than_raft(&observed) {
         status.without_raft(storage);
@@ -254,6 +258,26 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
         assessment,
         holder,
     }
+}
+
+/// The halt in the run record, in the form in which an OpenBaoCluster reports it.
+async fn last_halt<C: Clock + Clone + 'static>(
+    kubernetes: &KubeSession<C>,
+    cluster: &Cluster,
+) -> Option<Condition> {
+    kubernetes.kube.load_supplement(cluster).await.ok()?;
+    let halt = kubernetes.kube.supplement.borrow().last_halt.clone()?;
+    Some(Condition {
+        kind: "Degraded".to_owned(),
+        status: "True".to_owned(),
+        reason: halt.reason,
+        message: format!(
+            "{} (halted at {})",
+            halt.message,
+            halt.at.strftime("%Y-%m-%d %H:%M:%SZ")
+        ),
+        observed_generation: None,
+    })
 }
 
 fn runs_upgrade(command: &Command) -> bool {
