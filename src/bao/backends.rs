@@ -1,24 +1,39 @@
-//! Reads the auth methods and secrets engines of every namespace.
+//! Reads the mounts and the seal of every namespace.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
+use futures::{FutureExt as _, future::LocalBoxFuture};
+use http::{Response, StatusCode, header::RETRY_AFTER};
+use hyper::body::Bytes;
 use serde::{Deserialize, de::DeserializeOwned};
 
 use super::{
     auth::Jwt,
-    call::{Call, data},
+    call::{Call, data, refusal},
     client::BaoClient,
     transport::Transport,
-    wire::clean,
+    wire::{Errors, clean, parse},
 };
 use crate::{
     model::{
-        backends::{Backend, Backends},
+        backends::{Backend, Backends, MountState, NamespaceSeal},
         server_config::Plugin,
         workload::Pod,
     },
-    ports::{Clock, PortError},
+    ports::{Clock, MountProbe, PortError, within},
 };
+
+/// How long one request may take, and how often it is repeated if a rate limit refuses it.
+const REQUEST: Duration = Duration::from_secs(5);
+const RETRIES: u32 = 10;
+/// The longest `Retry-After` that is honored, in seconds.
+const LONGEST_PAUSE: u64 = 10;
+const NAMESPACES: &str = "sys/namespaces?list=true";
+
+#[derive(Deserialize)]
+struct SealBody {
+    sealed: bool,
+}
 
 #[derive(Deserialize)]
 struct MountBody {
@@ -102,7 +117,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             });
             found.mounted.extend(mounts);
         }
-        let list = self.read_if_allowed(leader, (namespace, "sys/namespaces?list=true"), found);
+        let list = self.read_if_allowed(leader, (namespace, NAMESPACES), found);
         let children = match list.await {
             // OpenBao responds to an empty list with 404.
             Err(PortError::NotFound(_)) => None,
@@ -113,6 +128,103 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         Ok(children.map(path).collect())
     }
 
+    /// The namespaces with their own seal, as far as the token may see them.
+    pub(crate) async fn namespace_seals(
+        &self,
+        leader: &Pod,
+    ) -> Result<Vec<NamespaceSeal>, PortError> {
+        let (mut found, mut parents) = (Vec::new(), vec![String::new()]);
+        while let Some(parent) = parents.pop().filter(|_| self.may_have_namespaces()) {
+            let list = self
+                .read_patiently(leader, &format!("{parent}{NAMESPACES}"))
+                .await?;
+            // An empty list is 404.
+            if matches!(list.status(), StatusCode::NOT_FOUND | StatusCode::FORBIDDEN) {
+                self.lacks_namespaces.set(parent.is_empty());
+            }
+            for key in data::<Keys>(&list).into_iter().flat_map(|list| list.keys) {
+                let name = encoded(key.trim_end_matches('/'));
+                let is_sealed = self.namespace_seal(leader, &parent, &name).await?;
+                if is_sealed != Some(true) {
+                    parents.push(format!("{parent}{name}/"));
+                }
+                let parent = parent.clone();
+                found.extend(is_sealed.map(|is_sealed| NamespaceSeal {
+                    parent,
+                    name,
+                    is_sealed,
+                }));
+            }
+        }
+        Ok(found)
+    }
+
+    /// False once the root namespace was found to have no children that the token can list.
+    pub(crate) fn may_have_namespaces(&self) -> bool {
+        !self.lacks_namespaces.get()
+    }
+
+    /// Whether a namespace is sealed. `None` if it is not known to have its own seal.
+    async fn namespace_seal(
+        &self,
+        leader: &Pod,
+        parent: &str,
+        name: &str,
+    ) -> Result<Option<bool>, PortError> {
+        let path = format!("{parent}sys/namespaces/{name}/seal-status");
+        match data::<SealBody>(&self.read_patiently(leader, &path).await?) {
+            Ok(seal) => Ok(Some(seal.sealed)),
+            // A sealed namespace says so to any token.
+            Err(PortError::Forbidden(_)) => {
+                let state = self
+                    .read_mount(leader, &format!("{parent}{name}/cubbyhole/"))
+                    .await?;
+                Ok((state == MountState::Sealed).then_some(true))
+            }
+            Err(_) => Ok(None),
+        }
+    }
+
+    async fn read_mount(&self, pod: &Pod, path: &str) -> Result<MountState, PortError> {
+        // The namespaces in the path are encoded already.
+        let segments: Vec<String> = path
+            .split('/')
+            .map(|it| encoded(it).replace("%25", "%"))
+            .collect();
+        let response = self
+            .read_patiently(pod, &format!("{}?help=1", segments.join("/")))
+            .await?;
+        let errors = parse::<Errors>(response.body()).ok();
+        let says = |text| errors.as_ref().is_some_and(|it| it.mentions(&[text]));
+        Ok(match response.status() {
+            StatusCode::OK => MountState::Loaded,
+            StatusCode::NOT_FOUND if says("backend is nil") => MountState::Dead,
+            StatusCode::NOT_FOUND if says("route entry not found") => MountState::Missing,
+            _ if says("namespace is sealed") => MountState::Sealed,
+            status @ StatusCode::TOO_MANY_REQUESTS => return Err(refusal(status, response.body())),
+            _ => MountState::Hidden,
+        })
+    }
+
+    /// Reads with the token, and waits for a rate limit.
+    async fn read_patiently(&self, pod: &Pod, path: &str) -> Result<Response<Bytes>, PortError> {
+        let clock = self.tokens.clock();
+        let mut retries = 0;
+        loop {
+            let (response, _) = within(clock, REQUEST, self.send(pod, Call::read(path))).await?;
+            if response.status() != StatusCode::TOO_MANY_REQUESTS || retries == RETRIES {
+                return Ok(response);
+            }
+            let asked = response.headers().get(RETRY_AFTER);
+            let asked = asked.and_then(|it| it.to_str().ok()?.parse().ok());
+            let seconds: u64 = asked.unwrap_or(1);
+            clock
+                .sleep(Duration::from_secs(seconds.clamp(1, LONGEST_PAUSE)))
+                .await;
+            retries += 1;
+        }
+    }
+
     /// Returns `None` and records the missing grant if the token is denied.
     async fn read_if_allowed<U: DeserializeOwned>(
         &self,
@@ -120,8 +232,11 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         (namespace, path): (&str, &str),
         found: &mut Backends,
     ) -> Result<Option<U>, PortError> {
-        let call = Call::read(&format!("{namespace}{path}"));
-        match data(&self.send(leader, call).await?.0) {
+        match data(
+            &self
+                .read_patiently(leader, &format!("{namespace}{path}"))
+                .await?,
+        ) {
             Err(PortError::Forbidden(_)) => {
                 let (path, capability) = match path.split_once('?') {
                     Some((path, _)) => (path, "list"),
@@ -136,6 +251,17 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             }
             result => result.map(Some),
         }
+    }
+}
+
+impl<T: Transport, J: Jwt, C: Clock> MountProbe for BaoClient<T, J, C> {
+    fn mount_state<'a>(
+        &'a self,
+        pod: &'a Pod,
+        path: &'a str,
+    ) -> LocalBoxFuture<'a, Result<MountState, PortError>> {
+        self.keeping_leader(self.read_mount(pod, path))
+            .boxed_local()
     }
 }
 

@@ -51,6 +51,8 @@ pub struct BaoClient<T, J, C> {
     /// The pod last known to be active: where tokens are revoked.
     active: RefCell<Option<Pod>>,
     overwrites: Cell<bool>,
+    /// Every further request for the list would add a denial to the audit log.
+    pub(super) lacks_namespaces: Cell<bool>,
 }
 
 impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
@@ -62,6 +64,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             tokens: Tokens::new(source, clock),
             active: RefCell::default(),
             overwrites: Cell::new(false),
+            lacks_namespaces: Cell::new(false),
         }
     }
 
@@ -172,6 +175,17 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         Ok((answer, session))
     }
 
+    /// Asks a standby. The token is revoked at the server that was asked last, which must stay
+    /// the leader.
+    pub(super) async fn keeping_leader<R>(&self, request: impl Future<Output = R>) -> R {
+        let leader = self.active.borrow().clone();
+        let response = request.await;
+        if leader.is_some() {
+            self.active.replace(leader);
+        }
+        response
+    }
+
     /// Sends a call with the token.
     pub(super) async fn send(
         &self,
@@ -274,12 +288,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
     }
 
     async fn own_members(&self, pod: &Pod, pods: &[PodName]) -> Result<Membership, PortError> {
-        // The token is revoked at the server that was asked last, which must stay the leader.
-        let leader = self.active.borrow().clone();
-        let members = self.configuration(pod, pods).await;
-        if leader.is_some() {
-            self.active.replace(leader);
-        }
+        let members = self.keeping_leader(self.configuration(pod, pods)).await;
         Ok(members?.membership)
     }
 

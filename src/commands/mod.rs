@@ -2,6 +2,7 @@
 
 pub mod completions;
 mod connect;
+mod evidence;
 mod fleet;
 mod output;
 mod pause;

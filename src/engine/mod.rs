@@ -20,6 +20,7 @@ mod leader_evidence;
 mod lease;
 mod lease_state;
 mod leaving;
+mod mounts;
 mod new_pods;
 mod observe;
 mod observe_run;

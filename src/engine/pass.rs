@@ -30,7 +30,7 @@ use crate::{
         observation::Observation,
         record::RunRecord,
     },
-    ports::{BaoNodes, Clock, Freshness, Workloads},
+    ports::{BaoNodes, Clock, Freshness, MountProbe, Workloads},
 };
 
 /// How often a direct read replaces the watches' copy while the run waits: a
@@ -48,6 +48,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         &mut self,
         run_state: &mut RunState,
         ownership: &Ownership,
+        mounts: Option<&dyn MountProbe>,
         freshness: Freshness,
     ) -> ControlFlow<End, Freshness> {
         let clock = self.ports.clock;
@@ -69,7 +70,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
         let mut decision = match self.disowned(ownership) {
             Some(halt) => Decision::Halt(halt),
-            None => self.decide(run_state, &mut observed).await,
+            None => self.decide(run_state, mounts, &mut observed).await,
         };
         if let Decision::Act(action) = &decision
             && self.run.until_no_return
@@ -88,7 +89,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             // Decided on the watches' copy, or on what may be over; it must be decided
             // again on what the API server says now.
             let mut fresh = self.observe(run_state, Freshness::Fresh, one_way).await;
-            let again = self.decide(run_state, &mut fresh).await;
+            let again = self.decide(run_state, mounts, &mut fresh).await;
             if matches!(&again, Decision::Act(second) if second == action) {
                 match self.act(run_state, ownership, action.clone(), &fresh).await {
                     Ok(()) => return ControlFlow::Continue(Freshness::Watched),
@@ -206,7 +207,12 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         strategy::decide(&world, &run_state.supplement.borrow())
     }
 
-    async fn decide(&self, run_state: &mut RunState, observed: &mut Observation) -> Decision {
+    async fn decide(
+        &self,
+        run_state: &mut RunState,
+        mounts: Option<&dyn MountProbe>,
+        observed: &mut Observation,
+    ) -> Decision {
         if no_old_leader::needs_logs(&self.world(run_state, observed)) {
             let lines = Box::pin(log_lines(&self.ports.kube, observed)).await;
             let now = self.ports.clock.monotonic();
@@ -226,6 +232,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             {
                 decision = self.apply_rules(run_state, observed);
             }
+        }
+        if let Some(probe) = mounts {
+            decision =
+                Box::pin(self.with_mounts_compared(probe, run_state, observed, decision)).await;
         }
         if run_state.verifier.is_some() {
             decision = Box::pin(self.verified(run_state, observed, decision)).await;

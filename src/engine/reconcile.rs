@@ -26,7 +26,7 @@ use crate::{
         record::RunRecord,
         record_supplement::SharedSupplement,
     },
-    ports::{BaoNodes, Clock, Freshness, within_or},
+    ports::{BaoNodes, Clock, Freshness, MountProbe, within_or},
 };
 
 /// One run of an upgrade.
@@ -60,14 +60,16 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Runs to an end. Emits every event of the run, the terminal one last.
     pub async fn run(self) -> Outcome {
         let supplement = SharedSupplement::default();
-        self.run_with(None, STEP_DOWN_TIMEOUT, supplement).await
+        self.run_with(None, None, STEP_DOWN_TIMEOUT, supplement)
+            .await
     }
 
-    /// The same, with the user's `--verify` command, `--step-down-timeout` and the record's
+    /// The same, with the user's `--verify` command, the probe for mounts, `--step-down-timeout` and the record's
     /// supplement.
     pub(crate) async fn run_with(
         mut self,
         verifier: Option<Verifier>,
+        mounts: Option<&dyn MountProbe>,
         step_down_timeout: Duration,
         supplement: SharedSupplement,
     ) -> Outcome {
@@ -105,7 +107,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             Err(end) => end,
             Ok(ownership) => {
                 let end = {
-                    let passes = pin!(self.passes(&mut run_state, &ownership));
+                    let passes = pin!(self.passes(&mut run_state, &ownership, mounts));
                     let keep = pin!(ownership.keep(&kube, clock));
                     let kept = pin!(async {
                         match select(passes, keep).await {
@@ -168,12 +170,17 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         outcome
     }
 
-    async fn passes(&mut self, run_state: &mut RunState, ownership: &Ownership) -> End {
+    async fn passes(
+        &mut self,
+        run_state: &mut RunState,
+        ownership: &Ownership,
+        mounts: Option<&dyn MountProbe>,
+    ) -> End {
         let mut freshness = Freshness::Fresh;
         let mut number = 0_u64;
         loop {
             number += 1;
-            let pass = self.pass(run_state, ownership, freshness);
+            let pass = self.pass(run_state, ownership, mounts, freshness);
             match pass.instrument(debug_span!("pass", number)).await {
                 ControlFlow::Continue(next) => freshness = next,
                 ControlFlow::Break(end) => return end,

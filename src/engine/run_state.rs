@@ -24,6 +24,7 @@ pub(super) struct RunState {
     pub(super) history: History,
     pub(super) changes: Changes,
     pub(super) late: Late,
+    pub(super) mounts: super::mounts::Compared,
     pub(super) stopwatch: Stopwatch,
     pub(super) done: BTreeSet<PodName>,
     pub(super) pods: Vec<(PodName, PodTimings)>,

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Serialize, Serializer};
 
 use super::{
-    cluster_health::ClusterHealth, fact::Fact, names::PodName, next_step::NextStep,
-    version::Version,
+    backends::NamespaceSeal, cluster_health::ClusterHealth, fact::Fact, names::PodName,
+    next_step::NextStep, version::Version,
 };
 
 /// The state of each server, and the problems of the cluster.
@@ -224,6 +224,9 @@ problems! {
     VoterWithoutPod "voter-without-pod" Error true,
         "Raft lists a voter that matches no pod. It counts towards the quorum.",
         "Remove the voter from Raft.";
+    NamespaceSealed "namespace-sealed" Warning false,
+        "A namespace with its own seal is sealed, so its clients get 503.",
+        "Ask its key holders to unseal it.";
     NonVoter "non-voter" Warning true,
         "A server of the voters' StatefulSet has no vote.",
         "Autopilot promotes a new member within about 20 seconds. Promote a demoted one yourself.";
@@ -252,6 +255,8 @@ pub(crate) struct Evidence {
     pub(crate) reads: BTreeMap<PodName, Fact<bool>>,
     /// For each standby that was behind, its applied index a few seconds later.
     pub(crate) applied_later: BTreeMap<PodName, u64>,
+    /// The namespaces with their own seal that the token can see.
+    pub(crate) namespaces: Vec<NamespaceSeal>,
 }
 
 #[cfg(test)]

@@ -29,3 +29,32 @@ pub struct Backend {
     /// Whether it runs an external plugin rather than the built-in one.
     pub external: bool,
 }
+
+/// How a server responds to a request for a mount's help (`docs/facts/openbao.md` O32).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum MountState {
+    Loaded,
+    /// The server knows the mount, but has no backend for it.
+    Dead,
+    /// The server has no such mount.
+    Missing,
+    /// The mount's namespace is sealed on this server.
+    Sealed,
+    /// The server does not tell: it forwards reads, or the namespace is locked.
+    Hidden,
+}
+
+/// A namespace that has its own seal (`docs/facts/openbao.md` O33).
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct NamespaceSeal {
+    /// The path of its parent, which is empty for the root namespace.
+    pub(crate) parent: String,
+    pub(crate) name: String,
+    pub(crate) is_sealed: bool,
+}
+
+impl NamespaceSeal {
+    pub(crate) fn path(&self) -> String {
+        format!("{}{}/", self.parent, self.name)
+    }
+}

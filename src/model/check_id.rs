@@ -77,6 +77,7 @@ group! { OF_TOKEN:
 group! { OF_SERVERS:
     BAO_UNSEALED = "bao.unsealed",
     BAO_AUTO_UNSEAL = "bao.auto-unseal",
+    BAO_NAMESPACE_SEALS = "bao.namespace-seals",
     BAO_TLS = "bao.tls",
     BAO_VERSIONS_UNIFORM = "bao.versions-uniform",
     BAO_ONE_CLUSTER_ID = "bao.one-cluster-id",

@@ -5,6 +5,7 @@
 mod blue_green;
 mod clock;
 mod error;
+mod mounts;
 mod nodes;
 mod verify;
 mod within;
@@ -12,6 +13,7 @@ mod within;
 pub use blue_green::Colours;
 pub use clock::Clock;
 pub use error::{PortError, dry_run_of};
+pub(crate) use mounts::MountProbe;
 pub use nodes::BaoNodes;
 pub(crate) use verify::{Execution, VerifyCommand};
 pub use within::{of_requests, within, within_or};

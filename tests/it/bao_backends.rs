@@ -59,3 +59,28 @@ async fn a_server_without_a_raft_index_is_asked_for_its_storage() {
         (Some("file"), None)
     );
 }
+
+#[tokio::test]
+async fn a_rate_limit_delays_the_list_of_mounts() {
+    let script = Script::default();
+    let limited = || errors(429, "request path \"sys/auth\": rate limit quota exceeded");
+    script
+        .then([recorded("2.7.2", "jwt-lookup-self"), limited(), limited()])
+        .then([
+            data(&json!({ "corp/": { "type": "ldap" } })),
+            data(&json!({})),
+        ])
+        .then([answer(404, r#"{"errors":[]}"#), data(&json!({}))]);
+    let found = by_token(&script).backends(&pod(0)).await.expect("mounts");
+    assert_eq!(found.mounted[0].path, "auth/corp/");
+}
+
+#[tokio::test]
+async fn plain_http_to_a_tls_listener_names_the_cause() {
+    let script = Script::default();
+    let refusal = || answer(400, "Client sent an HTTP request to an HTTPS server.\n");
+    script.then([refusal(), refusal()]);
+    let view = by_token(&script).probe(&pod(0)).await;
+    let why = view.health.unknown().expect("no health");
+    assert!(why.contains("the server requires TLS"), "{why}");
+}

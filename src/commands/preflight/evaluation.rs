@@ -110,7 +110,7 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
             maintenance: session.maintenance(),
             invoker: self.invoker,
         };
-        let evidence = Box::pin(engine::gather_evidence(session.ports(), &survey.observed)).await;
+        let evidence = crate::commands::evidence::gather(session, &survey.observed).await;
         let supplement = Supplement {
             evidence,
             image_failure_policy: session.kubernetes.kube.image_failure_policy(),

@@ -174,7 +174,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     let kube = session.kubernetes.with_deadlines();
     let (observed, lease) = futures::join!(observed(session), kube.lease());
     let (holder, silent_driver) = driver(lease.into(), session.kubernetes.clock.wall());
-    let evidence = Box::pin(engine::gather_evidence(session.ports(), &observed)).await;
+    let evidence = super::evidence::gather(session, &observed).await;
     let assessment = assess(&observed, &evidence);
     let mut status = UpgradeStatus::of(&observed, &holder, assessment.health.clone());
     status.correct_pods(&assessment);

@@ -29,11 +29,14 @@ use super::{
 };
 use crate::{
     bao::Transport,
+    decide::assessment::sealed_namespaces,
     decide::operator::rendering,
+    engine,
     engine::{End, Engine, Events, Outcome, Stop, Verifier},
     error::Error,
     model::exit_code::ExitCode,
     ports::Clock,
+    ports::Freshness,
     ui::{Renderer, background::Background, document::Document},
 };
 
@@ -197,8 +200,21 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
     };
     let supplement = session.kubernetes.kube.supplement.clone();
     let step_down_timeout = request.change.run.step_down_timeout;
-    let run = engine.run_with(invocation.verifier, step_down_timeout, supplement);
+    let run = engine.run_with(
+        invocation.verifier,
+        Some(&session.nodes),
+        step_down_timeout,
+        supplement,
+    );
     let outcome = show.during(Box::pin(run)).await;
+    if outcome.end == End::Finished && session.nodes.may_have_namespaces() {
+        let observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
+        let namespaces = Box::pin(super::evidence::namespace_seals(session, &observed)).await;
+        let sealed = sealed_namespaces(&namespaces);
+        show.result
+            .warnings
+            .extend(sealed.map(|problem| problem.message));
+    }
     ended(show, session, outcome)
 }
 

@@ -14,7 +14,9 @@ use super::{
 };
 use crate::model::{
     assessment::{Assessment, Evidence, Problem, ProblemId, Role, Server},
+    backends::NamespaceSeal,
     cluster_health::ClusterHealth,
+    command::Command,
     names::PodName,
     next_step::NextStep,
     node::NodeView,
@@ -63,6 +65,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     if storage_type::other_than_raft(own).is_none() {
         problems.extend(no_leader(&health).into_iter().chain(strangers(own)));
     }
+    problems.extend(sealed_namespaces(&evidence.namespaces));
     let mut assessment = Assessment {
         servers,
         problems,
@@ -127,6 +130,25 @@ fn no_leader(health: &ClusterHealth) -> Option<Problem> {
     };
     let problem = Problem::new(ProblemId::NoLeader, message).steps([NextStep::note(step)]);
     health.is_down().then_some(problem)
+}
+
+pub(crate) fn sealed_namespaces(namespaces: &[NamespaceSeal]) -> Option<Problem> {
+    let sealed = || namespaces.iter().filter(|it| it.is_sealed);
+    let paths: Vec<String> = sealed().map(NamespaceSeal::path).collect();
+    let unseal = |namespace: &NamespaceSeal| {
+        let parent = Some(&namespace.parent).filter(|it| !it.is_empty());
+        let command = Command::new("bao", "namespace unseal");
+        let command = command.args(parent.map(|it| format!("-namespace={it}")));
+        let command = command.args(namespace.name.starts_with('-').then_some("--"));
+        let description = format!("Each key holder of {} runs", namespace.path());
+        NextStep::run(description, command.arg(&namespace.name))
+    };
+    let message = format!(
+        "these namespaces are sealed until their key holders unseal them: {}",
+        paths.join(", ")
+    );
+    (!paths.is_empty())
+        .then(|| Problem::new(ProblemId::NamespaceSealed, message).steps(sealed().map(unseal)))
 }
 
 fn strangers(observed: &Observation) -> Option<Problem> {

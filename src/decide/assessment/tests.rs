@@ -414,3 +414,23 @@ fn a_static_seal_without_its_key_needs_no_unseal_keys() {
     });
     case.expect(&["sealed"], &["operator unseal"], &["delete"]);
 }
+
+#[test]
+fn a_sealed_namespace_needs_its_key_holders() {
+    let mut case = Case::healthy();
+    let namespace = |parent: &str, name: &str, is_sealed| NamespaceSeal {
+        parent: parent.to_owned(),
+        name: name.to_owned(),
+        is_sealed,
+    };
+    case.evidence.namespaces = vec![
+        namespace("", "open", false),
+        namespace("open/", "bank", true),
+    ];
+    let unseal = "bao namespace unseal -namespace=open/ bank";
+    case.expect(
+        &["namespace-sealed"],
+        &["unseal them: open/bank/", unseal],
+        &["unseal open"],
+    );
+}

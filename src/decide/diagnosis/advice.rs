@@ -62,7 +62,11 @@ pub(crate) fn explanation(halt: &Halt, assessment: Assessment) -> Option<Problem
             .as_ref()
             .is_none_or(|pod| problem.pods.contains(pod));
         // The new version can be what keeps a server from leading.
-        is_related && !problem.may_clear && problem.id != ProblemId::CannotLead
+        let is_cause = !matches!(
+            problem.id,
+            ProblemId::CannotLead | ProblemId::NamespaceSealed
+        );
+        is_related && is_cause && !problem.may_clear
     })
 }
 

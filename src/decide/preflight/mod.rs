@@ -104,6 +104,7 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
     services::check(preflight, &mut findings);
     blue_green::check(preflight, &supplement.record, &mut findings);
     nodes::check(preflight, &mut findings);
+    findings.push(seal::namespaces(preflight, &supplement.evidence.namespaces));
     raft::check(preflight, &mut findings);
     findings.push(node_id::check(preflight));
     autopilot::check(preflight, &mut findings);

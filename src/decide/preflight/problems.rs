@@ -24,8 +24,8 @@ const fn check_of(id: ProblemId) -> Option<&'static str> {
         ProblemId::StaleAddress => check_id::RAFT_ADDRESSES,
         ProblemId::NotReplicating => check_id::RAFT_IN_SYNC,
         ProblemId::VoterWithoutPod => check_id::RAFT_NO_STRANGERS,
-        // The checks report these with the error of the connection.
-        ProblemId::Unavailable => return None,
+        // Their checks report these by themselves.
+        ProblemId::Unavailable | ProblemId::NamespaceSealed => return None,
     })
 }
 

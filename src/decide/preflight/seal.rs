@@ -12,6 +12,10 @@ use crate::{
         server_config::{Gap, Plugin, SHAMIR, Server},
     },
 };
+use crate::{
+    decide::{assessment::sealed_namespaces, facts::downtime},
+    model::backends::NamespaceSeal,
+};
 
 /// A seal that the target no longer includes must be declared as a KMS plugin.
 pub(super) fn removed(preflight: &Preflight<'_>) -> Finding {
@@ -79,4 +83,25 @@ fn change(server: &Server) -> Option<(&str, &str)> {
     // The user names a plugin freely, and the server reports the plugin's own type.
     let is_renamed = from != SHAMIR && server.next.declares("kms", to);
     (from != to && !is_renamed).then_some((from, to))
+}
+
+/// A server holds the key of a namespace only in memory, and gets it from the leader after a
+/// restart (`docs/facts/openbao.md` O33).
+pub(super) fn namespaces(preflight: &Preflight<'_>, namespaces: &[NamespaceSeal]) -> Finding {
+    const ID: &str = check_id::BAO_NAMESPACE_SEALS;
+    let paths: Vec<String> = namespaces.iter().map(NamespaceSeal::path).collect();
+    let own = format!("these namespaces have their own seal: {}", paths.join(", "));
+    if paths.is_empty() {
+        Finding::pass(ID, "the token sees no namespace with its own seal")
+    } else if downtime::is_unavoidable(preflight.run) {
+        Finding::warn(ID, format!("{own}; the restart seals them"))
+            .remedy("Have their key holders ready to run `bao namespace unseal` after the run")
+    } else if let Some(problem) = sealed_namespaces(namespaces) {
+        Finding::warn(ID, problem.message).steps(problem.next_steps)
+    } else {
+        Finding::pass(
+            ID,
+            format!("{own}; the new servers get the keys from the leader"),
+        )
+    }
 }

@@ -7,6 +7,7 @@ pub mod irreversible;
 pub mod leader_candidates;
 pub mod leaderless;
 pub mod may_disrupt;
+pub(crate) mod mounts;
 pub(crate) mod node_id;
 pub(crate) mod quorum;
 pub(crate) mod services;

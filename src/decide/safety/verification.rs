@@ -72,6 +72,14 @@ pub(crate) fn is_suspended(decision: &Decision, world: &World<'_>) -> bool {
     !leadership::is_claimed(world.observed) && step(decision, world) != Some(Step::Completes)
 }
 
+/// Whether a decision replaces a healthy pod, moves leadership or gives a new server a vote.
+pub(super) fn advances(decision: &Decision, world: &World<'_>) -> bool {
+    matches!(
+        step(decision, world),
+        Some(Step::Advances | Step::Irreversible)
+    )
+}
+
 fn step(decision: &Decision, world: &World<'_>) -> Option<Step> {
     let (run, observed) = (world.run, world.observed);
     let action = match decision {
@@ -115,7 +123,7 @@ fn is_whole(workload: &Workload) -> bool {
 }
 
 /// The Ready pods that run the target, in the order of a rolling upgrade.
-fn upgraded_pods<'a>(world: &World<'a>) -> impl Iterator<Item = &'a Pod> {
+pub(super) fn upgraded_pods<'a>(world: &World<'a>) -> impl Iterator<Item = &'a Pod> {
     let (run, observed) = (world.run, world.observed);
     let sets = [
         observed.workload(Pool::ReadReplicas),

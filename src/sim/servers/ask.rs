@@ -62,6 +62,10 @@ impl Asked<'_> {
         self.header("x-vault-wrap-ttl").is_some()
     }
 
+    pub(super) fn is_help(&self) -> bool {
+        self.request.uri().query() == Some("help=1")
+    }
+
     /// The token it carries.
     pub(super) fn token(&self) -> Option<&str> {
         let bearer = self.header("authorization");
@@ -139,7 +143,9 @@ impl Servers {
             // It checks nothing and does nothing (O9).
             return Outcome::quick(self.bare(node, 204));
         }
-        let local = release.from(5) && !one.forwarding_only && LOCAL.contains(&asked.path);
+        let local = release.from(5)
+            && !one.forwarding_only
+            && (LOCAL.contains(&asked.path) || asked.is_help());
         let may = asked.token().map_or(asked.path == MOUNTS, |token| {
             self.knows_token(node, token, asked.at)
         });

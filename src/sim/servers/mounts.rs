@@ -8,6 +8,8 @@ pub(super) const AUTH: &str = "sys/auth";
 pub(super) const SECRETS: &str = "sys/mounts";
 pub(super) const CATALOG: &str = "sys/plugins/catalog";
 pub(super) const NAMESPACES: &str = "sys/namespaces";
+/// A removed built-in plugin, and an external one that only the older images contain.
+const MISSING_FROM_2_7: [&str; 2] = ["ldap", "acme"];
 
 impl Servers {
     /// Gives tokens the rights that the operator grants for blue/green upgrades.
@@ -30,6 +32,28 @@ impl Servers {
     pub(crate) fn mount(&mut self, list: &'static str, path: &str, kind: &str) {
         let mounts = self.mounts.get_or_insert_default();
         mounts.push((list, path.to_owned(), kind.to_owned()));
+    }
+
+    /// Responds to a request for a mount's help, which needs no policy (O32).
+    pub(super) fn mount_help(&mut self, node: usize, path: &str) -> Outcome {
+        let is_at =
+            |list, at: &str| path.strip_prefix(if list == AUTH { "auth/" } else { "" }) == Some(at);
+        let mount = self.mounts.iter().flatten().find(|it| is_at(it.0, &it.1));
+        let failure = match mount {
+            None => "route entry not found.",
+            Some((.., kind))
+                if MISSING_FROM_2_7.contains(&kind.as_str())
+                    && self.nodes[node].release.from(7) =>
+            {
+                "route entry found, but backend is nil."
+            }
+            Some(_) => return Outcome::quick(self.native(node, 200, &json!({ "help": "" }))),
+        };
+        Outcome::quick(self.refuse(
+            node,
+            404,
+            &format!("no handler for route {path:?}. {failure}"),
+        ))
     }
 
     pub(super) fn list_mounts(&mut self, node: usize, list: &str) -> Outcome {

@@ -51,6 +51,9 @@ impl Servers {
         let Some((token, end)) = token else {
             return Outcome::quick(self.refuse(node, 403, refusal::DENIED));
         };
+        if asked.is_help() {
+            return self.mount_help(node, asked.path);
+        }
         let wanted = match asked.verb {
             Verb::Read => "read",
             Verb::Update => "update",

@@ -69,7 +69,7 @@ def ldap_mount(ctx: Context) -> Entry:
     cluster = installed(ctx, old, new)
     cluster.admin("POST", "sys/auth/ldap", {"type": "ldap"})
     cluster.helm_upgrade(image_of(new))
-    environment = {"BAO_TOKEN": _least_privilege_token(ctx, cluster)}
+    environment = {"BAO_TOKEN": least_privilege_token(ctx, cluster)}
     waivers = ("--accept-one-way", "--allow-no-snapshot")
     first = refused(ctx, cluster, *waivers, failing=check_id, environment=environment)
 
@@ -101,7 +101,8 @@ def registration_dropped(ctx: Context) -> Entry:
     return entry(FROM, TO, [run])
 
 
-def _least_privilege_token(ctx: Context, cluster: ChartCluster) -> str:
+def least_privilege_token(ctx: Context, cluster: ChartCluster) -> str:
+    """Return a token that has only the policy that baoctl prints."""
     command = [ctx.baoctl, "rbac", "--openbao-policy"]
     policy = subprocess.run(command, capture_output=True, text=True, timeout=30, check=True).stdout
     cluster.admin("PUT", "sys/policies/acl/upgrade", {"policy": policy})

@@ -7,6 +7,7 @@ mod compatibility;
 mod configurations;
 mod leaderless;
 mod least_role;
+mod mounts;
 mod operator_role;
 mod outages;
 mod recent_operators;

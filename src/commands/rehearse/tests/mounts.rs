@@ -1,0 +1,63 @@
+//! Runs whose new servers cannot load a mount.
+
+use super::cluster::{Cluster, DONE};
+use crate::{
+    commands::rehearse::command_line::Purpose,
+    model::{exit_code::ExitCode, halt::HaltReason},
+    sim::executor::Ended,
+    ui::document::PodRole,
+};
+
+const HALTED: Ended<ExitCode> = Ended::With(ExitCode::Halted);
+
+/// Starts an upgrade to a version without a mount's plugin, which preflight does not know.
+fn halted(strategy: &str) -> Cluster {
+    let scenario = format!("name: x\nto: 2.7.2\ncluster: {{ strategy: {strategy} }}");
+    let mut cluster = Cluster::new(&scenario);
+    let mut world = cluster.world.lock();
+    world.servers.allow_mount_reads();
+    world.servers.mount("sys/auth", "corp/", "acme");
+    drop(world);
+    assert_eq!(
+        cluster.start(Purpose::Upgrade),
+        HALTED,
+        "{}",
+        cluster.report()
+    );
+    let halt = cluster.result().halt.expect("a halt");
+    assert_eq!(halt.reason, HaltReason::CannotLead);
+    assert!(halt.message.ends_with("serves: auth/corp/"), "{halt:?}");
+    cluster
+}
+
+#[test]
+fn a_missing_plugin_halts_while_a_rollback_is_possible() {
+    for strategy in ["chart", "rollingUpdate", "blueGreen"] {
+        let mut cluster = halted(strategy);
+        assert_eq!(cluster.resume(""), HALTED, "{strategy}");
+        let pods = cluster.status().pods;
+        let leader = pods.iter().find(|pod| pod.role == PodRole::Leader);
+        assert_eq!(
+            leader
+                .and_then(|it| it.version.clone())
+                .map(|it| it.to_string())
+                .as_deref(),
+            Some("2.6.2")
+        );
+    }
+    let mut cluster = halted("rollingUpdate");
+    let rollback = cluster.paste("baoctl upgrade rollback prod -n vault");
+    assert_eq!(rollback, DONE, "{}", cluster.report());
+}
+
+#[test]
+fn the_waiver_upgrades_without_the_mount() {
+    halted("chart").assert_resumes("--ignore-check version.removed-plugins");
+}
+
+#[test]
+fn status_shows_the_last_halt_of_a_chart_cluster() {
+    let degraded = halted("chart").status().degraded.expect("the halt");
+    assert_eq!(degraded.reason, "CannotLead");
+    assert!(degraded.message.contains("auth/corp/"), "{degraded:?}");
+}
