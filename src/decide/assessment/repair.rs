@@ -60,7 +60,7 @@ fn has_data_of(leader: &PodName, pod: &PodName, id: ProblemId, observed: &Observ
             let list = observed.membership.known().filter(|list| !list.assumed);
             list.is_some_and(|list| list.peer(pod).is_some())
         }
-        ProblemId::Removed => index(pod) <= index(leader),
+        ProblemId::Removed => index(pod).is_some() && index(pod) <= index(leader),
         _ => true,
     }
 }
