@@ -70,10 +70,16 @@ pub fn safe_point(
 
 /// Whether a wait has lasted so long that a signal or `--timeout` must not wait for its end.
 pub(crate) fn is_out_of_reach(world: &World<'_>) -> bool {
-    // The run ends an outage that it caused within a minute, and must stay until then.
+    const PATIENCE: Duration = Duration::from_secs(45);
+    /// The run ends an outage that it caused within this time after `--step-down-timeout`.
+    const RECOVERY: Duration = Duration::from_secs(60);
     let is_serving =
         world.history.pending_step_down().is_none() && leadership::leader(world.observed).is_ok();
-    let patience = Duration::from_secs(if is_serving { 45 } else { 90 });
+    let patience = if is_serving {
+        PATIENCE
+    } else {
+        world.history.step_down_watch.timeout() + RECOVERY
+    };
     let mut waits = world.history.waits(world.now);
     waits.any(|(_, waited)| waited >= patience)
 }
