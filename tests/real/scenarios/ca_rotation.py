@@ -18,7 +18,8 @@ from .events import on
 def _new_certificates(cluster: ChartCluster) -> dict[str, str]:
     """Return the content of a listener Secret with a new CA, which the fixture then also trusts."""
     shape = cluster.shape
-    pems = pki.authority_and_servers("rotated", tls=[f"*.{shape.service}", f"*.{shape.domain}", "127.0.0.1"])
+    hosts = [f"*.{shape.service}", f"*.{shape.domain}", f"*.{shape.domain}.cluster.local", "127.0.0.1"]
+    pems = pki.authority_and_servers("rotated", tls=hosts)
     context: ssl.SSLContext = cluster._tls
     context.load_verify_locations(cadata=pems["ca.crt"])
     return {file: pems[file] for file in ("ca.crt", "tls.crt", "tls.key")}
