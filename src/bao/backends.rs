@@ -128,22 +128,25 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         Ok(children.map(path).collect())
     }
 
-    /// The namespaces with their own seal, as far as the token may see them.
-    pub(crate) async fn namespace_seals(
+    /// Adds the namespaces with their own seal that the token may see. An error leaves those that
+    /// were found before it.
+    pub(crate) async fn find_namespace_seals(
         &self,
         leader: &Pod,
-    ) -> Result<Vec<NamespaceSeal>, PortError> {
-        let (mut found, mut parents) = (Vec::new(), vec![String::new()]);
+        found: &mut Vec<NamespaceSeal>,
+    ) -> Result<(), PortError> {
+        let mut parents = vec![String::new()];
         while let Some(parent) = parents.pop().filter(|_| self.may_have_namespaces()) {
-            let list = self
-                .read_patiently(leader, &format!("{parent}{NAMESPACES}"))
-                .await?;
-            // An empty list is 404.
-            if matches!(list.status(), StatusCode::NOT_FOUND | StatusCode::FORBIDDEN) {
+            let path = format!("{}{NAMESPACES}", encoded_path(&parent));
+            let list = self.read_patiently(leader, &path).await?;
+            // An empty list is 404, and a locked namespace responds with 503.
+            let is_locked = list.status() == StatusCode::SERVICE_UNAVAILABLE && !parent.is_empty();
+            if is_locked || matches!(list.status(), StatusCode::NOT_FOUND | StatusCode::FORBIDDEN) {
                 self.lacks_namespaces.set(parent.is_empty());
+                continue;
             }
-            for key in data::<Keys>(&list).into_iter().flat_map(|list| list.keys) {
-                let name = encoded(key.trim_end_matches('/'));
+            for key in data::<Keys>(&list)?.keys {
+                let name = clean(key.trim_end_matches('/'));
                 let is_sealed = self.namespace_seal(leader, &parent, &name).await?;
                 if is_sealed != Some(true) {
                     parents.push(format!("{parent}{name}/"));
@@ -156,7 +159,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
                 }));
             }
         }
-        Ok(found)
+        Ok(())
     }
 
     /// False once the root namespace was found to have no children that the token can list.
@@ -171,8 +174,9 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         parent: &str,
         name: &str,
     ) -> Result<Option<bool>, PortError> {
-        let path = format!("{parent}sys/namespaces/{name}/seal-status");
-        match data::<SealBody>(&self.read_patiently(leader, &path).await?) {
+        let path = encoded_path(&format!("{parent}sys/namespaces/{name}/seal-status"));
+        let response = self.read_patiently(leader, &path).await?;
+        match data::<SealBody>(&response) {
             Ok(seal) => Ok(Some(seal.sealed)),
             // A sealed namespace says so to any token.
             Err(PortError::Forbidden(_)) => {
@@ -181,19 +185,15 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
                     .await?;
                 Ok((state == MountState::Sealed).then_some(true))
             }
-            Err(_) => Ok(None),
+            Err(_) if response.status() == StatusCode::BAD_REQUEST => Ok(None),
+            Err(error) => Err(error),
         }
     }
 
     async fn read_mount(&self, pod: &Pod, path: &str) -> Result<MountState, PortError> {
-        // The namespaces in the path are encoded already.
-        let segments: Vec<String> = path
-            .split('/')
-            .map(|it| encoded(it).replace("%25", "%"))
-            .collect();
-        let response = self
-            .read_patiently(pod, &format!("{}?help=1", segments.join("/")))
-            .await?;
+        // The namespaces in the path can be encoded already.
+        let path = format!("{}?help=1", encoded_path(path).replace("%25", "%"));
+        let response = self.read_patiently(pod, &path).await?;
         let errors = parse::<Errors>(response.body()).ok();
         let says = |text| errors.as_ref().is_some_and(|it| it.mentions(&[text]));
         Ok(match response.status() {
@@ -202,6 +202,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             StatusCode::NOT_FOUND if says("route entry not found") => MountState::Missing,
             _ if says("namespace is sealed") => MountState::Sealed,
             status @ StatusCode::TOO_MANY_REQUESTS => return Err(refusal(status, response.body())),
+            status if status.is_server_error() && !says("locked") => MountState::Failing,
             _ => MountState::Hidden,
         })
     }
@@ -263,6 +264,10 @@ impl<T: Transport, J: Jwt, C: Clock> MountProbe for BaoClient<T, J, C> {
         self.keeping_leader(self.read_mount(pod, path))
             .boxed_local()
     }
+}
+
+fn encoded_path(path: &str) -> String {
+    path.split('/').map(encoded).collect::<Vec<_>>().join("/")
 }
 
 /// A namespace's name as one segment of a URL path.

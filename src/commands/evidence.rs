@@ -8,7 +8,7 @@ use crate::{
     decide::facts::cluster_ids,
     engine,
     model::{
-        assessment::Evidence, backends::NamespaceSeal, node::NodeView, observation::Observation,
+        assessment::Evidence, backends::NamespaceSeals, node::NodeView, observation::Observation,
     },
     ports::{Clock, within},
 };
@@ -27,11 +27,11 @@ pub(super) async fn gather<T: Transport, C: Clock + 'static>(
     }
 }
 
-/// Empty if they cannot be read.
+/// Empty without a leader that may receive the token.
 pub(super) async fn namespace_seals<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     observed: &Observation,
-) -> Vec<NamespaceSeal> {
+) -> NamespaceSeals {
     let has_token = observed.membership.known().is_some_and(|it| !it.assumed);
     let leader = cluster_ids::leader_for_token(observed)
         .ok()
@@ -39,13 +39,11 @@ pub(super) async fn namespace_seals<T: Transport, C: Clock + 'static>(
             let version = observed.node(&leader.pod.name).and_then(NodeView::version);
             has_token && version.is_some_and(|it| it.line() >= (2, 6))
         });
-    let Some(leader) = leader else {
-        return Vec::new();
-    };
-    let read = session.nodes.namespace_seals(leader);
-    let read = within(&session.kubernetes.clock, ALL_NAMESPACES, read).await;
-    read.unwrap_or_else(|error| {
-        tracing::warn!("could not check the seals of the namespaces: {error}");
-        Vec::new()
-    })
+    let mut seals = NamespaceSeals::default();
+    if let Some(leader) = leader {
+        let read = session.nodes.find_namespace_seals(leader, &mut seals.found);
+        let read = within(&session.kubernetes.clock, ALL_NAMESPACES, read).await;
+        seals.gap = read.err().map(|error| error.to_string());
+    }
+    seals
 }

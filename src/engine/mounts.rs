@@ -7,9 +7,14 @@ use std::{
 
 use super::{Kube, reconcile::Engine, run_state::RunState, stop::unless};
 use crate::{
-    decide::{Decision, safety::mounts},
+    decide::{
+        Decision,
+        safety::mounts::{self, Broken, Change},
+        waiting::timeouts,
+    },
     model::{
         backends::{Backends, MountState},
+        check_id,
         observation::Observation,
         workload::Pod,
     },
@@ -19,25 +24,39 @@ use crate::{
 /// How long a new server may take to get the keys of the namespaces from the leader. It took up to
 /// 18 s (`docs/facts/openbao.md` O33).
 const NAMESPACE_KEYS: Duration = Duration::from_secs(45);
+/// How many mounts are requested at once, and the pause before each further one. A rate limit can
+/// block a client for minutes, which would also hide the server from the run.
+const PACE: (usize, Duration) = (8, Duration::from_millis(100));
 
-/// The progress of the comparison in this process.
+/// The progress of the comparison in this process. Pods are identified by their UID.
 #[derive(Debug, Default)]
 pub(super) struct Compared {
-    /// The leader's list, once it was read.
+    /// The new pods that last passed together. Each further pod repeats the comparison, which
+    /// finds the mounts that were enabled or loaded since.
+    passed: Vec<String>,
+    /// The leader's list, for the current comparison.
     backends: Option<Backends>,
-    /// The UIDs of the pods that have passed.
-    passed: BTreeSet<String>,
+    /// The pods and paths that need no further request.
+    working: BTreeSet<(String, String)>,
     /// When each pod was first compared.
     since: BTreeMap<String, Duration>,
 }
 
-/// How one server differs from the leader.
-#[derive(Default)]
-struct Difference {
-    broken: Vec<String>,
-    sealed: Vec<String>,
-    /// Some mounts could not be requested, so the server's log was searched.
-    is_partial: bool,
+/// How one server compares with the leader.
+enum Outcome {
+    Same(Coverage),
+    Broken(Broken),
+    /// The namespace of this mount is sealed only on the new server.
+    Sealed(String),
+}
+
+#[derive(Clone, Copy)]
+enum Coverage {
+    /// Every mount responded.
+    Requests,
+    /// The log covers the mounts that could not be requested.
+    Log,
+    Incomplete,
 }
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
@@ -53,42 +72,67 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let Some((leader, pods)) = mounts::to_compare(&decision, &world) else {
             return decision;
         };
-        let (leader, now) = (leader.clone(), world.now);
-        let is_due = |pod: &&Pod| !run_state.mounts.passed.contains(&pod.pod.uid);
-        let pods: Vec<Pod> = pods.into_iter().filter(is_due).cloned().collect();
-        let has_token = observed.membership.known().is_some_and(|it| !it.assumed);
-        for pod in pods {
-            let (name, compared) = (&pod.pod.name, &mut run_state.mounts);
-            let what = format!("the mounts of {name}");
-            let since = *compared.since.entry(pod.pod.uid.clone()).or_insert(now);
-            let compare = self.compare(has_token.then_some(probe), compared, &leader, &pod);
-            let difference = match unless(Box::pin(compare), self.stop.news()).await {
-                Some(Ok(difference)) => difference,
-                Some(Err(error)) => return Decision::unseen(&what, &error.to_string()),
-                None => return Decision::unseen(&what, "the comparison was interrupted"),
-            };
-            if !difference.broken.is_empty() {
-                return Decision::Halt(mounts::halt(name, &leader.pod.name, &difference.broken));
-            }
-            if let Some(path) = difference.sealed.first() {
-                if now.saturating_sub(since) < NAMESPACE_KEYS {
-                    return Decision::unseen(
-                        &what,
-                        &format!("the namespace of {path} is still sealed there"),
-                    );
-                }
-                let message = format!(
-                    "the namespace of {path} is sealed on {name}; its key holders must unseal it after the upgrade"
-                );
-                self.warn_once(run_state, message).await;
-            }
-            if difference.is_partial && self.run.from.line() != self.run.target.version.line() {
-                let message = "not every mount could be requested from the new servers, so their logs were searched for the others";
-                self.warn_once(run_state, message.to_owned()).await;
-            }
-            run_state.mounts.passed.insert(pod.pod.uid);
+        let uids: Vec<String> = pods.iter().map(|pod| pod.pod.uid.clone()).collect();
+        if run_state.mounts.passed == uids {
+            return decision;
         }
+        let (leader, pods): (Pod, Vec<Pod>) = (leader.clone(), pods.into_iter().cloned().collect());
+        let has_token = observed.membership.known().is_some_and(|it| !it.assumed);
+        for pod in &pods {
+            let obstacle = self.obstacle(has_token.then_some(probe), run_state, &leader, pod);
+            if let Some(obstacle) = Box::pin(obstacle).await {
+                return timeouts::bounded(obstacle, &self.world(run_state, observed));
+            }
+        }
+        (run_state.mounts.passed, run_state.mounts.backends) = (uids, None);
         decision
+    }
+
+    /// The wait or halt that a new server causes. Lesser differences become warnings.
+    async fn obstacle(
+        &self,
+        probe: Option<&dyn MountProbe>,
+        run_state: &mut RunState,
+        leader: &Pod,
+        pod: &Pod,
+    ) -> Option<Decision> {
+        let (name, compared) = (&pod.pod.name, &mut run_state.mounts);
+        let what = format!("the mounts of {name}");
+        let now = self.ports.clock.monotonic();
+        let since = *compared.since.entry(pod.pod.uid.clone()).or_insert(now);
+        let compare = Box::pin(self.compare(probe, compared, leader, pod));
+        let Some(outcome) = unless(compare, self.stop.news()).await else {
+            return Some(Decision::unseen(&what, "the comparison was interrupted"));
+        };
+        let is_waived = mounts::is_waived(&self.run);
+        let is_patch = self.run.from.line() == self.run.target.version.line();
+        let warning = match outcome {
+            Ok(Outcome::Same(Coverage::Requests)) => return None,
+            Ok(Outcome::Same(Coverage::Log)) if is_patch => return None,
+            Ok(Outcome::Same(Coverage::Log)) => {
+                "some mounts could not be requested from the new servers, so only their logs were checked".to_owned()
+            }
+            Ok(Outcome::Same(Coverage::Incomplete)) => {
+                "some mounts were not checked: they could not be requested from a new server, and its log does not show them".to_owned()
+            }
+            Ok(Outcome::Broken(broken)) if is_waived => broken.message(name, &leader.pod.name),
+            Ok(Outcome::Broken(broken)) => return Some(Decision::Halt(broken.halt(name, &leader.pod.name))),
+            Ok(Outcome::Sealed(path)) if now.saturating_sub(since) < NAMESPACE_KEYS => {
+                let why = format!("the namespace of {path} is still sealed there");
+                return Some(Decision::unseen(&what, &why));
+            }
+            Ok(Outcome::Sealed(path)) => {
+                format!("the namespace of {path} is sealed on {name}; its key holders may have to unseal it after the upgrade")
+            }
+            Err(error) if is_waived => format!("{what} were not checked: {error}"),
+            Err(error) => {
+                let id = check_id::VERSION_REMOVED_PLUGINS;
+                let why = format!("{error} (--ignore-check {id} continues without them)");
+                return Some(Decision::unseen(&what, &why));
+            }
+        };
+        self.warn_once(run_state, warning).await;
+        None
     }
 
     async fn compare(
@@ -97,69 +141,97 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         compared: &mut Compared,
         leader: &Pod,
         pod: &Pod,
-    ) -> Result<Difference, PortError> {
-        let mut difference = Difference {
-            is_partial: true,
-            ..Difference::default()
+    ) -> Result<Outcome, PortError> {
+        let Some(probe) = probe else {
+            return self.compare_logs(None, leader, pod).await;
         };
-        if let Some(probe) = probe {
-            let backends = match &compared.backends {
-                Some(backends) => backends,
-                None => compared
-                    .backends
-                    .insert(self.ports.nodes.backends(leader).await?),
-            };
-            difference.is_partial = !backends.denied.is_empty() || !backends.unavailable.is_empty();
-            for mount in backends.mounted.iter().filter(|it| mounts::is_compared(it)) {
-                let path = &mount.path;
-                let new = probe.mount_state(pod, path).await?;
-                if new == MountState::Loaded {
-                    continue;
+        let backends = match &compared.backends {
+            Some(backends) => backends,
+            None => compared
+                .backends
+                .insert(self.ports.nodes.backends(leader).await?),
+        };
+        let mut is_partial = !backends.denied.is_empty() || !backends.unavailable.is_empty();
+        let (mut broken, mut sealed, mut requests) = (Vec::new(), None, 0);
+        for mount in backends.mounted.iter().filter(|it| mounts::is_compared(it)) {
+            let key = (pod.pod.uid.clone(), mount.path.clone());
+            if compared.working.contains(&key) {
+                continue;
+            }
+            requests += 1;
+            if requests > PACE.0 {
+                self.ports.clock.sleep(PACE.1).await;
+            }
+            match change_of(probe, &mount.path, leader, pod).await? {
+                Change::None => drop(compared.working.insert(key)),
+                Change::Broken => broken.push(key.1),
+                Change::Sealed => sealed = Some(key.1),
+                Change::Hidden => is_partial = true,
+                Change::Unclear => {
+                    return Err(PortError::Other(format!(
+                        "a server responds with an error for {}",
+                        key.1
+                    )));
                 }
-                let old = probe.mount_state(leader, path).await?;
-                if mounts::is_broken(old, new) {
-                    difference.broken.push(path.clone());
-                } else if (old, new) == (MountState::Loaded, MountState::Sealed) {
-                    difference.sealed.push(path.clone());
-                }
-                difference.is_partial |= new == MountState::Hidden;
             }
         }
-        if difference.is_partial && difference.broken.is_empty() {
-            difference.broken = self.newly_logged(probe, leader, pod).await?;
+        if !broken.is_empty() {
+            return Ok(Outcome::Broken(Broken::ByRequest(broken)));
         }
-        Ok(difference)
+        let rest = if is_partial {
+            self.compare_logs(Some(probe), leader, pod).await?
+        } else {
+            Outcome::Same(Coverage::Requests)
+        };
+        Ok(match (rest, sealed) {
+            (Outcome::Same(_), Some(path)) => Outcome::Sealed(path),
+            (rest, _) => rest,
+        })
     }
 
-    /// The mounts that only the new server has failed to load, by the logs.
-    async fn newly_logged(
+    /// Finds the mounts that only the new server has failed to load.
+    async fn compare_logs(
         &self,
         probe: Option<&dyn MountProbe>,
         leader: &Pod,
         pod: &Pod,
-    ) -> Result<Vec<String>, PortError> {
-        let failed = async |pod: &Pod| -> BTreeSet<String> {
-            let lines = self.ports.kube.log_lines(pod, mounts::LOAD_FAILURE).await;
-            lines
-                .iter()
-                .filter_map(|line| mounts::failed_mount(line))
-                .collect()
-        };
-        let new = failed(pod).await;
-        if new.is_empty() {
-            return Ok(Vec::new());
+    ) -> Result<Outcome, PortError> {
+        let log = self.ports.kube.log_lines(pod, "").await;
+        let mut failed = mounts::failed_mounts(&log);
+        if !failed.is_empty() {
+            let before = mounts::failed_mounts(&self.ports.kube.log_lines(leader, "").await);
+            failed.retain(|path| !before.contains(path));
         }
         let mut broken = Vec::new();
-        for path in new.difference(&failed(leader).await) {
-            // The leader's log may have been rotated since it started.
-            let old = match probe {
-                Some(probe) => probe.mount_state(leader, path).await?,
-                None => MountState::Hidden,
+        for path in failed {
+            // A mount of the root namespace can be requested, which outranks the logs.
+            let is_settled = match probe {
+                Some(probe) => {
+                    probe.mount_state(pod, &path).await? == MountState::Loaded
+                        || probe.mount_state(leader, &path).await? == MountState::Dead
+                }
+                None => false,
             };
-            if old != MountState::Dead {
-                broken.push(path.clone());
+            if !is_settled {
+                broken.push(path);
             }
         }
-        Ok(broken)
+        Ok(match (broken.is_empty(), mounts::shows_setup(&log)) {
+            (false, _) => Outcome::Broken(Broken::ByLog(broken)),
+            (true, true) => Outcome::Same(Coverage::Log),
+            (true, false) => Outcome::Same(Coverage::Incomplete),
+        })
     }
+}
+
+async fn change_of(
+    probe: &dyn MountProbe,
+    path: &str,
+    leader: &Pod,
+    pod: &Pod,
+) -> Result<Change, PortError> {
+    Ok(match probe.mount_state(pod, path).await? {
+        MountState::Loaded => Change::None,
+        new => mounts::change(probe.mount_state(leader, path).await?, new),
+    })
 }

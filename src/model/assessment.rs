@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Serialize, Serializer};
 
 use super::{
-    backends::NamespaceSeal, cluster_health::ClusterHealth, fact::Fact, names::PodName,
+    backends::NamespaceSeals, cluster_health::ClusterHealth, fact::Fact, names::PodName,
     next_step::NextStep, version::Version,
 };
 
@@ -255,8 +255,7 @@ pub(crate) struct Evidence {
     pub(crate) reads: BTreeMap<PodName, Fact<bool>>,
     /// For each standby that was behind, its applied index a few seconds later.
     pub(crate) applied_later: BTreeMap<PodName, u64>,
-    /// The namespaces with their own seal that the token can see.
-    pub(crate) namespaces: Vec<NamespaceSeal>,
+    pub(crate) namespaces: NamespaceSeals,
 }
 
 #[cfg(test)]

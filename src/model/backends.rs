@@ -40,6 +40,8 @@ pub(crate) enum MountState {
     Missing,
     /// The mount's namespace is sealed on this server.
     Sealed,
+    /// An error that has another cause, such as a failing audit device.
+    Failing,
     /// The server does not tell: it forwards reads, or the namespace is locked.
     Hidden,
 }
@@ -51,6 +53,23 @@ pub(crate) struct NamespaceSeal {
     pub(crate) parent: String,
     pub(crate) name: String,
     pub(crate) is_sealed: bool,
+}
+
+/// The namespaces with their own seal that the token can see.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct NamespaceSeals {
+    pub(crate) found: Vec<NamespaceSeal>,
+    /// The error that ended the search early.
+    pub(crate) gap: Option<String>,
+}
+
+impl NamespaceSeals {
+    pub(crate) fn unchecked(&self) -> Option<String> {
+        let why = self.gap.as_ref()?;
+        Some(format!(
+            "not every namespace was checked for its own seal: {why}"
+        ))
+    }
 }
 
 impl NamespaceSeal {

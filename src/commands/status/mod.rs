@@ -238,6 +238,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
         }
     }
     report_login(&mut status, session, &observed);
+    status.unknown.extend(evidence.namespaces.unchecked());
     if observed
         .cluster
         .known()

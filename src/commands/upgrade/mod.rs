@@ -210,7 +210,8 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
     if outcome.end == End::Finished && session.nodes.may_have_namespaces() {
         let observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
         let namespaces = Box::pin(super::evidence::namespace_seals(session, &observed)).await;
-        let sealed = sealed_namespaces(&namespaces);
+        let sealed = sealed_namespaces(&namespaces.found);
+        show.result.warnings.extend(namespaces.unchecked());
         show.result
             .warnings
             .extend(sealed.map(|problem| problem.message));

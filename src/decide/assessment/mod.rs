@@ -65,7 +65,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     if storage_type::other_than_raft(own).is_none() {
         problems.extend(no_leader(&health).into_iter().chain(strangers(own)));
     }
-    problems.extend(sealed_namespaces(&evidence.namespaces));
+    problems.extend(sealed_namespaces(&evidence.namespaces.found));
     let mut assessment = Assessment {
         servers,
         problems,

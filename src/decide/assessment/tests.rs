@@ -423,7 +423,7 @@ fn a_sealed_namespace_needs_its_key_holders() {
         name: name.to_owned(),
         is_sealed,
     };
-    case.evidence.namespaces = vec![
+    case.evidence.namespaces.found = vec![
         namespace("", "open", false),
         namespace("open/", "bank", true),
     ];

@@ -14,7 +14,7 @@ use crate::{
 };
 use crate::{
     decide::{assessment::sealed_namespaces, facts::downtime},
-    model::backends::NamespaceSeal,
+    model::backends::{NamespaceSeal, NamespaceSeals},
 };
 
 /// A seal that the target no longer includes must be declared as a KMS plugin.
@@ -87,11 +87,15 @@ fn change(server: &Server) -> Option<(&str, &str)> {
 
 /// A server holds the key of a namespace only in memory, and gets it from the leader after a
 /// restart (`docs/facts/openbao.md` O33).
-pub(super) fn namespaces(preflight: &Preflight<'_>, namespaces: &[NamespaceSeal]) -> Finding {
+pub(super) fn namespaces(preflight: &Preflight<'_>, seals: &NamespaceSeals) -> Finding {
     const ID: &str = check_id::BAO_NAMESPACE_SEALS;
+    let namespaces = &seals.found;
     let paths: Vec<String> = namespaces.iter().map(NamespaceSeal::path).collect();
     let own = format!("these namespaces have their own seal: {}", paths.join(", "));
-    if paths.is_empty() {
+    if let Some(unchecked) = seals.unchecked() {
+        let known = (!paths.is_empty()).then(|| format!("; {own}"));
+        Finding::warn(ID, unchecked + &known.unwrap_or_default())
+    } else if paths.is_empty() {
         Finding::pass(ID, "the token sees no namespace with its own seal")
     } else if downtime::is_unavoidable(preflight.run) {
         Finding::warn(ID, format!("{own}; the restart seals them"))

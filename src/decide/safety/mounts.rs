@@ -1,6 +1,8 @@
 //! Whether a new server serves every mount that the old leader does. The comparison needs an old
 //! leader, so it ends before the point of no return.
 
+use std::collections::BTreeSet;
+
 use super::verification;
 use crate::{
     decide::{Decision, facts::leadership, safety::gates, world::World},
@@ -10,13 +12,14 @@ use crate::{
         halt::{Halt, HaltReason},
         names::PodName,
         next_step::NextStep,
+        record::RunRecord,
         waiver::Waiver,
         workload::Pod,
     },
 };
 
-/// Part of the line with which a server reports a mount that it could not load.
-pub(crate) const LOAD_FAILURE: &str = "failed to create ";
+/// A server logs this before it loads its mounts.
+const SETUP: &str = "post-unseal setup starting";
 
 /// The old leader and the new servers, if they must be compared before this decision.
 pub(crate) fn to_compare<'a>(
@@ -24,11 +27,7 @@ pub(crate) fn to_compare<'a>(
     world: &World<'a>,
 ) -> Option<(&'a Pod, Vec<&'a Pod>)> {
     let run = world.run;
-    let waiver = Waiver::IgnoreCheck(check_id::VERSION_REMOVED_PLUGINS.to_owned());
-    if run.abandoned.is_some()
-        || run.waivers.contains(&waiver)
-        || !verification::advances(decision, world)
-    {
+    if run.abandoned.is_some() || !verification::advances(decision, world) {
         return None;
     }
     let leader = leadership::leader(world.observed).ok()?.pod;
@@ -46,8 +45,23 @@ pub(crate) fn is_compared(mount: &Backend) -> bool {
     ) && name != "cubbyhole"
 }
 
-/// The path of the mount that a log line reports as not loaded. The line omits the namespace.
-pub(crate) fn failed_mount(line: &str) -> Option<String> {
+/// Whether a difference is only a warning.
+pub(crate) fn is_waived(run: &RunRecord) -> bool {
+    let waiver = Waiver::IgnoreCheck(check_id::VERSION_REMOVED_PLUGINS.to_owned());
+    run.waivers.contains(&waiver)
+}
+
+/// Whether a log includes the time at which the server loaded its mounts.
+pub(crate) fn shows_setup(log: &[String]) -> bool {
+    log.iter().any(|line| line.contains(SETUP))
+}
+
+/// The mounts that a log reports as not loaded. The log omits their namespace.
+pub(crate) fn failed_mounts(log: &[String]) -> BTreeSet<String> {
+    log.iter().filter_map(|line| failed_mount(line)).collect()
+}
+
+fn failed_mount(line: &str) -> Option<String> {
     let prefix = if line.contains("failed to create credential entry") {
         "auth/"
     } else if line.contains("failed to create mount entry") {
@@ -65,29 +79,80 @@ pub(crate) fn failed_mount(line: &str) -> Option<String> {
     Some(format!("{prefix}{}", path?))
 }
 
-/// Whether the upgrade broke a mount, and not something before it.
-pub(crate) const fn is_broken(old: MountState, new: MountState) -> bool {
-    matches!(
-        (old, new),
-        (MountState::Loaded, MountState::Dead | MountState::Missing)
-    )
+/// What the upgrade did to a mount.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Change {
+    /// It works, or it did not work before either.
+    None,
+    Broken,
+    /// Its namespace is sealed only on the new server.
+    Sealed,
+    /// A server responded with an error that may pass.
+    Unclear,
+    /// The responses cannot show it.
+    Hidden,
 }
 
-pub(crate) fn halt(pod: &PodName, leader: &PodName, paths: &[String]) -> Halt {
-    let paths = paths.join(", ");
-    let message = format!("{pod} failed to load mounts that {leader} serves: {paths}");
-    let mut halt = Halt::new(HaltReason::CannotLead, message).about(pod);
-    halt.advise([NextStep::note(format!(
-        "Install the plugin of each mount, or disable the mount. To upgrade without these mounts, \
-         resume with --ignore-check {}",
-        check_id::VERSION_REMOVED_PLUGINS
-    ))]);
-    halt
+pub(crate) const fn change(old: MountState, new: MountState) -> Change {
+    use MountState::{Dead, Failing, Hidden, Loaded, Missing, Sealed};
+    match (old, new) {
+        (_, Loaded) | (Dead | Missing | Sealed, _) | (Failing, Failing) => Change::None,
+        (Loaded, Dead | Missing) => Change::Broken,
+        (Loaded, Sealed) => Change::Sealed,
+        (Hidden, _) | (_, Hidden) => Change::Hidden,
+        (Failing, _) | (_, Failing) => Change::Unclear,
+    }
+}
+
+/// How the mounts that a new server did not load were found.
+#[derive(Debug)]
+pub(crate) enum Broken {
+    ByRequest(Vec<String>),
+    ByLog(Vec<String>),
+}
+
+impl Broken {
+    pub(crate) fn message(&self, pod: &PodName, leader: &PodName) -> String {
+        match self {
+            Self::ByRequest(paths) => {
+                format!(
+                    "{pod} failed to load mounts that {leader} serves: {}",
+                    paths.join(", ")
+                )
+            }
+            Self::ByLog(paths) => format!(
+                "{pod} logged at its start that it failed to load these mounts, which can be in any namespace: {}",
+                paths.join(", ")
+            ),
+        }
+    }
+
+    pub(crate) fn halt(&self, pod: &PodName, leader: &PodName) -> Halt {
+        let then = match self {
+            Self::ByRequest(_) => "To upgrade without these mounts,",
+            Self::ByLog(_) => "The log does not show that change, so then",
+        };
+        let mut halt = Halt::new(HaltReason::CannotLead, self.message(pod, leader)).about(pod);
+        halt.advise([NextStep::note(format!(
+            "Install the plugin of each mount, or disable the mount. {then} resume with --ignore-check {}",
+            check_id::VERSION_REMOVED_PLUGINS
+        ))]);
+        halt
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_error_never_counts_as_a_working_mount() {
+        use MountState::{Dead, Failing, Hidden, Loaded};
+        assert_eq!(change(Loaded, Failing), Change::Unclear);
+        assert_eq!(change(Failing, Dead), Change::Unclear);
+        assert_eq!(change(Hidden, Dead), Change::Hidden);
+        assert_eq!(change(Dead, Dead), Change::None);
+    }
 
     #[test]
     fn a_failed_mount_is_read_from_both_log_formats() {

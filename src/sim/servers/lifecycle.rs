@@ -179,6 +179,8 @@ impl Servers {
                 "ERROR",
                 "core: read-only post-unseal setup failed: error=\"failed to setup audit table\"",
             );
+        } else if !process.forwarding_only {
+            process.say(at, "INFO", "core: post-unseal setup starting");
         }
         // A single voter waits for nobody.
         let alone = self.volume(node).log.configuration();

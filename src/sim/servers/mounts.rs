@@ -10,6 +10,8 @@ pub(super) const CATALOG: &str = "sys/plugins/catalog";
 pub(super) const NAMESPACES: &str = "sys/namespaces";
 /// A removed built-in plugin, and an external one that only the older images contain.
 const MISSING_FROM_2_7: [&str; 2] = ["ldap", "acme"];
+/// An external plugin that loads, but fails every request.
+const FAILING_FROM_2_7: &str = "unstable";
 
 impl Servers {
     /// Gives tokens the rights that the operator grants for blue/green upgrades.
@@ -46,6 +48,9 @@ impl Servers {
                     && self.nodes[node].release.from(7) =>
             {
                 "route entry found, but backend is nil."
+            }
+            Some((.., kind)) if kind == FAILING_FROM_2_7 && self.nodes[node].release.from(7) => {
+                return Outcome::quick(self.refuse(node, 500, "internal error"));
             }
             Some(_) => return Outcome::quick(self.native(node, 200, &json!({ "help": "" }))),
         };

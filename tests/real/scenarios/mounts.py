@@ -52,7 +52,7 @@ def nested_ldap(ctx: Context) -> Entry:
     check(status["degraded"]["reason"] == "CannotLead", f"status does not show the halt: {status}")
 
     cluster.admin("DELETE", "team/app/sys/auth/corp")
-    resumed = _run(ctx, cluster, narrow, "resume", "--yes").finish()
+    resumed = _run(ctx, cluster, narrow, "resume", "--yes", "--ignore-check", "version.removed-plugins").finish()
     check_secret(cluster)
     return entry(old, new, [first, halted, resumed])
 
@@ -78,7 +78,7 @@ def namespace_on_three_servers(ctx: Context) -> Entry:
     _sealable_namespace(cluster, "bank")
     token = least_privilege_token(ctx, cluster)
     run = _run(ctx, cluster, token, "upgrade", "rolling", "--yes").finish()
-    check("bank/" not in json.dumps(run.result["warnings"]), f"the warnings: {run.result['warnings']}")
+    check("bank/" not in json.dumps(run.result.get("warnings")), f"the warnings: {run.result.get('warnings')}")
     check(cluster.admin("GET", "bank/kv/secret").data == {"value": "of the tenant"}, "the secret has changed")
     return entry(FROM, TO, [run])
 

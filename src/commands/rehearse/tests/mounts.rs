@@ -52,7 +52,24 @@ fn a_missing_plugin_halts_while_a_rollback_is_possible() {
 
 #[test]
 fn the_waiver_upgrades_without_the_mount() {
-    halted("chart").assert_resumes("--ignore-check version.removed-plugins");
+    let mut cluster = halted("chart");
+    cluster.assert_resumes("--ignore-check version.removed-plugins");
+    let warnings = cluster.result().warnings.join("\n");
+    assert!(warnings.contains("serves: auth/corp/"), "{warnings}");
+}
+
+#[test]
+fn a_mount_that_keeps_failing_ends_the_wait() {
+    let mut cluster = Cluster::new("name: x\nto: 2.7.2\ncluster: { strategy: chart }");
+    cluster
+        .world
+        .lock()
+        .servers
+        .mount("sys/mounts", "db/", "unstable");
+    assert_eq!(cluster.start(Purpose::Upgrade), HALTED);
+    let halt = cluster.result().halt.expect("a halt");
+    assert_eq!(halt.reason, HaltReason::Unobservable);
+    assert!(halt.message.contains("an error for db/"), "{halt:?}");
 }
 
 #[test]

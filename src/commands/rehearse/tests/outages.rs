@@ -109,6 +109,8 @@ fn the_leader_of_two_voters_is_not_evicted() {
 fn a_run_that_is_killed_before_the_eviction_evicts_nothing_when_it_resumes() {
     let crash = "  - when: { event: warning }\n    what: { crash: { side: after } }";
     let mut cluster = blocked("leader: 0", "to: 2.7.2", crash);
+    // Otherwise the first warning is about the mounts.
+    cluster.world.lock().servers.allow_mount_reads();
     assert_eq!(cluster.start(Purpose::Upgrade), KILLED);
     cluster.resume("");
     let result = cluster.result();
