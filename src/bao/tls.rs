@@ -32,6 +32,7 @@ use crate::{
     model::{
         certificate::ServerCertificate,
         connection_failure::ConnectionFailure,
+        endpoint::{DEFAULT_PORT, Endpoint, Endpoints},
         names::{PodName, PodRef},
         workload::Pod,
     },
@@ -70,6 +71,8 @@ pub struct TlsTransport<D, C> {
     ca_reader: Option<Rc<CaReader>>,
     /// Pods whose spec disables TLS are reached without it.
     allows_plain_pods: bool,
+    /// If they are known, they outrank the pod's spec.
+    endpoints: Option<Rc<Endpoints>>,
     token_scope: Option<Box<TokenScope>>,
     connections: Connections,
 }
@@ -94,6 +97,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
             connector,
             ca_reader: None,
             allows_plain_pods: false,
+            endpoints: None,
             token_scope: None,
             connections: Connections::default(),
         })
@@ -104,6 +108,19 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
     pub fn with_plain_pods(mut self, allowed: bool) -> Self {
         self.allows_plain_pods = allowed;
         self
+    }
+
+    pub(crate) fn with_endpoints(mut self, endpoints: Option<Rc<Endpoints>>) -> Self {
+        self.endpoints = endpoints;
+        self
+    }
+
+    fn endpoint(&self, pod: &Pod) -> Endpoint {
+        let by_spec = Endpoint {
+            port: DEFAULT_PORT,
+            is_plain: pod.plain_http,
+        };
+        self.endpoints.as_ref().map_or(by_spec, |it| it.of(pod))
     }
 
     /// Refuses to send the scope's token to a server outside the scope.
@@ -170,7 +187,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
     fn begin(&self, pod: &Pod, now: Duration) -> Result<Dialling, PortError> {
         let tls = match &self.connector {
             None => None,
-            Some(_) if self.allows_plain_pods && pod.plain_http => None,
+            Some(_) if self.allows_plain_pods && self.endpoint(pod).is_plain => None,
             Some(connector) => {
                 let name = connector.server_name.clone();
                 let name = name.unwrap_or_else(|| self.names.of(&pod.pod.name));
@@ -230,7 +247,8 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         mut request: Request<Bytes>,
         scope: Option<&TokenScope>,
     ) -> Result<(Response<Incoming>, Connection), PortError> {
-        let host = HeaderValue::try_from(format!("{}:8200", self.names.of(&pod.pod.name)))
+        let (name, port) = (self.names.of(&pod.pod.name), self.endpoint(pod).port);
+        let host = HeaderValue::try_from(format!("{name}:{port}"))
             .map_err(|error| PortError::Invalid(error.to_string()))?;
         request.headers_mut().insert(HOST, host);
         let request = request.map(Full::new);

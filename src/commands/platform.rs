@@ -20,6 +20,8 @@ pub(crate) struct Conventions {
     pub(crate) declared_version: fn(&Cluster) -> Option<Version>,
     /// An admission policy may deny writes to the cluster's pods.
     pub(crate) has_admission_lock: bool,
+    /// The user configures the listeners, so their port and scheme must be read.
+    pub(crate) has_own_listeners: bool,
     pub(crate) ca: CaLookup,
     pub(crate) login: LoginDefaults,
     pub(crate) pause: Pause,
@@ -69,6 +71,7 @@ pub(crate) const OPERATOR: &Conventions = &Conventions {
     api_groups: |cluster| vec![cluster.operator.group],
     declared_version: |cluster| cluster.spec.version.parse().ok(),
     has_admission_lock: true,
+    has_own_listeners: false,
     ca: CaLookup::OperatorSecret,
     login: LoginDefaults {
         role: |cluster| Some(&cluster.spec.jwt_role),
@@ -92,6 +95,7 @@ pub(crate) const CHART: &Conventions = &Conventions {
     api_groups: |_| ApiGroup::ALL.to_vec(),
     declared_version: |_| None,
     has_admission_lock: false,
+    has_own_listeners: true,
     ca: CaLookup::Environment,
     login: LoginDefaults {
         role: |_| None,

@@ -25,9 +25,11 @@ use crate::{
     model::{
         chart::Chart,
         cluster::{Cluster, ImageFailurePolicy},
+        endpoint::Endpoints,
         names::ClusterRef,
         platform::{ApiGroup, OperatorProfile, Platform},
         record_supplement::SharedSupplement,
+        server_details::ServerDetails,
     },
     ports::{Clock, Freshness, PortError},
 };
@@ -80,6 +82,8 @@ pub struct Kube<C> {
     /// What the lease carried when it was last seen.
     pub(super) notes: RefCell<Option<Rc<Notes>>>,
     pub(crate) supplement: SharedSupplement,
+    pub(super) server_details: RefCell<Vec<ServerDetails>>,
+    pub(super) endpoints: OnceCell<Rc<Endpoints>>,
 }
 
 impl<C: Clock + 'static> Kube<C> {
@@ -113,6 +117,8 @@ impl<C: Clock + 'static> Kube<C> {
             profile: OnceCell::new(),
             notes: RefCell::default(),
             supplement: SharedSupplement::default(),
+            server_details: RefCell::default(),
+            endpoints: OnceCell::new(),
         })
     }
 

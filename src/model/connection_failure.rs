@@ -41,13 +41,13 @@ impl ConnectionFailure {
 
     const fn text(self) -> &'static str {
         match self {
-            Self::PortClosed => "connection refused on the pod's port 8200",
+            Self::PortClosed => "connection refused on the pod's port",
             Self::CaUnreadable => "baoctl could not read the CA again",
             Self::InvalidCertificate => "the server's certificate failed verification",
             Self::UnsupportedAlgorithm => {
                 "baoctl supports P-256, P-384, Ed25519 and RSA keys, but not P-521"
             }
-            Self::TlsRequired => "the server requires TLS, but its pod specifies plain HTTP",
+            Self::TlsRequired => "the server requires TLS, but baoctl expected plain HTTP",
             Self::NoTls => "the server does not use TLS",
             Self::ClientCertificateRequired => {
                 "the server requires a client certificate that it trusts"

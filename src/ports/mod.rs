@@ -371,6 +371,6 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
     reason = "only called on one thread, by generic code"
 )]
 pub trait Dial {
-    /// A stream to port 8200 of exactly this incarnation of the pod.
+    /// A stream to the API port of exactly this incarnation of the pod.
     async fn dial(&self, pod: &Pod) -> Result<Box<dyn Stream>, PortError>;
 }

@@ -1,6 +1,6 @@
 //! Chooses the CA, server name and client certificate for the servers' listeners.
 
-use std::{fs, path::Path};
+use std::{fs, path::Path, rc::Rc};
 
 use secrecy::{ExposeSecret as _, SecretSlice};
 
@@ -14,7 +14,12 @@ use crate::{
     },
     error::Error,
     input,
-    model::{cluster::Cluster, exit_code::ExitCode},
+    model::{
+        cluster::Cluster,
+        endpoint::{Endpoints, Route},
+        exit_code::ExitCode,
+    },
+    ports::{PortError, of_requests, within},
 };
 
 /// Where the CA certificates come from.
@@ -31,11 +36,36 @@ impl CaSource {
     }
 }
 
+/// The endpoints in the servers' configuration, or why they are unknown.
+pub(super) type Found = Result<Rc<Endpoints>, PortError>;
+
+pub(super) async fn endpoints(
+    kubernetes: &KubeSession<SystemClock>,
+    cluster: &mut Cluster,
+    route: Route,
+) -> Found {
+    if !Conventions::of(cluster).has_own_listeners {
+        return Err(PortError::NotFound("a listener of the user".to_owned()));
+    }
+    let find = Box::pin(kubernetes.kube.find_endpoints(cluster, route));
+    let found = within(
+        &kubernetes.clock,
+        of_requests(kubernetes.request_timeout),
+        find,
+    )
+    .await;
+    if let Err(PortError::Invalid(why)) = &found {
+        tracing::warn!("{why}");
+    }
+    found
+}
+
 /// How to connect to the listeners, and where the CA came from if they use TLS.
 pub(super) async fn security(
     kubernetes: &KubeSession<SystemClock>,
     access: &AccessArgs,
     cluster: &Cluster,
+    endpoints: &Found,
 ) -> Result<(Security, Option<CaSource>), Error> {
     if cluster.spec.plain_http && !Listeners::of(cluster).mixed_tls {
         let flags = [
@@ -46,7 +76,7 @@ pub(super) async fn security(
         super::report_unused(flags.into_iter().flatten(), "the servers do not use TLS");
         return Ok((Security::Plain, None));
     }
-    let (bundle, source) = bundle(kubernetes, access, cluster).await?;
+    let (bundle, source) = bundle(kubernetes, access, cluster, endpoints).await?;
     let mut trust = Trust::from_pem(&bundle).map_err(|error| {
         Error::new(ExitCode::Usage, "the servers' CA certificate is invalid").because(error)
     })?;
@@ -70,6 +100,7 @@ async fn bundle(
     kubernetes: &KubeSession<SystemClock>,
     access: &AccessArgs,
     cluster: &Cluster,
+    endpoints: &Found,
 ) -> Result<(Vec<u8>, CaSource), Error> {
     if let Some(file) = &access.ca_cert {
         let (name, location) = ("--ca-cert".to_owned(), CaLocation::file(file.clone()));
@@ -82,7 +113,11 @@ async fn bundle(
             if let Some(found) = ca_of_environment(cli) {
                 return found;
             }
-            match reads.read(clock, || kube.listener_ca(cluster)).await {
+            let found = match endpoints {
+                Ok(endpoints) => reads.read(clock, || kube.listener_ca(endpoints)).await,
+                Err(error) => Err(error.clone()),
+            };
+            match found {
                 Ok((bundle, keys)) => {
                     let name = format!("Secret {}", keys.first().map_or("", |(secret, _)| secret));
                     let location = Some(CaLocation::SecretKeys(keys));

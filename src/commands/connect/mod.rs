@@ -34,7 +34,11 @@ use crate::{
     error::Error,
     k8s::{self, Direct, Kube, OperatorAccount, PortForward},
     model::{
-        cluster::Cluster, exit_code::ExitCode, intent::StepDownVia, names::ClusterRef,
+        cluster::Cluster,
+        endpoint::{DEFAULT_PORT, Endpoints, Route},
+        exit_code::ExitCode,
+        intent::StepDownVia,
+        names::ClusterRef,
         workload::Pod,
     },
     ports::{Dial, PortError, Stream},
@@ -42,17 +46,18 @@ use crate::{
 
 /// Streams to the pods, by the way that was chosen.
 pub(super) enum Streams {
-    Forward(Box<PortForward>),
-    Direct(Direct),
+    Forward(Box<PortForward>, Option<Rc<Endpoints>>),
+    Direct(Direct, Option<Rc<Endpoints>>),
     /// There is no way, for this reason.
     None(String),
 }
 
 impl Dial for Streams {
     async fn dial(&self, pod: &Pod) -> Result<Box<dyn Stream>, PortError> {
+        let port = |all: Option<&Endpoints>| all.map_or(DEFAULT_PORT, |it| it.of(pod).port);
         match self {
-            Self::Forward(forward) => forward.dial(pod).await,
-            Self::Direct(direct) => direct.dial(pod).await,
+            Self::Forward(forward, all) => forward.dial_port(pod, port(all.as_deref())).await,
+            Self::Direct(direct, all) => direct.dial_port(pod, port(all.as_deref())).await,
             Self::None(why) => Err(PortError::Forbidden(why.clone())),
         }
     }
@@ -155,13 +160,20 @@ impl KubeSession<SystemClock> {
     /// node is contacted.
     pub(super) async fn open_session(
         self,
-        cluster: Cluster,
+        mut cluster: Cluster,
         (access, waivers): (&AccessArgs, Option<&WaiverArgs>),
         step_down: StepDownVia,
     ) -> Result<Session<Tls, SystemClock>, Error> {
+        let route = if forwards(access, self.in_cluster) {
+            Route::PortForward
+        } else {
+            Route::Direct
+        };
+        let found = Box::pin(listeners::endpoints(&self, &mut cluster, route)).await;
+        let endpoints = found.clone().ok();
         let (streams, (security, ca), no_trust) =
-            match Box::pin(listeners::security(&self, access, &cluster)).await {
-                Ok(security) => (self.streams(access), security, None),
+            match Box::pin(listeners::security(&self, access, &cluster, &found)).await {
+                Ok(security) => (self.streams(route, endpoints.clone()), security, None),
                 Err(error) if access.ca_cert.is_some() || access.client_cert.is_some() => {
                     return Err(error);
                 }
@@ -187,10 +199,11 @@ impl KubeSession<SystemClock> {
             .as_ref()
             .and_then(|ca| Some(ca.location.clone()?.into_reader(ca.name.clone(), &self)));
         let transport = transport
+            .with_endpoints(endpoints)
             .with_token_scope(credential.scope)
             .with_ca_reader(ca_reader);
         let way = ConnectOptions {
-            forward: forwards(access, self.in_cluster),
+            forward: route == Route::PortForward,
             ca_from_secret: ca.as_ref().is_some_and(CaSource::is_operator_secret)
                 || (no_trust.is_some() && Conventions::of(&cluster).ca == CaLookup::OperatorSecret),
             keeps_files: true,
@@ -209,13 +222,14 @@ impl KubeSession<SystemClock> {
         Ok(session)
     }
 
-    fn streams(&self, access: &AccessArgs) -> Streams {
+    fn streams(&self, route: Route, endpoints: Option<Rc<Endpoints>>) -> Streams {
         let reference = self.kube.reference();
-        if forwards(access, self.in_cluster) {
-            let forward = PortForward::new(self.own.clone(), &reference.namespace);
-            Streams::Forward(Box::new(forward))
-        } else {
-            Streams::Direct(Direct::new(reference.clone()))
+        match route {
+            Route::PortForward => {
+                let forward = PortForward::new(self.own.clone(), &reference.namespace);
+                Streams::Forward(Box::new(forward), endpoints)
+            }
+            Route::Direct => Streams::Direct(Direct::new(reference.clone()), endpoints),
         }
     }
 }

@@ -13,12 +13,9 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use super::errors::{clean, port_error};
 use crate::{
-    model::{connection_failure::ConnectionFailure, workload::Pod},
+    model::{connection_failure::ConnectionFailure, endpoint::DEFAULT_PORT, workload::Pod},
     ports::{Dial, PortError, Stream},
 };
-
-/// The API port of a server pod.
-pub(crate) const API_PORT: u16 = 8200;
 
 /// Port-forwards to the pods of a namespace.
 #[derive(Clone)]
@@ -38,23 +35,34 @@ impl PortForward {
 
 impl Dial for PortForward {
     async fn dial(&self, pod: &Pod) -> Result<Box<dyn Stream>, PortError> {
+        self.dial_port(pod, DEFAULT_PORT).await
+    }
+}
+
+impl PortForward {
+    pub(crate) async fn dial_port(
+        &self,
+        pod: &Pod,
+        port: u16,
+    ) -> Result<Box<dyn Stream>, PortError> {
         let name = pod.pod.name.as_str();
         let what = format!("port-forward to pod {name}");
         let mut forwarder = self
             .pods
-            .portforward(name, &[API_PORT])
+            .portforward(name, &[port])
             .await
             .map_err(|error| refused(&what, error))?;
-        let Some(inner) = forwarder.take_stream(API_PORT) else {
+        let Some(inner) = forwarder.take_stream(port) else {
             return Err(PortError::Other(format!(
                 "{what}: the API server opened no stream"
             )));
         };
-        let error = forwarder.take_error(API_PORT).map(FutureExt::boxed);
+        let error = forwarder.take_error(port).map(FutureExt::boxed);
         // Owned at once, so that every way out closes it.
         let stream = Forwarded {
             inner,
             forwarder,
+            port,
             error,
         };
         // After the opening: incarnations follow one another, so the one that
@@ -95,6 +103,7 @@ fn refused(what: &str, error: kube::Error) -> PortError {
 struct Forwarded<S> {
     inner: S,
     forwarder: Portforwarder,
+    port: u16,
     /// The kubelet's message, which arrives on a separate channel before the stream closes.
     error: Option<BoxFuture<'static, Option<String>>>,
 }
@@ -104,7 +113,7 @@ impl<S> Forwarded<S> {
     fn check_refused(&mut self) -> io::Result<()> {
         let message = self.error.take().and_then(|it| it.now_or_never()?);
         if message.is_some_and(|it| it.to_lowercase().contains("connection refused")) {
-            let why = ConnectionFailure::PortClosed.to_string();
+            let why = format!("{} {}", ConnectionFailure::PortClosed, self.port);
             return Err(io::Error::new(io::ErrorKind::ConnectionRefused, why));
         }
         Ok(())

@@ -6,6 +6,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{Container, Pod, Volume};
 
 use super::{
+    details,
     environment::Environment,
     sources::{Source, Sources},
     syntax,
@@ -13,7 +14,10 @@ use super::{
 };
 use crate::{
     k8s::{client::errors::clean, workload::config_files::CONFIG},
-    model::server_config::{Gap, Listener, Plugin, ServerConfig},
+    model::{
+        server_config::{Gap, Listener, Plugin, ServerConfig},
+        server_details::ConfigDetails,
+    },
 };
 
 /// The key of the configuration in the chart's ConfigMap (`docs/facts/chart.md` H4).
@@ -73,6 +77,7 @@ pub(super) struct Launch<'a> {
 #[derive(Default)]
 pub(super) struct Description {
     pub(super) config: ServerConfig,
+    pub(super) details: ConfigDetails,
     /// The sources that still have to be read before the description is valid.
     pub(super) unread: BTreeSet<Source>,
     /// The sources that changed after the server started.
@@ -90,8 +95,9 @@ impl Description {
     }
 
     fn parse(&mut self, what: &str, text: &str) {
-        if let Err(why) = syntax::merge(text, &mut self.config) {
-            self.lacks(Gap::Unreadable(format!("cannot parse {what}: {why}")));
+        match syntax::merge(text, &mut self.config).and_then(|()| syntax::parse(text)) {
+            Ok(file) => details::merge(&file, &mut self.details),
+            Err(why) => self.lacks(Gap::Unreadable(format!("cannot parse {what}: {why}"))),
         }
     }
 }
@@ -132,6 +138,8 @@ impl Launch<'_> {
         }
         let config = &mut found.config;
         env.override_files(config);
+        let seal = config.seal.as_deref().unwrap_or_default();
+        details::override_files(&env, seal, &mut found.details);
         let directory = self.container.working_dir.as_deref().unwrap_or_default();
         if let Some(path) = config.path.as_mut().filter(|path| !path.starts_with('/')) {
             *path = format!("{directory}/{path}");

@@ -4,11 +4,10 @@ use std::path::Path;
 
 use k8s_openapi::api::core::v1::{Container, KeyToPath, Volume};
 
-use super::syntax;
 use crate::{
     k8s::{adapter::Kube, client::wire, workload::statefulsets},
     model::{
-        cluster::Cluster,
+        endpoint::Endpoints,
         names::{Pool, is_name},
     },
     ports::{Clock, Freshness, PortError},
@@ -19,7 +18,7 @@ impl<C: Clock + 'static> Kube<C> {
     /// certificate, because many Secrets hold no CA.
     pub(crate) async fn listener_ca(
         &self,
-        cluster: &Cluster,
+        endpoints: &Endpoints,
     ) -> Result<(Vec<u8>, Vec<(String, String)>), PortError> {
         let set = self
             .statefulset(&self.reference.name, Pool::Voters, Freshness::Fresh)
@@ -33,14 +32,9 @@ impl<C: Clock + 'static> Kube<C> {
             .as_deref()
             .and_then(|it| it.spec.as_ref()?.template.spec.as_ref());
         let volumes = pod.and_then(|it| it.volumes.as_deref()).unwrap_or_default();
-        let files =
-            syntax::tls_files(&self.read_config(cluster).await?).map_err(PortError::Other)?;
         let locate = |file: &String| secret_file(container, volumes, file);
-        let (secret, key) = files
-            .certificates
-            .iter()
-            .find_map(locate)
-            .ok_or_else(missing)?;
+        let certificate = endpoints.certificate_file.as_ref();
+        let (secret, key) = certificate.and_then(locate).ok_or_else(missing)?;
         let read = async |secret: &str, key: &str| {
             wire::secret_key(&self.own, &self.reference.namespace, secret, key).await
         };
@@ -48,7 +42,7 @@ impl<C: Clock + 'static> Kube<C> {
         let variables = container.env.iter().flatten();
         let variables =
             variables.filter(|it| matches!(it.name.as_str(), "BAO_CACERT" | "VAULT_CACERT"));
-        let named = files
+        let named = endpoints
             .authorities
             .iter()
             .chain(variables.filter_map(|it| it.value.as_ref()));

@@ -1,5 +1,7 @@
 //! Reads the effective configuration of the running servers and of their template.
 
+mod details;
+mod endpoints;
 mod environment;
 mod launch;
 mod listener_ca;
@@ -34,6 +36,7 @@ use crate::{
         cluster::Cluster,
         names::{PodName, Pool},
         server_config::Server,
+        server_details::ServerDetails,
         workload::{ContainerState, Workload},
     },
     ports::{Clock, Freshness, Inspection, PortError, within},
@@ -107,16 +110,34 @@ impl<C: Clock + 'static> Kube<C> {
             let changed = found.iter().flat_map(|found| &found.changed);
             // A restart cannot apply a source that was deleted.
             let changed = changed.filter(|source| matches!(sources.get(source), Some(Ok(Some(_)))));
-            Server {
-                pod: PodName(next.name.to_owned()),
+            let changed_since_start = changed.map(ToString::to_string).collect();
+            let (running, running_details) = found.map(|it| (it.config, it.details)).unzip();
+            let (pod, described) = (PodName(next.name.to_owned()), next.describe(sources));
+            let spec = next.pod.and_then(|pod| pod.spec.as_ref());
+            let details = ServerDetails {
+                pod: pod.clone(),
+                running: running_details,
+                next: described.details,
+                uses_host_network: spec.is_some_and(|it| it.host_network == Some(true)),
+            };
+            let server = Server {
+                pod,
                 reported: None,
-                changed_since_start: changed.map(ToString::to_string).collect(),
-                running: found.map(|found| found.config),
-                next: next.describe(sources).config,
+                changed_since_start,
+                running,
+                next: described.config,
                 next_labels: labels.clone(),
-            }
+            };
+            (server, details)
         });
-        Ok(join_all(servers).await)
+        let (servers, details) = join_all(servers).await.into_iter().unzip();
+        self.server_details.replace(details);
+        Ok(servers)
+    }
+
+    /// The details of the servers that were read last.
+    pub(crate) fn server_details(&self) -> Vec<ServerDetails> {
+        self.server_details.borrow().clone()
     }
 
     /// Reads the file that a running server was started with. After `helm upgrade` has

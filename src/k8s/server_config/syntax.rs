@@ -12,7 +12,7 @@ const MAX_DEPTH: usize = 32;
 /// Each stray comma costs another pass over the file.
 const MAX_COMMAS: usize = 200;
 
-type Body = Map<String, Value>;
+pub(super) type Body = Map<String, Value>;
 
 /// Applies a file to `config` in the way the server merges several files.
 ///
@@ -64,29 +64,6 @@ pub(super) fn merge(text: &str, config: &mut ServerConfig) -> Result<(), String>
     Ok(())
 }
 
-/// The certificate files that a configuration names.
-pub(super) struct TlsFiles {
-    /// Those of the listeners.
-    pub(super) certificates: Vec<String>,
-    /// The CAs with which the servers verify each other.
-    pub(super) authorities: Vec<String>,
-}
-
-pub(super) fn tls_files(text: &str) -> Result<TlsFiles, String> {
-    let file = parse(text)?;
-    let listeners = labelled(&file, "listener");
-    let joins = labelled(&file, "storage").filter_map(|(_, body)| body.get("retry_join"));
-    Ok(TlsFiles {
-        certificates: listeners
-            .filter_map(|(_, body)| text_of(body, "tls_cert_file"))
-            .collect(),
-        authorities: joins
-            .flat_map(bodies)
-            .filter_map(|it| text_of(it, "leader_ca_cert_file"))
-            .collect(),
-    })
-}
-
 pub(crate) fn parse(text: &str) -> Result<Body, String> {
     let text = text.trim_start_matches('\u{feff}');
     let at = |line, column| format!("unsupported syntax at line {line}, column {column}");
@@ -126,7 +103,7 @@ fn depth(text: &str) -> usize {
 }
 
 /// A block is an object, or a list of objects if it is repeated.
-fn bodies(value: &Value) -> impl Iterator<Item = &Body> {
+pub(super) fn bodies(value: &Value) -> impl Iterator<Item = &Body> {
     let values = value
         .as_array()
         .map_or(std::slice::from_ref(value), Vec::as_slice);
@@ -134,12 +111,15 @@ fn bodies(value: &Value) -> impl Iterator<Item = &Body> {
 }
 
 /// The blocks of one type, each with its first label.
-fn labelled<'a>(file: &'a Body, block: &str) -> impl Iterator<Item = (&'a str, &'a Body)> {
+pub(super) fn labelled<'a>(
+    file: &'a Body,
+    block: &str,
+) -> impl Iterator<Item = (&'a str, &'a Body)> {
     let labels = file.get(block).into_iter().flat_map(bodies).flatten();
     labels.flat_map(|(label, value)| bodies(value).map(move |body| (label.as_str(), body)))
 }
 
-fn text_of(body: &Body, key: &str) -> Option<String> {
+pub(super) fn text_of(body: &Body, key: &str) -> Option<String> {
     let text = match body.get(key)? {
         Value::String(text) => text.clone(),
         value @ (Value::Number(_) | Value::Bool(_)) => value.to_string(),
@@ -148,7 +128,7 @@ fn text_of(body: &Body, key: &str) -> Option<String> {
     Some(text).filter(|text| !text.is_empty())
 }
 
-fn is_true(body: &Body, key: &str) -> bool {
+pub(super) fn is_true(body: &Body, key: &str) -> bool {
     match body.get(key).and_then(Value::as_f64) {
         Some(number) => number != 0.0,
         None => {

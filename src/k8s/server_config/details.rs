@@ -1,0 +1,198 @@
+//! Reads the listeners and the identity of the seal's key from a configuration.
+
+use sha2::{Digest as _, Sha256};
+
+use super::{
+    environment::Environment,
+    syntax::{Body, bodies, is_true, labelled, text_of},
+};
+use crate::{
+    k8s::client::errors::clean,
+    model::server_details::{ApiListener, ConfigDetails, Digest, Interface, SealSetting},
+};
+
+/// What a setting of a seal stands for.
+#[derive(Clone, Copy)]
+enum Kind {
+    Name,
+    Location,
+    /// The key, or an `env://` or `file://` reference to it.
+    Key,
+}
+
+/// The settings that identify a key, for any type of seal, including plugins.
+const SEAL_SETTINGS: &[(&str, Kind)] = &[
+    ("current_key_id", Kind::Name),
+    ("previous_key_id", Kind::Name),
+    ("current_key", Kind::Key),
+    ("previous_key", Kind::Key),
+    ("kms_key_id", Kind::Name),
+    ("kms_id", Kind::Name),
+    ("key_id", Kind::Name),
+    ("key_name", Kind::Name),
+    ("key_label", Kind::Name),
+    ("token_label", Kind::Name),
+    ("key_ring", Kind::Name),
+    ("crypto_key", Kind::Name),
+    ("project", Kind::Name),
+    ("vault_name", Kind::Name),
+    ("mount_path", Kind::Name),
+    ("namespace", Kind::Name),
+    ("address", Kind::Location),
+    ("endpoint", Kind::Location),
+    ("crypto_endpoint", Kind::Location),
+    ("region", Kind::Location),
+    ("slot", Kind::Location),
+];
+
+/// The variables that override those settings. Most also have a `BAO_` or `VAULT_` prefix.
+#[rustfmt::skip] // One row a line.
+const SEAL_VARIABLES: &[(&str, &str, &str)] = &[
+    ("static", "STATIC_SEAL_CURRENT_KEY_ID", "current_key_id"),
+    ("static", "STATIC_SEAL_PREVIOUS_KEY_ID", "previous_key_id"),
+    ("static", "STATIC_SEAL_CURRENT_KEY", "current_key"),
+    ("static", "STATIC_SEAL_PREVIOUS_KEY", "previous_key"),
+    ("transit", "TRANSIT_SEAL_KEY_NAME", "key_name"),
+    ("transit", "TRANSIT_SEAL_MOUNT_PATH", "mount_path"),
+    ("awskms", "AWSKMS_SEAL_KEY_ID", "kms_key_id"),
+    ("alicloudkms", "ALICLOUDKMS_SEAL_KEY_ID", "kms_key_id"),
+    ("azurekeyvault", "AZUREKEYVAULT_VAULT_NAME", "vault_name"),
+    ("azurekeyvault", "AZUREKEYVAULT_KEY_NAME", "key_name"),
+    ("gcpckms", "GOOGLE_PROJECT", "project"),
+    ("gcpckms", "GCPCKMS_SEAL_KEY_RING", "key_ring"),
+    ("gcpckms", "GCPCKMS_SEAL_CRYPTO_KEY", "crypto_key"),
+    ("kmip", "KMIP_WRAPPER_KEY_ID", "kms_key_id"),
+    ("ocikms", "OCIKMS_SEAL_KEY_ID", "key_id"),
+    ("ovhcloud", "OVHCLOUDKMS_KEY_ID", "key_id"),
+    ("pkcs11", "HSM_KEY_LABEL", "key_label"),
+    ("pkcs11", "HSM_KEY_ID", "key_id"),
+    ("pkcs11", "HSM_TOKEN_LABEL", "token_label"),
+    ("tcloudpublic", "TCLOUDPUBLIC_KMS_KEY_ID", "key_id"),
+];
+
+/// Applies a file in the way the server merges several files.
+pub(super) fn merge(file: &Body, details: &mut ConfigDetails) {
+    let listeners = labelled(file, "listener").filter(|(kind, _)| kind.eq_ignore_ascii_case("tcp"));
+    details
+        .listeners
+        .extend(listeners.filter_map(|(_, body)| api_listener(body)));
+    let joins = labelled(file, "storage").filter_map(|(_, body)| body.get("retry_join"));
+    let authorities = joins
+        .flat_map(bodies)
+        .filter_map(|it| text_of(it, "leader_ca_cert_file"));
+    details.authorities.extend(authorities);
+    let seals = ["hsm", "seal", "kms"]
+        .into_iter()
+        .flat_map(|block| labelled(file, block));
+    for (_, body) in seals.filter(|(_, body)| !is_true(body, "disabled")) {
+        details.seal.clear();
+        set_seal(details, |name| text_of(body, name));
+    }
+    details.initializes_itself |= labelled(file, "initialize").next().is_some();
+    let devices = labelled(file, "audit")
+        .flat_map(|(_, paths)| paths.values())
+        .flat_map(bodies);
+    let options = devices.filter_map(|it| it.get("options")).flat_map(bodies);
+    details
+        .audit_formats
+        .extend(options.filter_map(|it| Some(clean(&text_of(it, "format")?))));
+}
+
+pub(super) fn override_files(env: &Environment, seal: &str, details: &mut ConfigDetails) {
+    set_seal(details, |name| {
+        let (_, variable, _) = SEAL_VARIABLES
+            .iter()
+            .find(|it| (it.0, it.2) == (seal, name))?;
+        let mut prefixes = ["BAO_", "VAULT_", ""].into_iter();
+        prefixes.find_map(|prefix| env.get(&format!("{prefix}{variable}")).map(str::to_owned))
+    });
+}
+
+fn set_seal(details: &mut ConfigDetails, value_of: impl Fn(&str) -> Option<String>) {
+    for (name, kind) in SEAL_SETTINGS {
+        let Some(value) = value_of(name) else {
+            continue;
+        };
+        let digest = || Digest(Sha256::digest(value.trim()).into());
+        let setting = match kind {
+            Kind::Name if *name == "mount_path" || *name == "namespace" => {
+                SealSetting::Name(clean(value.trim_matches('/')))
+            }
+            Kind::Name => SealSetting::Name(clean(&value)),
+            Kind::Key if !value.contains("://") => SealSetting::Material(digest()),
+            Kind::Key | Kind::Location => SealSetting::Location(digest()),
+        };
+        details.seal.insert(name, setting);
+    }
+}
+
+fn api_listener(body: &Body) -> Option<ApiListener> {
+    let telemetry = body.get("telemetry").into_iter().flat_map(bodies);
+    if telemetry.into_iter().any(|it| is_true(it, "metrics_only"))
+        || text_of(body, "role").is_some_and(|role| role == "metrics_only")
+    {
+        return None;
+    }
+    let address = text_of(body, "address").unwrap_or_else(|| "127.0.0.1:8200".to_owned());
+    let (host, port) = address.rsplit_once(':')?;
+    Some(ApiListener {
+        interface: match host {
+            "" | "0.0.0.0" | "[::]" => Interface::All,
+            "127.0.0.1" | "localhost" | "[::1]" => Interface::Loopback,
+            _ => Interface::Pod,
+        },
+        port: port.parse().ok()?,
+        is_plain: is_true(body, "tls_disable"),
+        certificate_file: text_of(body, "tls_cert_file"),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{super::syntax::parse, *};
+
+    fn read(text: &str) -> ConfigDetails {
+        let mut details = ConfigDetails::default();
+        merge(&parse(text).expect(text), &mut details);
+        details
+    }
+
+    #[test]
+    fn listeners_for_metrics_and_sockets_are_ignored() {
+        let details = read(
+            "listener \"unix\" {\naddress = \"/run/bao:1\"\n}\n\
+             listener \"tcp\" {\naddress = \":9101\"\ntelemetry {\nmetrics_only = true\n}\n}\n\
+             listener \"tcp\" {\naddress = \"[::]:8443\"\ntls_cert_file = \"/tls/a\"\n}\n\
+             listener \"tcp\" {\ntls_disable = 1\n}\n",
+        );
+        let found = details.listeners.iter();
+        let found: Vec<_> = found
+            .map(|it| (it.interface, it.port, it.is_plain))
+            .collect();
+        assert_eq!(
+            found,
+            [
+                (Interface::All, 8443, false),
+                (Interface::Loopback, 8200, true)
+            ]
+        );
+    }
+
+    #[test]
+    fn only_the_names_of_the_active_seal_are_kept_as_text() {
+        let details = read(
+            "seal \"static\" {\ncurrent_key_id = \"one\"\ncurrent_key = \"s3cret\"\n}\n\
+             seal \"transit\" {\ndisabled = true\nkey_name = \"old\"\ntoken = \"s3cret\"\n}\n",
+        );
+        assert_eq!(
+            format!("{:?}", details.seal),
+            r#"{"current_key": Material(Digest), "current_key_id": Name("one")}"#
+        );
+    }
+
+    #[test]
+    fn the_format_of_each_audit_device_is_read() {
+        let details = read("audit \"file\" \"disk\" {\noptions {\nformat = \"jsonx\"\n}\n}\n");
+        assert!(details.audit_formats.iter().eq(["jsonx"]));
+    }
+}

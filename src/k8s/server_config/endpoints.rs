@@ -1,0 +1,152 @@
+//! Finds the listener that baoctl reaches on each pod of a chart cluster.
+
+use std::rc::Rc;
+
+use k8s_openapi::{api::core::v1::Container, apimachinery::pkg::util::intstr::IntOrString};
+use kube::ResourceExt as _;
+
+use crate::{
+    k8s::{
+        adapter::Kube,
+        names::CONTAINER,
+        workload::{pods::is_plain, statefulsets},
+    },
+    model::{
+        cluster::Cluster,
+        endpoint::{Endpoint, Endpoints, Route},
+        names::Pool,
+        server_details::ApiListener,
+    },
+    ports::{Clock, Freshness, Inspection, PortError},
+};
+
+impl<C: Clock + 'static> Kube<C> {
+    /// Chooses the endpoints of this process, and corrects the cluster's scheme by them.
+    ///
+    /// # Errors
+    /// If no listener is known. The pod's spec then gives the scheme, with the default port.
+    pub(crate) async fn find_endpoints(
+        &self,
+        cluster: &mut Cluster,
+        route: Route,
+    ) -> Result<Rc<Endpoints>, PortError> {
+        let missing = || PortError::NotFound("the server container".to_owned());
+        let set = self.statefulset(&self.reference.name, Pool::Voters, Freshness::Watched);
+        let set = set.await?.ok_or_else(missing)?;
+        let template = statefulsets::server(&set).ok_or_else(missing)?;
+        let pods = self.pods(Freshness::Watched).await?;
+        let workload = self.workloads.of(Rc::clone(&set), pods.clone())?;
+        let servers = self
+            .read_servers(cluster, &workload, Inspection::Objects)
+            .await?;
+        let details = self.server_details();
+        let (server, config) = servers.first().zip(details.first()).ok_or_else(missing)?;
+        let Some(next) = route.choose(&config.next.listeners, probed_port(template)) else {
+            return Err(match (&server.next.gap, route) {
+                (Some(gap), _) => PortError::Other(gap.to_string()),
+                (None, Route::PortForward) => PortError::Invalid("no listener accepts connections on the loopback interface, where a port-forward arrives; run baoctl in the cluster with --connect direct".to_owned()),
+                (None, Route::Direct) => PortError::Invalid("no listener accepts connections on the pod's address; pass --connect port-forward".to_owned()),
+            });
+        };
+        let mut endpoints = Endpoints {
+            running: [].into(),
+            next: endpoint(next),
+            certificate_file: certificate(next),
+            authorities: config.next.authorities.clone(),
+        };
+        for server in &details {
+            let pod = pods
+                .iter()
+                .find(|pod| pod.name_any() == server.pod.as_str());
+            let containers = pod
+                .and_then(|pod| pod.spec.as_ref())
+                .map(|it| &it.containers);
+            let container = containers.and_then(|all| all.iter().find(|it| it.name == CONTAINER));
+            let (Some(uid), Some(container)) = (pod.and_then(|pod| pod.uid()), container) else {
+                continue;
+            };
+            let running = server.running.as_ref();
+            let known = running.and_then(|it| route.choose(&it.listeners, probed_port(container)));
+            let found =
+                known.map_or_else(|| inferred(container, template, endpoints.next), endpoint);
+            endpoints.running.insert(uid, found);
+            endpoints.certificate_file = endpoints.certificate_file.or(known.and_then(certificate));
+        }
+        let endpoints = Rc::clone(self.endpoints.get_or_init(|| Rc::new(endpoints)));
+        self.correct_scheme(cluster, &workload.pods);
+        Ok(endpoints)
+    }
+}
+
+fn endpoint(listener: &ApiListener) -> Endpoint {
+    Endpoint {
+        port: listener.port,
+        is_plain: listener.is_plain,
+    }
+}
+
+fn certificate(listener: &ApiListener) -> Option<String> {
+    listener
+        .certificate_file
+        .clone()
+        .filter(|_| !listener.is_plain)
+}
+
+/// The endpoint of a pod whose configuration has been overwritten. It is that of the template,
+/// except where the two specs differ.
+fn inferred(running: &Container, template: &Container, next: Endpoint) -> Endpoint {
+    let moved = probed_port(running).filter(|port| Some(*port) != probed_port(template));
+    let has_other_scheme = is_plain(running) != is_plain(template);
+    Endpoint {
+        port: moved
+            .filter(|_| probed_port(template) == Some(next.port))
+            .unwrap_or(next.port),
+        is_plain: if has_other_scheme {
+            is_plain(running)
+        } else {
+            next.is_plain
+        },
+    }
+}
+
+fn probed_port(container: &Container) -> Option<u16> {
+    let port = match &container.readiness_probe.as_ref()?.http_get.as_ref()?.port {
+        IntOrString::Int(port) => *port,
+        IntOrString::String(name) => {
+            let mut ports = container.ports.iter().flatten();
+            ports
+                .find(|it| it.name.as_ref() == Some(name))?
+                .container_port
+        }
+    };
+    port.try_into().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+
+    use super::*;
+
+    #[test]
+    fn an_old_pod_keeps_the_port_and_scheme_of_its_own_spec() {
+        let container = |scheme: &str, port: u16| -> Container {
+            let spec = json!({ "name": CONTAINER, "ports": [{ "name": scheme, "containerPort": 8200 }],
+                "readinessProbe": { "httpGet": { "port": port } } });
+            from_value(spec).expect("a container")
+        };
+        let (template, next) = (
+            container("https", 8443),
+            Endpoint {
+                port: 8443,
+                is_plain: false,
+            },
+        );
+        assert_eq!(inferred(&template, &template, next), next);
+        let old = Endpoint {
+            port: 8200,
+            is_plain: true,
+        };
+        assert_eq!(inferred(&container("http", 8200), &template, next), old);
+    }
+}

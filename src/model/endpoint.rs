@@ -1,0 +1,112 @@
+//! The listener of each server that baoctl connects to.
+
+use std::collections::BTreeMap;
+
+use super::{
+    server_details::{ApiListener, Interface},
+    workload::Pod,
+};
+
+pub(crate) const DEFAULT_PORT: u16 = 8200;
+
+/// How baoctl reaches a pod.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Route {
+    /// It arrives on the pod's loopback interface.
+    PortForward,
+    Direct,
+}
+
+impl Route {
+    /// The best listener that this route reaches. `probed` is the port of the readiness probe.
+    pub(crate) fn choose(
+        self,
+        listeners: &[ApiListener],
+        probed: Option<u16>,
+    ) -> Option<&ApiListener> {
+        let other = match self {
+            Self::PortForward => Interface::Pod,
+            Self::Direct => Interface::Loopback,
+        };
+        let reached = listeners.iter().filter(|it| it.interface != other);
+        reached.min_by_key(|it| {
+            (
+                it.port != DEFAULT_PORT,
+                Some(it.port) != probed,
+                it.is_plain,
+            )
+        })
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Endpoint {
+    pub(crate) port: u16,
+    pub(crate) is_plain: bool,
+}
+
+/// The endpoints of a cluster whose configuration was read.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Endpoints {
+    /// Those of the pods that existed at that time, by UID.
+    pub(crate) running: BTreeMap<String, Endpoint>,
+    /// That of every later pod.
+    pub(crate) next: Endpoint,
+    /// The certificate of the chosen listener, if any pod uses TLS there.
+    pub(crate) certificate_file: Option<String>,
+    /// The files with which the servers verify each other.
+    pub(crate) authorities: Vec<String>,
+}
+
+impl Endpoints {
+    pub(crate) fn of(&self, pod: &Pod) -> Endpoint {
+        *self.running.get(&pod.pod.uid).unwrap_or(&self.next)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use Interface::{All, Loopback, Pod};
+
+    fn chosen(
+        route: Route,
+        listeners: &[(Interface, u16, bool)],
+        probed: Option<u16>,
+    ) -> Option<(u16, bool)> {
+        let listener = |&(interface, port, is_plain): &_| ApiListener {
+            interface,
+            port,
+            is_plain,
+            certificate_file: None,
+        };
+        let listeners: Vec<ApiListener> = listeners.iter().map(listener).collect();
+        route
+            .choose(&listeners, probed)
+            .map(|it| (it.port, it.is_plain))
+    }
+
+    #[test]
+    fn each_route_reaches_its_own_interface() {
+        let split = [(Loopback, 8200, true), (Pod, 8200, false)];
+        assert_eq!(chosen(Route::PortForward, &split, None), Some((8200, true)));
+        assert_eq!(chosen(Route::Direct, &split, None), Some((8200, false)));
+        assert_eq!(chosen(Route::PortForward, &split[1..], None), None);
+    }
+
+    #[test]
+    fn the_default_port_outranks_the_probed_one_and_that_outranks_tls() {
+        let all = [
+            (All, 8100, true),
+            (All, 8210, false),
+            (All, 8443, true),
+            (All, 8200, true),
+        ];
+        assert_eq!(chosen(Route::Direct, &all, Some(8443)), Some((8200, true)));
+        assert_eq!(
+            chosen(Route::Direct, &all[..3], Some(8443)),
+            Some((8443, true))
+        );
+        assert_eq!(chosen(Route::Direct, &all[..3], None), Some((8210, false)));
+    }
+}
