@@ -161,7 +161,11 @@ impl Example {
     /// operator quiet, every node caught up and the leader settled.
     #[must_use]
     pub(super) fn under_way(version: &str, order: Order) -> Self {
-        let mut example = Self::three(version);
+        Self::under_way_with(version, order, 3)
+    }
+
+    pub(super) fn under_way_with(version: &str, order: Order, replicas: u32) -> Self {
+        let mut example = Self::of(version, replicas);
         example.run.order = order;
         let run = example.run.clone();
         {
@@ -180,7 +184,7 @@ impl Example {
                 target_version: "2.7.2".to_owned(),
                 from_version: version.to_owned(),
                 started_at: Some(start()),
-                current_partition: 3,
+                current_partition: replicas,
                 completed_pods: Vec::new(),
                 failure_reason: None,
                 failure_message: None,
@@ -189,13 +193,13 @@ impl Example {
             workload.image = Some(image("2.7.2"));
             workload.update_revision = "prod-2.7.2".to_owned();
             workload.strategy = UpdateStrategy::RollingUpdate {
-                partition: 3,
+                partition: replicas,
                 max_unavailable_above_one: false,
             };
         }
         example.history.begun = true;
         example.history.operator_quiet = true;
-        example.history.published = Some((3, Vec::new()));
+        example.history.published = Some((replicas, Vec::new()));
         example.settle();
         example
     }

@@ -143,6 +143,16 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
         } else {
             members.await.into()
         };
+        if let (Fact::Known(list), Fact::Known(voters)) =
+            (&mut observed.membership, &observed.voters)
+            && list.autopilot.is_none()
+            && voters
+                .pod_names()
+                .any(|pod| list.peer(&pod).is_some_and(|peer| !peer.voter))
+        {
+            // Only autopilot knows whether that is permanent. Until it responds, the run waits.
+            list.autopilot = Box::pin(nodes.autopilot(&leader)).await.ok();
+        }
     }
     observed.at = clock.wall();
     observed

@@ -228,7 +228,7 @@ problems! {
         "A namespace with its own seal is sealed, so its clients get 503.",
         "Ask its key holders to unseal it.";
     NonVoter "non-voter" Warning true,
-        "A server of the voters' StatefulSet has no vote.",
+        "A server of the voters' StatefulSet has no vote, and is not a permanent non-voter beside three voters.",
         "Autopilot promotes a new member within about 20 seconds. Promote a demoted one yourself.";
 }
 

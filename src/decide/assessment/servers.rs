@@ -250,7 +250,9 @@ impl<'a> Context<'a> {
         let list = self.observed.membership.known()?;
         let mut voters = self.observed.workload(Pool::Voters)?.pod_names();
         let lacks_vote = !list.peer(name)?.voter && voters.any(|voter| voter == *name);
-        (lacks_vote && !members::are_changing(self.observed)).then(|| {
+        let is_intended =
+            members::are_changing(self.observed) || members::is_spare(name, self.observed);
+        (lacks_vote && !is_intended).then(|| {
             Problem::new(
                 ProblemId::NonVoter,
                 format!("{name} is a member without a vote"),

@@ -2,7 +2,11 @@
 
 use crate::{
     decide::{
-        facts::{absence, members::promotion, pod_failure},
+        facts::{
+            absence,
+            members::{is_spare, promotion},
+            pod_failure,
+        },
         operator::pinned_target,
         safety::quorum,
     },
@@ -63,7 +67,7 @@ fn without_vote(observed: &Observation) -> impl Iterator<Item = PodName> {
     observed.possible_voters().filter(move |pod| {
         let peer = membership.and_then(|membership| membership.peer(pod));
         let serves = observed.node(pod).is_some_and(NodeView::is_unsealed);
-        serves && peer.is_some_and(|peer| !peer.voter)
+        serves && peer.is_some_and(|peer| !peer.voter) && !is_spare(pod, observed)
     })
 }
 

@@ -8,6 +8,7 @@ use crate::model::{
     next_step::NextStep,
     observation::Observation,
     raft::{Membership, Peer},
+    workload::Pod,
 };
 
 /// Whether a blue/green upgrade is unfinished. It adds, demotes and removes members on purpose.
@@ -40,6 +41,44 @@ pub(crate) fn stale_address<'a>(pod: &PodName, observed: &'a Observation) -> Opt
     // Otherwise the addresses may belong to Services, which stay valid.
     let lists_pod_ips = list.peers.iter().any(|it| has_pod_ip(it) == Some(true));
     (lists_pod_ips && has_pod_ip(peer) == Some(false)).then_some(peer.address.as_str())
+}
+
+/// The address by which Raft reaches a pod, if it is made of the pod's current IP. Without a token,
+/// only the leader's address is known.
+pub(crate) fn address_by_ip<'a>(pod: &Pod, observed: &'a Observation) -> Option<&'a str> {
+    let (name, ip) = (&pod.pod.name, pod.ip.as_ref()?);
+    let listed = observed.membership.known().and_then(|list| list.peer(name));
+    let own = observed
+        .node(name)
+        .and_then(|node| node.leader.known()?.leader_cluster_address.as_deref());
+    let address = listed
+        .map(|peer| peer.address.as_str())
+        .filter(|it| !it.is_empty())
+        .or(own)?;
+    let address = address.trim_start_matches("https://");
+    let host = address.rsplit_once(':')?.0.trim_matches(['[', ']']);
+    // Kubernetes also gives each pod a DNS name such as 10-0-0-7.vault.pod.cluster.local.
+    let is_named_after_ip = host.split('.').next() == Some(&ip.replace(['.', ':'], "-"));
+    (host == ip || is_named_after_ip).then_some(address)
+}
+
+/// Whether a server has no vote by design (`docs/facts/openbao.md` O24).
+pub(crate) fn is_permanent_non_voter(pod: &PodName, observed: &Observation) -> bool {
+    let Some(list) = observed
+        .membership
+        .known()
+        .filter(|_| !are_changing(observed))
+    else {
+        return false;
+    };
+    let listed = list.peer(pod).zip(list.autopilot.as_ref());
+    listed.is_some_and(|(peer, autopilot)| !peer.voter && autopilot.non_voters.contains(&peer.id))
+}
+
+/// Whether the cluster does not need this server's vote to tolerate a restart.
+pub(crate) fn is_spare(pod: &PodName, observed: &Observation) -> bool {
+    let list = observed.membership.known();
+    is_permanent_non_voter(pod, observed) && list.is_some_and(|it| it.voters().count() >= 3)
 }
 
 /// Promotes a server by its Raft ID, which can differ from the name of its pod.

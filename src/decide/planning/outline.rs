@@ -12,6 +12,7 @@ use crate::{
         operator::{at_rest::asks_for_target, rendering},
         preflight::{config::to_be_replaced, services::sent_to_sealed_pods},
         safety::{gates, irreversible},
+        steps::next_pod::goes_first,
         steps::{
             hung_step_down, order_choice::expected_moves, preparing::runs_the_target,
             statefulset_step::is_held,
@@ -339,6 +340,8 @@ impl Draft<'_> {
     /// The order of a pool's ordinals: whoever leads by then is the last.
     fn ordinals(&self, kind: Pool, workload: &Workload) -> Vec<u32> {
         let mut ordinals: Vec<u32> = (0..workload.replicas).rev().collect();
+        let name = |ordinal| PodName::of(&workload.name, ordinal);
+        ordinals.sort_by_key(|it| !goes_first(&name(*it), self.run, self.observed));
         if let (Pool::Voters, Some(leader)) = (kind, self.leader) {
             let last = if self.leads_first() {
                 0

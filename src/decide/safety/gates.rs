@@ -9,7 +9,7 @@ use crate::{
         facts::{
             leadership::{self, Leader},
             limits::LEADER_SETTLES,
-            pod_state, unseal,
+            members, pod_state, unseal,
         },
         observed::{catch_up_progress::CatchUp, history::History},
     },
@@ -142,6 +142,7 @@ fn vote_trouble(pod: &Pod, observed: &Observation) -> Option<Blocker> {
             why: observed.membership.unknown().unwrap_or_default().to_owned(),
         }),
         Some(membership) if membership.peer(name).is_some_and(|peer| peer.voter) => None,
+        Some(_) if members::is_spare(name, observed) => None,
         Some(_) => Some(Blocker::NotVoter { pod: name.clone() }),
     }
 }

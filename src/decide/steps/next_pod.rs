@@ -9,7 +9,7 @@ use crate::{
                 AFTER_CONFLICTING_EVICTION, AFTER_REFUSED_EVICTION, BETWEEN_STEP_DOWNS,
                 REPLACEMENTS_OF_ONE_POD, TRIES_TO_STEP_DOWN,
             },
-            pod_failure, pod_state,
+            members, pod_failure, pod_state,
             versions::is_one_way,
         },
         safety::{
@@ -25,8 +25,10 @@ use crate::{
         fact::Fact,
         halt::{Halt, HaltReason},
         intent::Order,
-        names::Pool,
+        names::{PodName, Pool},
         node::NodeView,
+        observation::Observation,
+        record::RunRecord,
         workload::{Pod, UpdateStrategy, Workload},
     },
 };
@@ -53,23 +55,29 @@ pub(crate) fn choose(world: &World<'_>, workload: &Workload, kind: Pool, old: &[
         .is_some_and(|members| members.assumed);
     // The active node is the last voter to go: whoever leads next must run the
     // target already (R5), and a leader is never taken without a step-down (S4).
-    let decision = match old
+    let standbys = old
         .iter()
-        .find(|pod| kind == Pool::ReadReplicas || pod.pod != leader.pod)
-    {
-        Some(pod) => {
-            let blockers = leader_candidates::unproven_successors(world, workload);
-            if kind == Pool::Voters && !blockers.is_empty() {
-                return Decision::Wait { blockers };
+        .filter(|pod| kind == Pool::ReadReplicas || pod.pod != leader.pod);
+    let decision =
+        match standbys.min_by_key(|pod| !goes_first(&pod.pod.name, world.run, world.observed)) {
+            Some(pod) => {
+                let blockers = leader_candidates::unproven_successors(world, workload);
+                if kind == Pool::Voters && !blockers.is_empty() {
+                    return Decision::Wait { blockers };
+                }
+                release(world, workload, kind, pod, old)
             }
-            release(world, workload, kind, pod, old)
-        }
-        None if workload.replicas == 1 => release(world, workload, kind, leader, old),
-        None if ends => leader_candidates::before_leadership_moves(world, workload, leader)
-            .unwrap_or_else(|| release(world, workload, kind, leader, old)),
-        None => step_down(world, workload, leader),
-    };
+            None if workload.replicas == 1 => release(world, workload, kind, leader, old),
+            None if ends => leader_candidates::before_leadership_moves(world, workload, leader)
+                .unwrap_or_else(|| release(world, workload, kind, leader, old)),
+            None => step_down(world, workload, leader),
+        };
     in_step(world, decision, None)
+}
+
+/// A non-voter tries the new version without costing a vote. A partition cannot skip to it.
+pub(crate) fn goes_first(pod: &PodName, run: &RunRecord, observed: &Observation) -> bool {
+    run.order == Order::LeaderLast && members::is_spare(pod, observed)
 }
 
 /// An old pod that was let go already, by this run or the one before it.

@@ -1,7 +1,7 @@
 //! Which order a run takes.
 
 use crate::{
-    decide::facts::leadership,
+    decide::facts::{leadership, members},
     model::{
         action::{Action, Hold, ReleaseBy},
         intent::{Order, OrderChoice},
@@ -29,9 +29,17 @@ pub fn choose(choice: OrderChoice, run: &RunRecord, survey: &Survey) -> (Order, 
     let leader = leadership::leader(&survey.observed)
         .ok()
         .map(|leader| leader.pod.ordinal);
+    let observed = &survey.observed;
+    let has_spare = observed
+        .possible_voters()
+        .any(|pod| members::is_spare(&pod, observed));
     match choice {
         OrderChoice::ReverseOrdinal => (Order::ReverseOrdinal, "requested with --order".to_owned()),
         OrderChoice::LeaderLast => (Order::LeaderLast, "requested with --order".to_owned()),
+        OrderChoice::Auto if has_spare && leader_last_denied(survey).is_none() => (
+            Order::LeaderLast,
+            "the permanent non-voters are replaced first".to_owned(),
+        ),
         OrderChoice::Auto if leader == Some(0) => (
             Order::ReverseOrdinal,
             "ordinal 0 is already the leader".to_owned(),

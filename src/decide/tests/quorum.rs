@@ -1,14 +1,18 @@
 //! The quorum is that of the voter list, not of the replicas.
 
+use std::time::Duration;
+
 use super::codes;
 use crate::{
-    decide::{Decision, example::Example, quorum},
+    decide::{Decision, example::Example, quorum, steps::next_pod},
     model::{
         action::Action,
         fact::Fact,
+        halt::HaltReason,
         intent::Order,
-        names::PodName,
-        raft::{Membership, Peer},
+        names::{PodName, Pool},
+        raft::{Autopilot, Membership, Peer},
+        workload::UpdateStrategy,
     },
 };
 
@@ -82,7 +86,7 @@ fn a_list_that_was_not_seen_is_waited_for() {
 #[test]
 fn one_voter_less_must_still_be_a_majority_of_the_list() {
     let mut world = Example::of("2.6.2", 5);
-    world.pass(std::time::Duration::ZERO);
+    world.pass(Duration::ZERO);
     assert_eq!(quorum::margin(&world.world(), None), None);
     world.silent(4);
     assert_eq!(quorum::margin(&world.world(), None), None, "4 - 1 of 5");
@@ -134,4 +138,52 @@ fn nobody_is_told_to_remove_whom_a_living_server_may_be() {
     let members = membership(&mut world.clone()).clone();
     assert_eq!(quorum::strangers(&members, &world.observed).len(), 3);
     assert_eq!(quorum::removals(&members, &world.observed), [""; 0]);
+}
+
+/// Makes a server a permanent non-voter.
+fn demote(world: &mut Example, ordinal: usize) {
+    let list = membership(world);
+    list.peers[ordinal].voter = false;
+    list.autopilot = Some(Autopilot {
+        healthy: true,
+        failure_tolerance: 1,
+        non_voters: vec![list.peers[ordinal].id.clone()],
+    });
+}
+
+#[test]
+fn a_permanent_non_voter_is_replaced_first() {
+    let mut world = Example::under_way_with("2.6.2", Order::LeaderLast, 5);
+    world.lead(0);
+    world.voters_mut().strategy = UpdateStrategy::OnDelete;
+    demote(&mut world, 2);
+    world.settle();
+    let choose = |world: &Example| {
+        let old: Vec<_> = world.voters().pods.iter().rev().collect();
+        next_pod::choose(&world.world(), world.voters(), Pool::Voters, &old)
+    };
+    let decision = choose(&world);
+    assert!(
+        matches!(&decision, Decision::Act(Action::Release { pod, .. }) if pod.name.as_str() == "prod-2"),
+        "{decision:?}"
+    );
+    membership(&mut world).autopilot = None;
+    assert_eq!(
+        codes(&choose(&world)),
+        ["NotVoter"],
+        "a non-voter that awaits its promotion"
+    );
+}
+
+#[test]
+fn a_run_does_not_wait_for_a_vote_that_was_taken_from_one_of_three() {
+    let mut world = Example::under_way("2.6.2", Order::LeaderLast);
+    demote(&mut world, 2);
+    assert_eq!(codes(&world.decide()), ["NotVoter"]);
+    world.pass(Duration::from_secs(6));
+    let decision = world.decide();
+    assert!(
+        matches!(&decision, Decision::Halt(halt) if halt.reason == HaltReason::NotVoter),
+        "{decision:?}"
+    );
 }

@@ -250,9 +250,11 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
             (Duration::ZERO, HaltReason::NoQuorumMargin)
         }
         Blocker::NoQuorumMargin { .. } => (5 * MINUTE, HaltReason::NoQuorumMargin),
-        // Nothing adds a removed server again, or corrects its address.
+        // Nothing adds a removed server again, promotes a demoted one, or corrects an address.
         Blocker::NotVoter { pod }
-            if members::is_removed(pod, world.observed) && world.run.kind().replaces_pods() =>
+            if (members::is_removed(pod, world.observed)
+                || members::is_permanent_non_voter(pod, world.observed))
+                && world.run.kind().replaces_pods() =>
         {
             (5 * SECOND, HaltReason::NotVoter)
         }
