@@ -26,6 +26,7 @@ use crate::{
         backends::Backends,
         certificate::ServerCertificate,
         connection_failure::ConnectionFailure,
+        dead_servers::Cleanup,
         fact::Fact,
         login_failure::LoginFailure,
         names::PodName,
@@ -53,6 +54,7 @@ pub struct BaoClient<T, J, C> {
     overwrites: Cell<bool>,
     /// Every further request for the list would add a denial to the audit log.
     pub(super) lacks_namespaces: Cell<bool>,
+    pub(super) cleanup: Cell<Option<Cleanup>>,
 }
 
 impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
@@ -65,6 +67,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             active: RefCell::default(),
             overwrites: Cell::new(false),
             lacks_namespaces: Cell::new(false),
+            cleanup: Cell::new(None),
         }
     }
 

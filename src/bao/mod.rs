@@ -12,6 +12,7 @@ mod call;
 mod certificate;
 mod client;
 mod connections;
+mod dead_servers;
 mod login;
 mod membership_changes;
 mod noop_entry;

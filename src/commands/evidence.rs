@@ -8,9 +8,10 @@ use crate::{
     decide::facts::cluster_ids,
     engine,
     model::{
-        assessment::Evidence, backends::NamespaceSeals, node::NodeView, observation::Observation,
+        assessment::Evidence, backends::NamespaceSeals, dead_servers::Cleanup, fact::Fact,
+        node::NodeView, observation::Observation,
     },
-    ports::{Clock, within},
+    ports::{Clock, PortError, within},
 };
 
 /// Each namespace costs two requests, and a cluster can have hundreds.
@@ -46,4 +47,23 @@ pub(super) async fn namespace_seals<T: Transport, C: Clock + 'static>(
         seals.gap = read.err().map(|error| error.to_string());
     }
     seals
+}
+
+/// Autopilot's cleanup of dead servers, if it could remove one and the token may read it.
+pub(super) async fn cleanup<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    observed: &Observation,
+) -> Option<Fact<Cleanup>> {
+    observed
+        .membership
+        .known()
+        .filter(|list| Cleanup::is_possible(list))?;
+    let read = session
+        .nodes
+        .read_cleanup(cluster_ids::leader_for_token(observed).ok()?);
+    let kubernetes = &session.kubernetes;
+    match within(&kubernetes.clock, kubernetes.request_timeout, read).await {
+        Err(PortError::Forbidden(_)) => None,
+        read => Some(read.into()),
+    }
 }

@@ -119,7 +119,13 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 run_state.in_a_row = 0;
                 let world = self.world(run_state, &observed);
                 let recheck = requeue::after(&blockers, &world);
-                let left = timeouts::left(&blockers, &world);
+                let removal = run_state
+                    .cleanup
+                    .and_then(|it| timeouts::until_removal(it, &blockers, &world));
+                let left = timeouts::left(&blockers, &world)
+                    .into_iter()
+                    .chain(removal)
+                    .min();
                 let ends_in_release = requeue::ends_in_release(&blockers, &world);
                 self.tell_wait(run_state, &blockers, left).await;
                 self.touch(run_state, ownership, &blockers, &observed).await;

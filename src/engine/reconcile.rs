@@ -20,6 +20,7 @@ use crate::{
     decide::{diagnosis::restore_path, facts::limits::STEP_DOWN_TIMEOUT},
     event::EventKind,
     model::{
+        dead_servers::Cleanup,
         fact::Fact,
         intent::{DriverChange, StepDownVia},
         pause::PauseRequest,
@@ -60,16 +61,16 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Runs to an end. Emits every event of the run, the terminal one last.
     pub async fn run(self) -> Outcome {
         let supplement = SharedSupplement::default();
-        self.run_with(None, None, STEP_DOWN_TIMEOUT, supplement)
+        self.run_with(None, None, None, STEP_DOWN_TIMEOUT, supplement)
             .await
     }
 
-    /// The same, with the user's `--verify` command, the probe for mounts, `--step-down-timeout` and the record's
-    /// supplement.
+    /// The same, with the inputs that the public [`Engine`] cannot gain.
     pub(crate) async fn run_with(
         mut self,
         verifier: Option<Verifier>,
         mounts: Option<&dyn MountProbe>,
+        cleanup: Option<Cleanup>,
         step_down_timeout: Duration,
         supplement: SharedSupplement,
     ) -> Outcome {
@@ -86,6 +87,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         })
         .await;
         let mut run_state = RunState {
+            cleanup,
             verifier,
             supplement,
             ..RunState::default()

@@ -12,8 +12,8 @@ use crate::{
     decide::observed::history::History,
     event::PodTimings,
     model::{
-        blocker::Blocker, cluster_health::ClusterHealth, colour_parts::ColourParts, fact::Fact,
-        names::PodName, record_supplement::SharedSupplement,
+        blocker::Blocker, cluster_health::ClusterHealth, colour_parts::ColourParts,
+        dead_servers::Cleanup, fact::Fact, names::PodName, record_supplement::SharedSupplement,
     },
 };
 
@@ -24,6 +24,7 @@ pub(super) struct RunState {
     pub(super) history: History,
     pub(super) changes: Changes,
     pub(super) late: Late,
+    pub(super) cleanup: Option<Cleanup>,
     pub(super) mounts: super::mounts::Compared,
     pub(super) stopwatch: Stopwatch,
     pub(super) done: BTreeSet<PodName>,

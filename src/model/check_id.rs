@@ -94,6 +94,7 @@ group! { OF_RAFT:
     RAFT_ADDRESSES = "raft.addresses",
     RAFT_NODE_ID = "raft.node-id",
     RAFT_AUTOPILOT = "raft.autopilot",
+    RAFT_DEAD_SERVERS = "raft.dead-servers",
     RAFT_NON_VOTER_LIST = "raft.non-voter-list",
     RAFT_SNAPSHOT_IN_PROGRESS = "raft.snapshot-in-progress",
 }

@@ -22,6 +22,7 @@ pub mod colour_parts;
 pub mod command;
 pub mod config_file;
 pub(crate) mod connection_failure;
+pub(crate) mod dead_servers;
 pub(crate) mod endpoint;
 pub mod exit_code;
 pub mod fact;

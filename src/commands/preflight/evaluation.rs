@@ -5,7 +5,10 @@ use std::time::Duration;
 use super::retry::Retry;
 use crate::{
     bao::Transport,
-    commands::connect::{first_reads::PATIENCE, session::Session},
+    commands::{
+        connect::{first_reads::PATIENCE, session::Session},
+        evidence,
+    },
     decide::{
         preflight::{Invoker, Preflight, Supplement, check_with},
         safety::services,
@@ -26,6 +29,7 @@ pub(crate) struct Checks<'a, T, C> {
     /// The cluster already has the run's record.
     pub(crate) resumed: bool,
     pub(crate) invoker: Invoker<'a>,
+    pub(crate) start_timeout: Duration,
 }
 
 /// The result of the checks, and what they are based on.
@@ -110,9 +114,12 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
             maintenance: session.maintenance(),
             invoker: self.invoker,
         };
-        let evidence = crate::commands::evidence::gather(session, &survey.observed).await;
+        let evidence = evidence::gather(session, &survey.observed).await;
         let supplement = Supplement {
             evidence,
+            servers: session.kubernetes.kube.server_details(),
+            cleanup: Box::pin(evidence::cleanup(session, &survey.observed)).await,
+            start_timeout: self.start_timeout,
             image_failure_policy: session.kubernetes.kube.image_failure_policy(),
             login_failure: session.nodes.login_failure(),
             record: session.kubernetes.kube.supplement.borrow().clone(),

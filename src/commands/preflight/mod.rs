@@ -34,6 +34,7 @@ use crate::{
         target::TargetArgs,
     },
     decide::{
+        facts::limits::START_TIMEOUT,
         preflight::Invoker,
         run_choice::{Beginning, ColourGoal, ColourOptions, Goal, RunChoice, choose},
     },
@@ -144,6 +145,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         session,
         intent: &intent,
         resumed,
+        start_timeout: START_TIMEOUT,
         invoker: Invoker {
             user: &first.user,
             asked: false,

@@ -203,6 +203,7 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
     let run = engine.run_with(
         invocation.verifier,
         Some(&session.nodes),
+        session.nodes.known_cleanup(),
         step_down_timeout,
         supplement,
     );

@@ -114,11 +114,8 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         &mut record,
     ))
     .await;
-    verify::record(
-        &request.change.supplement.verify,
-        &mut record,
-        &cluster.reference,
-    )?;
+    let verify = &request.change.supplement.verify;
+    verify::record(verify, &mut record, &cluster.reference)?;
     let intent = intent(request, &cluster, &record);
     let overwrites = request.change.run.force;
     if overwrites {
@@ -138,6 +135,7 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         session,
         intent: &intent,
         resumed,
+        start_timeout: request.change.run.start_timeout,
         invoker: Invoker {
             user: &user,
             asked: !request.dry_run && !request.change.run.yes && prompt::can_ask(),

@@ -1,14 +1,83 @@
 //! Checks of what autopilot says and does.
 
-use super::{Preflight, deferred};
+use super::{Preflight, Supplement, deferred};
 use crate::{
-    decide::{facts::members::promotion, safety::quorum},
-    model::{check_id, fact::Fact, finding::Finding, names::PodName},
+    decide::{
+        facts::{members::promotion, unseal},
+        safety::quorum,
+        waiting::timeouts,
+    },
+    model::{
+        check_id, command::Command, dead_servers::Cleanup, fact::Fact, finding::Finding,
+        names::PodName,
+    },
 };
 
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
+pub(super) fn check(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    findings: &mut Vec<Finding>,
+) {
     findings.push(health(preflight));
+    findings.push(dead_servers(preflight, supplement));
     findings.push(non_voter_list(preflight));
+}
+
+fn dead_servers(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+    const ID: &str = check_id::RAFT_DEAD_SERVERS;
+    let (run, observed) = (preflight.run, &preflight.survey.observed);
+    let Some(list) = observed
+        .membership
+        .known()
+        .filter(|it| !it.assumed && run.kind().replaces_pods())
+    else {
+        return Finding::skipped(ID, "no listed member is restarted");
+    };
+    let limit = match &supplement.cleanup {
+        _ if !Cleanup::is_possible(list) => None,
+        None => return Finding::skipped(ID, "the token cannot read the autopilot configuration"),
+        Some(Fact::Unknown(why)) => {
+            return Finding::warn(
+                ID,
+                format!("the autopilot configuration could not be read: {why}"),
+            );
+        }
+        Some(Fact::Known(cleanup)) => cleanup.limit(list),
+    };
+    let Some(limit) = limit else {
+        return Finding::pass(ID, "autopilot removes no server");
+    };
+    let start = timeouts::for_start(supplement.start_timeout, observed);
+    let (wait, reason) = if unseal::is_by_people(run) {
+        (unseal::TIMEOUT.max(start), "for its unseal keys")
+    } else {
+        (start, "for it to start")
+    };
+    let removal = format!(
+        "autopilot removes a server from Raft after {} s without contact",
+        limit.as_secs()
+    );
+    if limit >= wait {
+        return Finding::pass(ID, removal);
+    }
+    let command = Command::new("bao", "operator raft autopilot set-config");
+    Finding::warn(
+        ID,
+        format!(
+            "{removal}, but the run waits up to {} s {reason}",
+            wait.as_secs()
+        ),
+    )
+    .remedy(
+        "A removed server must join again with an empty volume. The run counts down to the removal",
+    )
+    .run(
+        "To allow the whole wait",
+        command.arg(format!(
+            "-dead-server-last-contact-threshold={}s",
+            wait.as_secs()
+        )),
+    )
 }
 
 fn health(preflight: &Preflight<'_>) -> Finding {

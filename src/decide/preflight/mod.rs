@@ -24,6 +24,7 @@ mod refused_template;
 mod released;
 mod room;
 mod seal;
+mod seal_key;
 pub(super) mod services;
 mod storage;
 mod token;
@@ -34,12 +35,15 @@ mod workload;
 pub use self::released::*;
 pub use catalog::CHECKS;
 
+use std::time::Duration;
+
 use super::{assessment::assess, safety::irreversible};
 use crate::model::{
     assessment::Evidence,
     check_id,
     cluster::{Cluster, ImageFailurePolicy},
     command::Command,
+    dead_servers::Cleanup,
     fact::Fact,
     finding::{Finding, Verdict},
     intent::Intent,
@@ -47,6 +51,7 @@ use crate::model::{
     next_step::NextStep,
     record::RunRecord,
     record_supplement::RecordSupplement,
+    server_details::ServerDetails,
     survey::Survey,
     waiver::Waiver,
 };
@@ -86,6 +91,10 @@ pub(crate) struct Supplement {
     pub(crate) login_failure: Option<LoginFailure>,
     pub(crate) record: RecordSupplement,
     pub(crate) evidence: Evidence,
+    pub(crate) servers: Vec<ServerDetails>,
+    /// `None` if it was not needed, or the token may not read it.
+    pub(crate) cleanup: Option<Fact<Cleanup>>,
+    pub(crate) start_timeout: Duration,
 }
 
 /// Evaluates every check.
@@ -100,14 +109,14 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
     workload::check(preflight, &mut findings);
     findings.push(storage::check(preflight));
     findings.push(config::differences(preflight));
-    findings.push(seal::unchanged(preflight));
+    findings.push(seal::unchanged(preflight, &supplement.servers));
     services::check(preflight, &mut findings);
     blue_green::check(preflight, &supplement.record, &mut findings);
     nodes::check(preflight, &mut findings);
     findings.push(seal::namespaces(preflight, &supplement.evidence.namespaces));
-    raft::check(preflight, &mut findings);
+    raft::check(preflight, &supplement.servers, &mut findings);
     findings.push(node_id::check(preflight));
-    autopilot::check(preflight, &mut findings);
+    autopilot::check(preflight, supplement, &mut findings);
     backup::check(preflight, &supplement.record, &mut findings);
     chart::check(preflight, &mut findings);
     no_token::check(preflight, &mut findings);

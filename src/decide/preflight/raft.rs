@@ -3,8 +3,8 @@
 use super::{Preflight, deferred, judge, per_pod};
 use crate::{
     decide::{
-        facts::{downtime, leadership},
-        safety::quorum,
+        facts::{downtime, leadership, members},
+        safety::{gates, quorum},
     },
     model::{
         blocker::Blocker,
@@ -12,9 +12,11 @@ use crate::{
         command::Command,
         finding::Finding,
         names::PodName,
+        next_step::NextStep,
         node::NodeView,
         observation::Observation,
         raft::{Membership, quorum as majority},
+        server_details::ServerDetails,
         workload::{Pod, Workload},
     },
 };
@@ -23,9 +25,13 @@ use crate::{
 /// same second: one client writing every millisecond.
 const LAG: u64 = 1000;
 
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
+pub(super) fn check(
+    preflight: &Preflight<'_>,
+    details: &[ServerDetails],
+    findings: &mut Vec<Finding>,
+) {
     findings.push(one_leader(preflight));
-    findings.push(addresses(preflight));
+    findings.push(addresses(preflight, details));
     findings.push(voters_are_pods(preflight));
     findings.push(no_strangers(preflight));
     findings.push(quorum_margin(preflight));
@@ -64,7 +70,7 @@ fn no_response(observed: &Observation) -> String {
     format!("baoctl cannot reach {errors}")
 }
 
-fn addresses(preflight: &Preflight<'_>) -> Finding {
+fn addresses(preflight: &Preflight<'_>, details: &[ServerDetails]) -> Finding {
     const ID: &str = check_id::RAFT_ADDRESSES;
     let observed = &preflight.survey.observed;
     judge(ID, "the StatefulSet", &observed.voters, |workload| {
@@ -112,7 +118,8 @@ fn addresses(preflight: &Preflight<'_>) -> Finding {
             })
             .collect();
         if loopback.is_empty() {
-            Finding::pass(ID, "each address matches its pod")
+            short_lived(preflight, workload, details)
+                .unwrap_or_else(|| Finding::pass(ID, "each address matches its pod"))
         } else {
             Finding::fail(
                 ID,
@@ -125,6 +132,52 @@ fn addresses(preflight: &Preflight<'_>) -> Finding {
     })
 }
 
+/// Raft never updates the address of a member, so the leader cannot reach a server that restarts
+/// with another one. A single server needs no address.
+fn short_lived(
+    preflight: &Preflight<'_>,
+    workload: &Workload,
+    details: &[ServerDetails],
+) -> Option<Finding> {
+    const ID: &str = check_id::RAFT_ADDRESSES;
+    let (run, observed) = (preflight.run, &preflight.survey.observed);
+    if workload.replicas < 2 || !run.kind().replaces_pods() {
+        return None;
+    }
+    let replaced = workload
+        .pods
+        .iter()
+        .filter(|pod| !gates::is_new(pod, workload, run));
+    let found = replaced.filter_map(|pod| {
+        Some(format!(
+            "{} ({})",
+            pod.pod.name,
+            members::address_by_ip(pod, observed)?
+        ))
+    });
+    let found: Vec<String> = found.collect();
+    if found.is_empty() {
+        return None;
+    }
+    let message = format!(
+        "Raft reaches these servers by their pod IP: {}",
+        found.join(", ")
+    );
+    if details.iter().any(|it| it.uses_host_network) {
+        let message = format!("{message}; a pod that moves to another node is cut off");
+        return Some(Finding::warn(ID, message));
+    }
+    let finding = Finding::fail(
+        ID,
+        format!("{message}; a new pod gets another IP, and is cut off"),
+    );
+    Some(finding.steps([
+        NextStep::note("Set cluster_addr to the pod's DNS name. In the Helm chart, remove server.ha.clusterAddr"),
+        NextStep::note("Raft keeps the old addresses, so each server must then join again, one at a time and the leader last: remove it with `bao operator raft remove-peer`, delete its volume claim and its pod, and wait until it is a voter"),
+        NextStep::note(format!("If your pods keep their IP addresses, pass --ignore-check {ID}")),
+    ]))
+}
+
 fn voters_are_pods(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::RAFT_VOTERS_ARE_PODS;
     if let Some(finding) = deferred(preflight, ID) {
@@ -134,7 +187,7 @@ fn voters_are_pods(preflight: &Preflight<'_>) -> Finding {
         return Finding::skipped(ID, "the run manages the voters during a blue/green upgrade");
     }
     listed(preflight, ID, |membership, workload| {
-        compare(ID, membership, workload)
+        compare(preflight, membership, workload)
     })
 }
 
@@ -157,17 +210,32 @@ fn listed(
     )
 }
 
-fn compare(id: &str, membership: &Membership, workload: &Workload) -> Finding {
-    let missing: Vec<PodName> = workload
+fn compare(preflight: &Preflight<'_>, membership: &Membership, workload: &Workload) -> Finding {
+    const ID: &str = check_id::RAFT_VOTERS_ARE_PODS;
+    let is_spare = |name: &PodName| {
+        preflight.run.kind().replaces_pods() && members::is_spare(name, &preflight.survey.observed)
+    };
+    let (spare, missing): (Vec<PodName>, Vec<PodName>) = workload
         .pod_names()
         .filter(|name| !membership.peer(name).is_some_and(|peer| peer.voter))
-        .collect();
+        .partition(is_spare);
     if missing.is_empty() {
-        return Finding::pass(id, format!("{} voters", membership.voters().count()));
+        let voters = format!("{} voters", membership.voters().count());
+        let spare: Vec<&str> = spare.iter().map(PodName::as_str).collect();
+        return Finding::pass(
+            ID,
+            match spare.as_slice() {
+                [] => voters,
+                spare => format!(
+                    "{voters}, and these permanent non-voters: {}",
+                    spare.join(", ")
+                ),
+            },
+        );
     }
     let names: Vec<&str> = missing.iter().map(PodName::as_str).collect();
     Finding::fail(
-        id,
+        ID,
         format!("these pods are not Raft voters: {}", names.join(", ")),
     )
     .run(

@@ -3,18 +3,21 @@
 use super::{
     Preflight,
     config::{judge_replaced, unverified},
+    seal_key,
 };
 use crate::{
-    decide::facts::versions::removed_seals,
+    decide::{
+        assessment::sealed_namespaces,
+        facts::{downtime, versions::removed_seals},
+    },
     model::{
+        backends::{NamespaceSeal, NamespaceSeals},
         check_id,
         finding::Finding,
+        node::NodeView,
         server_config::{Gap, Plugin, SHAMIR, Server},
+        server_details::ServerDetails,
     },
-};
-use crate::{
-    decide::{assessment::sealed_namespaces, facts::downtime},
-    model::backends::{NamespaceSeal, NamespaceSeals},
 };
 
 /// A seal that the target no longer includes must be declared as a KMS plugin.
@@ -58,11 +61,22 @@ pub(super) fn removed(preflight: &Preflight<'_>) -> Finding {
 }
 
 /// Changing the seal is a migration, in which every server is unsealed manually.
-pub(super) fn unchanged(preflight: &Preflight<'_>) -> Finding {
+pub(super) fn unchanged(preflight: &Preflight<'_>, details: &[ServerDetails]) -> Finding {
     const ID: &str = check_id::CONFIG_SEAL;
     judge_replaced(preflight, ID, |servers| {
         match servers.iter().find_map(|server| change(server)) {
-            None => Finding::pass(ID, "no change of the seal type was found"),
+            None => {
+                // The configuration of a sealed server may be the one with the wrong key.
+                let observed = &preflight.survey.observed;
+                let unsealed = servers
+                    .iter()
+                    .filter(|it| observed.node(&it.pod).is_some_and(NodeView::is_unsealed));
+                let findings = unsealed.filter_map(|server| key_change(server, details));
+                let worst = findings.min_by_key(|finding| !finding.verdict.stops());
+                worst.unwrap_or_else(|| {
+                    Finding::pass(ID, "no change of the seal's type or key was found")
+                })
+            }
             Some((from, to)) => Finding::fail(
                 ID,
                 format!("the seal changes from {from} to {to}, so the new pods would not unseal"),
@@ -70,6 +84,27 @@ pub(super) fn unchanged(preflight: &Preflight<'_>) -> Finding {
             .remedy("Restore the previous seal for this upgrade, and migrate the seal separately"),
         }
     })
+}
+
+fn key_change(server: &Server, details: &[ServerDetails]) -> Option<Finding> {
+    let details = details.iter().find(|it| it.pod == server.pod)?;
+    let (running, gap) = (details.running.as_ref()?, &server.running.as_ref()?.gap);
+    match gap {
+        Some(gap) if running.seal.is_empty() => {
+            let may_differ =
+                !server.changed_since_start.is_empty() && server.next_seal() != Some(SHAMIR);
+            may_differ.then(|| {
+                Finding::warn(
+                    check_id::CONFIG_SEAL,
+                    format!("cannot verify that the seal's key stays the same: {gap}"),
+                )
+                .remedy(
+                    "Check that the new configuration includes the key that the servers use now",
+                )
+            })
+        }
+        _ => seal_key::compare(running, &details.next),
+    }
 }
 
 fn change(server: &Server) -> Option<(&str, &str)> {

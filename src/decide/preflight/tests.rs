@@ -6,6 +6,7 @@ mod blocked;
 mod blue_green;
 mod configuration;
 mod consent;
+mod members;
 mod ownership_marks;
 mod resource;
 mod servers;
@@ -18,7 +19,7 @@ use crate::{
     decide::{
         example::{Example, image, start},
         example_parts::certificate,
-        preflight::{CHECKS, Invoker, Preflight, check},
+        preflight::{CHECKS, Invoker, Preflight, Supplement, check, check_with},
     },
     model::{
         action::Action,
@@ -65,6 +66,7 @@ struct Fine {
     asked: Asked,
     world: Example,
     survey: Survey,
+    supplement: Supplement,
 }
 
 impl Fine {
@@ -134,6 +136,7 @@ impl Fine {
             asked: Asked::No,
             world,
             survey,
+            supplement: Supplement::default(),
         }
     }
 
@@ -154,7 +157,7 @@ impl Fine {
     fn findings(mut self, bend: impl FnOnce(&mut Self)) -> Vec<Finding> {
         bend(&mut self);
         self.survey.observed = self.world.observed.clone();
-        check(&Preflight {
+        let preflight = Preflight {
             intent: &self.intent,
             run: &self.run,
             resuming: self.resuming,
@@ -165,7 +168,8 @@ impl Fine {
                 user: &self.run.user,
                 asked: self.asked == Asked::Yes,
             },
-        })
+        };
+        check_with(&preflight, &self.supplement)
     }
 }
 

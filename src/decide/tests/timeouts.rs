@@ -4,13 +4,21 @@ use std::time::Duration;
 
 use super::codes;
 use crate::{
-    decide::{Decision, example::Example, observed::history::StepDown, waiting::timeouts::left},
+    decide::{
+        Decision,
+        example::Example,
+        observed::history::StepDown,
+        waiting::timeouts::{left, until_removal},
+    },
     model::{
         action::Action,
+        blocker::Blocker,
+        dead_servers::Cleanup,
         fact::Fact,
         halt::{Halt, HaltReason},
         intent::Order,
         names::PodName,
+        node::NodeView,
         waiver::Waiver,
         workload::ContainerState,
     },
@@ -341,4 +349,25 @@ fn each_wait_says_how_long_it_may_still_last() {
     };
     world.now += MINUTE;
     assert_eq!(left(&blockers, &world.world()), Some(4 * MINUTE));
+}
+
+#[test]
+fn the_removal_by_autopilot_is_counted_down_for_a_server_that_is_away() {
+    let mut world = Example::under_way_with("2.6.2", Order::LeaderLast, 5);
+    world.replace(4);
+    world.voters_mut().pods[4].created = Some(world.observed.at - Duration::from_secs(20));
+    let blockers = [Blocker::NodeEmpty {
+        pod: PodName::of("prod", 4),
+    }];
+    let left = |world: &Example, min_quorum| {
+        let cleanup = Cleanup::On {
+            threshold: Duration::from_secs(60),
+            min_quorum,
+        };
+        until_removal(cleanup, &blockers, &world.world())
+    };
+    assert_eq!(left(&world, 3), None);
+    *world.node(4) = NodeView::unknown("connection refused");
+    assert_eq!(left(&world, 3), Some(Duration::from_secs(40)));
+    assert_eq!(left(&world, 5), None);
 }

@@ -14,8 +14,11 @@ use crate::{
     model::{
         blocker::Blocker,
         connection_failure::ConnectionFailure,
+        dead_servers::Cleanup,
         halt::{Halt, HaltReason},
         names::PodName,
+        node::NodeView,
+        observation::Observation,
         workload::{Disruption, Pod, Workload},
     },
 };
@@ -50,6 +53,32 @@ pub fn left(blockers: &[Blocker], world: &World<'_>) -> Option<Duration> {
             timeout.saturating_sub(waited(blocker, world))
         })
         .min()
+}
+
+/// How long until autopilot removes a server that one of these waits is for.
+pub(crate) fn until_removal(
+    cleanup: Cleanup,
+    blockers: &[Blocker],
+    world: &World<'_>,
+) -> Option<Duration> {
+    let limit = cleanup.limit(world.observed.membership.known()?)?;
+    let away = |blocker: &Blocker| {
+        let pod = world.pod(blocker.pod()?)?;
+        let is_up = world
+            .observed
+            .node(&pod.pod.name)
+            .is_some_and(NodeView::is_unsealed);
+        // A new pod was created when the old one lost contact.
+        let created = pod
+            .created
+            .filter(|_| is_new(pod, world) && pod.restarts == 0);
+        let age =
+            created.and_then(|at| Duration::try_from(world.observed.at.duration_since(at)).ok());
+        (!is_up).then(|| waited(blocker, world).max(age.unwrap_or_default()))
+    };
+    let longest = blockers.iter().filter_map(away).max()?;
+    // If the limit passes without a removal, the run's own timeout is next.
+    limit.checked_sub(longest)
 }
 
 /// How long a wait has lasted, from its own beginning.
@@ -151,11 +180,11 @@ fn is_on_a_lost_node(pod: &Pod) -> bool {
 }
 
 /// The default gives way to a longer startup probe, which says how long a start may take here.
-fn start_timeout(world: &World<'_>) -> Duration {
-    if world.start_timeout != START_TIMEOUT {
-        return world.start_timeout;
+pub(crate) fn for_start(chosen: Duration, observed: &Observation) -> Duration {
+    if chosen != START_TIMEOUT {
+        return chosen;
     }
-    let probes = world.observed.workloads().map(|set| set.startup_seconds);
+    let probes = observed.workloads().map(|set| set.startup_seconds);
     let probe = Duration::from_secs(probes.max().unwrap_or_default().into());
     START_TIMEOUT.max(probe + 2 * MINUTE)
 }
@@ -166,7 +195,7 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
     let pod = blocker.pod().and_then(|name| world.pod(name));
     let start = |old| {
         if pod.is_some_and(|pod| is_new(pod, world)) {
-            start_timeout(world)
+            for_start(world.start_timeout, world.observed)
         } else {
             old
         }

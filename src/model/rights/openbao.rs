@@ -21,6 +21,8 @@ pub struct PathNeed {
 /// Lists the capabilities of the token in use.
 pub(crate) const CAPABILITIES_SELF: &str = "sys/capabilities-self";
 
+pub(crate) const AUTOPILOT_CONFIGURATION: &str = "sys/storage/raft/autopilot/configuration";
+
 const LOOKS: &[Purpose] = &[Status, Preflight, Rolling, BlueGreen];
 const UPGRADES: &[Purpose] = &[Preflight, Rolling, BlueGreen];
 const COLOURS: &[Purpose] = &[BlueGreen];
@@ -51,10 +53,10 @@ pub const PATHS: &[PathNeed] = &[
     need("sys/storage/raft/remove-peer", &["update"], COLOURS, "to remove blue or green from the Raft configuration"),
 ];
 
-/// The reads that find mounts which the target version cannot serve. Preflight warns
-/// without them.
+/// The reads that only some checks need. A run works without them.
 #[rustfmt::skip] // One row a line.
-pub(crate) const MOUNT_READS: &[PathNeed] = &[
+pub(crate) const OPTIONAL_READS: &[PathNeed] = &[
+    need(AUTOPILOT_CONFIGURATION, &["read"], UPGRADES, "to read when autopilot removes a server that restarts"),
     need("sys/auth", &["read"], UPGRADES, "to find auth methods that the new version lacks"),
     need("sys/mounts", &["read"], UPGRADES, "to find secrets engines that the new version lacks"),
     need("sys/plugins/catalog", &["read"], UPGRADES, "to find plugins that replace them"),
@@ -102,7 +104,7 @@ pub fn line(path: &str) -> String {
 
 /// Every path of the policy for a purpose.
 pub(crate) fn policy_needs(purpose: Purpose) -> impl Iterator<Item = &'static PathNeed> {
-    let needs = PATHS.iter().chain(MOUNT_READS).chain(BY_DEFAULT);
+    let needs = PATHS.iter().chain(OPTIONAL_READS).chain(BY_DEFAULT);
     needs.filter(move |need| need.purposes.contains(&purpose))
 }
 
