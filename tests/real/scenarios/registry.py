@@ -2,7 +2,7 @@
 
 from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candidates, chart, chart_diagnosis,
                chart_disturbed, chart_fidelity, chart_healthy, chart_image, chart_keys, chart_login, chart_tokenless,
-               chart_unsafe, claim_retention, claims, colours_killed, disturbed, fleet_jobs, fleet_terminal, going_back,
+               chart_unsafe, claim_retention, claims, colours_killed, configurations, disturbed, fleet_jobs, fleet_terminal, going_back,
                green_broken, guarded, hook, hung_step_down, in_cluster_job, interrupted, killed, kubebao, leading,
                left_config, locked, mounts, none_can_lead, operated, operator_role, pinned, pinned_client, pod_trouble,
                read_replicas, readme, restarted, rights, rolling, shapes, shown, snapshots, stored_token,
@@ -23,4 +23,5 @@ def all_scenarios():
             *colours_killed.SCENARIOS, *claim_retention.SCENARIOS, *support_bundle.SCENARIOS, *operated.SCENARIOS,
             *hung_step_down.SCENARIOS, *kubebao.SCENARIOS, *chart_login.SCENARIOS, *in_cluster_job.SCENARIOS,
             *fleet_terminal.SCENARIOS, *fleet_jobs.SCENARIOS, *operator_role.SCENARIOS, *stored_token.SCENARIOS,
-            *none_can_lead.SCENARIOS, *unhealthy.SCENARIOS, *ca_rotation.SCENARIOS, *mounts.SCENARIOS]
+            *none_can_lead.SCENARIOS, *unhealthy.SCENARIOS, *ca_rotation.SCENARIOS, *mounts.SCENARIOS,
+            *configurations.SCENARIOS]

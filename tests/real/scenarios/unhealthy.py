@@ -11,7 +11,7 @@ from stack.scenarios_run import Context
 
 from .base import Baoctl, Scenario, check, entry, image_of
 from .chart import run_on
-from .chart_case import FROM, GROUP, TO, Entry, check_secret, installed
+from .chart_case import FROM, GROUP, TO, Entry, check_secret, installed, refused
 
 _DATA = "/openbao/data"
 _AUDIT_LOG = f"{_DATA}/audit.log"
@@ -158,11 +158,12 @@ def removed(ctx: Context) -> Entry:
 
 
 def stale_address(ctx: Context) -> Entry:
-    """Raft lists pod IPs, and the upgrade gives a standby another one."""
+    """Raft lists pod IPs. Preflight refuses that, and with the waiver the upgrade gives a standby another one."""
     cluster = _installed(ctx, cluster_addr="https://$(POD_IP):8201")
     cluster.place_leader(0)
     cluster.helm_upgrade(image_of(TO))
-    run = run_on(ctx, cluster, "upgrade", "rolling", "--yes")
+    refused(ctx, cluster, failing="raft.addresses")
+    run = run_on(ctx, cluster, "upgrade", "rolling", "--yes", "--ignore-check", "raft.addresses")
     halt = _halts(run, "NotCaughtUp", "receives no Raft entries")
     check(run.result["health"]["serving"] == 2, f"the health is {run.result['health']}")
     problem = _problem(ctx, cluster, "stale-address")
