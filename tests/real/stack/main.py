@@ -6,7 +6,7 @@ import shutil
 import sys
 from pathlib import Path
 
-from . import gateway, helm, images, operator, packages, program, sandbox, scenarios_run, tools
+from . import gateway, helm, images, operator, packages, program, sandbox, scenarios_run, servers, tools
 from .board import Board
 from .errors import StackError
 from .external import ExternalStack
@@ -28,6 +28,7 @@ def main(arguments):
             raise StackError("there is no scenario to run")
         operator.prepare(options.operator)
         helm.prepare(options.chart)
+        servers.prepare(options.servers)
         program.prepare()
         if options.kubeconfig:
             return _elsewhere(options, scenarios)
@@ -86,6 +87,11 @@ def _parse(arguments):
         help=f"install the real openbao-operator from this directory, which contains {', '.join(operator.FILES)}; "
         "without names: run the scenarios that require it",
     )
+    parser.add_argument(
+        "--servers", metavar="DIR",
+        help="also use the OpenBao binaries DIR/VERSION/bao, which replace pinned ones of the same version; "
+        "the scenario chart-given-servers upgrades through them",
+    )
     parser.add_argument("--prepare", action="store_true", help="only install, build and fetch what it needs")
     parser.add_argument("--keep", action="store_true", help="leave a cluster running, and say how to use it")
     parser.add_argument("--kubeconfig", metavar="PATH", help="use this disposable cluster instead")
@@ -99,6 +105,8 @@ def _parse(arguments):
         parser.error("--bench cannot be combined with --conformance, --keep or --exec")
     if options.kubernetes and options.kubeconfig:
         parser.error("--kubernetes cannot be combined with --kubeconfig")
+    if options.servers is not None and options.kubeconfig:
+        parser.error("--servers cannot be combined with --kubeconfig")
     if options.operator is not None and (options.kubeconfig or options.conformance or options.keep):
         parser.error("--operator cannot be combined with --kubeconfig, --conformance or --keep")
     return options
