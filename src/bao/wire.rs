@@ -126,7 +126,8 @@ pub(super) struct SealBody {
 impl SealBody {
     /// How far the people are who hold the keys; `None` where a server unseals itself.
     pub(super) fn keys(&self) -> Option<UnsealKeys> {
-        (self.kind == "shamir").then_some(UnsealKeys {
+        // Up to 2.3, a server with auto-unseal also reports the type `shamir`.
+        (self.kind == SHAMIR && !self.recovery_seal).then_some(UnsealKeys {
             given: self.progress,
             needed: self.t,
         })

@@ -96,6 +96,15 @@ async fn a_probe_reads_health_and_leader_whatever_the_status() {
         let keys = view.health.known().and_then(|health| health.keys);
         assert_eq!(keys.map(|keys| (keys.given, keys.needed)), Some((1, 3)));
 
+        // Up to 2.3, this is the response of a server with auto-unseal.
+        let view = probe([
+            recorded(text, "sealed-health"),
+            answer(200, &shamir.replace('}', r#","recovery_seal":true}"#)),
+            recorded(text, "sealed-leader"),
+        ])
+        .await;
+        assert_eq!(view.health.known().map(|health| health.keys), Some(None));
+
         let view = probe([
             recorded(text, "uninit-health"),
             recorded(text, "sealed-leader"),
