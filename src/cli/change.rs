@@ -10,7 +10,10 @@ use crate::model::{
     waiver::Waiver,
 };
 
-use super::{access::AccessArgs, duration, reports::ReportArgs, verify::VerifyArgs};
+use super::{
+    access::AccessArgs, duration, reports::ReportArgs, verify::VerifyArgs,
+    version_data::VersionDataArgs,
+};
 
 /// What every command that changes a cluster takes.
 #[derive(Debug, Clone, Args)]
@@ -39,6 +42,8 @@ pub struct ChangeArgs {
 pub(crate) struct ChangeSupplement {
     #[command(flatten)]
     pub(crate) verify: VerifyArgs,
+    #[command(flatten)]
+    pub(crate) version_data: VersionDataArgs,
 }
 
 /// In which order the pods of a rolling upgrade go.

@@ -9,6 +9,7 @@ use super::{
     duration, help,
     rehearse::{RehearseArgs, Speed},
     reports::ReportArgs,
+    version_data::VersionDataArgs,
 };
 use crate::model::version::Version;
 
@@ -40,6 +41,8 @@ pub struct FleetPlanArgs {
     pub(crate) snapshot_dir: PathBuf,
     #[command(flatten)]
     pub(crate) reports: FleetReportArgs,
+    #[command(flatten)]
+    pub(crate) version_data: VersionDataArgs,
 }
 
 /// Flags of `baoctl fleet upgrade`.
@@ -91,6 +94,8 @@ pub struct FleetManifestsArgs {
     /// or certificate file that the fleet file names
     #[arg(long, value_name = "NAME")]
     pub(crate) secret: Option<String>,
+    #[command(flatten)]
+    pub(crate) version_data: VersionDataArgs,
 }
 
 /// Flags of `baoctl fleet job`.
@@ -110,6 +115,8 @@ pub struct FleetJobArgs {
     /// Kubeconfig for the clusters that have a context
     #[arg(long, value_name = "FILE")]
     pub(crate) remote_kubeconfig: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) version_data: VersionDataArgs,
 }
 
 /// Flags of `baoctl rehearse fleet`.
@@ -136,6 +143,8 @@ pub struct RehearseFleetArgs {
     pub(crate) speed: Option<Speed>,
     #[command(flatten)]
     pub(crate) reports: FleetReportArgs,
+    #[command(flatten)]
+    pub(crate) version_data: VersionDataArgs,
     /// What the released `RehearseCommand::arguments` returns for this command.
     #[arg(skip)]
     pub(super) single: RehearseArgs,

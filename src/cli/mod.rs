@@ -23,6 +23,7 @@ pub mod support_bundle;
 pub mod target;
 pub mod upgrade;
 pub(crate) mod verify;
+pub(crate) mod version_data;
 
 use std::{
     env,
@@ -47,6 +48,7 @@ use self::{
     support_bundle::SupportBundleArgs,
     target::TargetArgs,
     upgrade::UpgradeCommand,
+    version_data::VersionDataArgs,
 };
 
 #[doc(hidden)]
@@ -83,6 +85,13 @@ pub struct Cli {
     pub command: Command,
 }
 
+/// The flags that the public types cannot hold.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct CliSupplement {
+    pub(crate) status: StatusSupplement,
+    pub(crate) version_data: VersionDataArgs,
+}
+
 impl Cli {
     /// Reads a command line, the program's name first. A variable that is set to
     /// nothing is as one that is not set: so a pipeline leaves one out. The fleet
@@ -97,7 +106,7 @@ impl Cli {
     /// The same, with the flags that the public types lack.
     pub(crate) fn supplemented(
         arguments: &[OsString],
-    ) -> Result<(Self, StatusSupplement), clap::Error> {
+    ) -> Result<(Self, CliSupplement), clap::Error> {
         let is_empty = |name: &OsStr| env::var_os(name).is_some_and(|set| set.is_empty());
         let mut command = help::shorten(without_variables(Self::command(), is_empty));
         let plugin = arguments.first().and_then(|name| program::as_plugin(name));
@@ -107,7 +116,10 @@ impl Cli {
         let matches = command
             .try_get_matches_from_mut(arguments)
             .map_err(|error| misspelt::corrected(error, arguments))?;
-        let supplement = StatusSupplement::of(&matches);
+        let supplement = CliSupplement {
+            status: StatusSupplement::of(&matches),
+            version_data: VersionDataArgs::of(&matches),
+        };
         let typed = matches.value_source("namespace") == Some(ValueSource::CommandLine);
         let mut cli = Self::of_matches(matches).map_err(|error| error.format(&mut command))?;
         cli.target.plugin = plugin;
@@ -181,14 +193,15 @@ pub enum Command {
     /// Check whether a cluster is ready to upgrade, without changing it
     #[command(
         after_help = help::PREFLIGHT_EXAMPLES,
-        after_long_help = help::with_exit_codes(help::PREFLIGHT_EXAMPLES)
+        after_long_help = help::with_exit_codes(help::PREFLIGHT_EXAMPLES),
+        arg = VersionDataArgs::flag()
     )]
     Preflight(Box<PreflightArgs>),
     /// Upgrade a cluster
     #[command(subcommand, subcommand_required = true, arg_required_else_help = true)]
     Upgrade(UpgradeCommand),
     /// Show versions, leader, pods, locks, pauses and any unfinished upgrade
-    #[command(after_help = help::STATUS_EXAMPLES, args = StatusSupplement::flags())]
+    #[command(after_help = help::STATUS_EXAMPLES, args = StatusSupplement::flags(), arg = VersionDataArgs::flag())]
     Status(Box<StatusArgs>),
     /// Pause the operator, and stop a running upgrade at its next safe point
     #[command(after_help = help::PAUSE_EXAMPLES)]

@@ -19,8 +19,9 @@ mod support_bundle;
 mod upgrade;
 mod verify;
 pub mod version;
+mod version_data;
 
-use std::{ffi::OsString, future::Future, io};
+use std::{ffi::OsString, future::Future, io, path::Path};
 
 use self::{
     output::{
@@ -31,15 +32,16 @@ use self::{
     },
     preflight::check_ids,
     process::memory,
+    request::Request,
 };
 use crate::{
     cli::{
-        Cli, Command, output::Format, rehearse::RehearseCommand, reports::ReportArgs,
-        status::StatusSupplement,
+        Cli, CliSupplement, Command, output::Format, rehearse::RehearseCommand,
+        reports::ReportArgs, status::StatusSupplement,
     },
     error::Error,
     logging,
-    model::exit_code::ExitCode,
+    model::{exit_code::ExitCode, version_data::VersionData},
     ui::{Screen, outcome, report::Report},
 };
 
@@ -55,7 +57,7 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
         return ExitCode::Ok;
     }
     match Cli::supplemented(arguments) {
-        Ok((cli, supplement)) => run_with(&cli, supplement),
+        Ok((cli, supplement)) => run_with(&cli, &supplement),
         Err(error) => usage(&error, arguments),
     }
 }
@@ -63,10 +65,10 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
 /// Runs a parsed command line to its exit code.
 #[must_use]
 pub fn run(cli: &Cli) -> ExitCode {
-    run_with(cli, StatusSupplement::default())
+    run_with(cli, &CliSupplement::default())
 }
 
-fn run_with(cli: &Cli, supplement: StatusSupplement) -> ExitCode {
+fn run_with(cli: &Cli, supplement: &CliSupplement) -> ExitCode {
     let screen = screen_of(&cli.output);
     let (log, opened) = match reports::log(&cli.output) {
         Ok(log) => (log, Ok(())),
@@ -80,40 +82,63 @@ fn run_with(cli: &Cli, supplement: StatusSupplement) -> ExitCode {
     let ready = opened
         .and(typed)
         .and_then(|()| files.map_or(Ok(()), reports::check));
+    let data_file = supplement.version_data.file.as_deref();
+    let data_file = data_file.or_else(|| cli.command.version_data());
     if let Err(error) = ready {
-        return fail(cli, screen, &error, None);
+        return fail(cli, data_file, screen, &error, None);
     }
-    defect::caught(|| dispatch(cli, supplement, screen))
-        .unwrap_or_else(|error| fail(cli, screen, &error, files))
+    defect::caught(|| {
+        dispatch(
+            cli,
+            supplement.status,
+            &version_data::load(data_file)?,
+            screen,
+        )
+    })
+    .unwrap_or_else(|error| fail(cli, data_file, screen, &error, files))
 }
 
 /// Each command's function; those that need a cluster are `async` and go
 /// through [`wait_for`].
-fn dispatch(cli: &Cli, supplement: StatusSupplement, screen: Screen) -> Result<ExitCode, Error> {
+fn dispatch(
+    cli: &Cli,
+    supplement: StatusSupplement,
+    versions: &VersionData,
+    screen: Screen,
+) -> Result<ExitCode, Error> {
     let target = &cli.target;
+    let run_upgrade = |request| {
+        let versions = versions.clone();
+        wait_for(upgrade::run(Request {
+            versions,
+            ..request
+        }))
+    };
     match &cli.command {
         Command::Completions(arguments) => completions::run(arguments),
         Command::Version => version::run(screen),
         Command::Replay(arguments) => recordings::replay(screen, arguments),
         Command::Report(arguments) => recordings::report(screen, arguments),
         Command::Rbac(arguments) => wait_for(rbac::run(target, screen, arguments)),
-        Command::Preflight(arguments) => wait_for(preflight::run(target, screen, arguments)),
-        Command::Status(arguments) => wait_for(status::run(target, screen, arguments, supplement)),
+        Command::Preflight(arguments) => {
+            wait_for(preflight::run(target, screen, arguments, versions))
+        }
+        Command::Status(arguments) => {
+            wait_for(status::run(target, screen, arguments, supplement, versions))
+        }
         Command::SupportBundle(arguments) => {
             wait_for(support_bundle::run(target, screen, arguments))
         }
         Command::Pause(arguments) => wait_for(pause::run(target, screen, arguments)),
-        Command::Upgrade(arguments) => {
-            wait_for(upgrade::run(request::of_upgrade(target, screen, arguments)))
+        Command::Upgrade(arguments) => run_upgrade(request::of_upgrade(target, screen, arguments)),
+        Command::Fleet(command) => {
+            wait_for(Box::pin(fleet::run(target, screen, command, versions)))
         }
-        Command::Fleet(command) => wait_for(Box::pin(fleet::run(target, screen, command))),
         Command::Rehearse(RehearseCommand::Fleet(arguments)) => {
-            rehearse::fleet::run(target, screen, arguments)
+            rehearse::fleet::run(target, screen, arguments, versions)
         }
         Command::Rehearse(rehearsed) => rehearse::run(target, screen, &rehearsed.with_strategy()),
-        Command::Resume(arguments) => {
-            wait_for(upgrade::run(request::of_resume(target, screen, arguments)))
-        }
+        Command::Resume(arguments) => run_upgrade(request::of_resume(target, screen, arguments)),
     }
 }
 
@@ -150,9 +175,17 @@ pub fn shown(written: io::Result<()>, code: ExitCode) -> Result<ExitCode, Error>
 
 /// Tells of an error that ended the command, once on stderr, for machines as
 /// the command's own kind of document too, and in the files it was asked for.
-fn fail(cli: &Cli, screen: Screen, error: &Error, files: Option<&ReportArgs>) -> ExitCode {
+fn fail(
+    cli: &Cli,
+    data_file: Option<&Path>,
+    screen: Screen,
+    error: &Error,
+    files: Option<&ReportArgs>,
+) -> ExitCode {
     let mut body = error.body();
-    CarriedFlags::typed(cli).error(Some(&mut body));
+    CarriedFlags::typed(cli)
+        .with_version_data(data_file)
+        .error(Some(&mut body));
     // Where stderr is gone there is nobody left to tell.
     let _ = outcome::error(&mut io::stderr().lock(), screen.err, &body);
     let document = Kind::of(&cli.command).document(error.exit_code());

@@ -6,6 +6,7 @@ use crate::{
     model::{
         intent::{DriverChange, OrderChoice},
         pause::PauseRequest,
+        version_data::VersionData,
     },
     ui::Screen,
 };
@@ -24,6 +25,8 @@ pub(super) struct Request {
     pub(super) until_no_return: Option<bool>,
     pub(super) change: ChangeArgs,
     pub(super) ends_pause: EndsPause,
+    /// The built-in data, until the caller adds the file of `--version-data`.
+    pub(super) versions: VersionData,
 }
 
 /// Which of the user's own pauses a run may end.
@@ -94,6 +97,7 @@ pub(super) fn of_upgrade(target: &TargetArgs, screen: Screen, upgrade: &UpgradeC
         },
         change: upgrade.change().clone(),
         ends_pause: EndsPause::Any,
+        versions: VersionData::default(),
     }
 }
 
@@ -113,5 +117,6 @@ pub(super) fn of_resume(target: &TargetArgs, screen: Screen, typed: &ResumeArgs)
         until_no_return: None,
         change: typed.change.clone(),
         ends_pause: EndsPause::Any,
+        versions: VersionData::default(),
     }
 }

@@ -4,20 +4,24 @@ use std::env::consts::{ARCH, OS};
 
 use crate::{
     error::Error,
-    model::exit_code::ExitCode,
+    model::{exit_code::ExitCode, version_data::VersionData},
     ui::{
         Screen,
-        document::{Document, Tested, VersionInfo},
+        document::{Document, SupplementedDocument, Tested, VersionDataUse, VersionInfo},
     },
 };
 
 use super::shown;
 
-/// The servers that `tests/real/run` runs: `tests/real/pins/openbao/wheels.txt`.
+/// The servers that `tests/real/run` provides: `tests/real/pins/openbao/wheels.txt`.
 pub const OPENBAO: [&str; 5] = ["2.6.1", "2.6.2", "2.7.0", "2.7.1", "2.7.2"];
 
 /// The newest Kubernetes that `tests/real/run` runs: `tests/real/pins/kubernetes/go.mod`.
 pub const KUBERNETES: [&str; 1] = ["1.37.2"];
+
+/// The versions with the status "Real" in `docs/compatibility.md`.
+const TESTED_OPENBAO: [&str; 5] = ["2.4.4", "2.5.5", "2.6.1", "2.6.2", "2.7.2"];
+const TESTED_KUBERNETES: [&str; 2] = ["1.34.3", "1.37.2"];
 
 /// The state of <https://github.com/dc-tec/openbao-operator> that was run on such a
 /// cluster; the objects of the embedded cluster are as it left them.
@@ -26,7 +30,9 @@ const OPERATOR: [&str; 1] = ["002fbdd"];
 /// Runs it.
 pub(super) fn run(screen: Screen) -> Result<ExitCode, Error> {
     let document = Document::VersionInfo(Box::new(this()));
-    shown(screen.present(&document), ExitCode::Ok)
+    let used = VersionDataUse::of(VersionData::built_in());
+    let result = SupplementedDocument::dated(&document, &used);
+    shown(screen.present_supplemented(&result), ExitCode::Ok)
 }
 
 pub(super) fn this() -> VersionInfo {
@@ -38,9 +44,9 @@ pub(super) fn this() -> VersionInfo {
             .map(str::to_owned),
         target: target(),
         tested: Tested {
-            openbao: owned(&OPENBAO),
+            openbao: owned(&TESTED_OPENBAO),
             operator: owned(&OPERATOR),
-            kubernetes: owned(&KUBERNETES),
+            kubernetes: owned(&TESTED_KUBERNETES),
         },
         ..VersionInfo::new(ExitCode::Ok)
     }
@@ -56,4 +62,28 @@ fn target() -> String {
         ""
     };
     format!("{ARCH}-{OS}{library}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::this;
+
+    /// The versions with the status "Real" in one table of the compatibility page.
+    fn real(heading: &str) -> Vec<&'static str> {
+        let mut sections = include_str!("../../docs/compatibility.md").split("\n## ");
+        let section = sections.find(|it| it.starts_with(heading)).expect(heading);
+        let rows = section
+            .lines()
+            .filter_map(|row| row.strip_prefix("| ")?.split_once(" | Real |"));
+        let mut versions: Vec<&str> = rows.flat_map(|(cell, _)| cell.split(", ")).collect();
+        versions.sort_unstable();
+        versions
+    }
+
+    #[test]
+    fn only_versions_of_real_upgrades_are_reported_as_tested() {
+        let tested = this().tested;
+        assert_eq!(tested.openbao, real("OpenBao"));
+        assert_eq!(tested.kubernetes, real("Kubernetes"));
+    }
 }

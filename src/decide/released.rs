@@ -187,6 +187,9 @@ pub mod rolling {
     }
 }
 
+mod version_facts;
+
 pub mod versions {
+    pub use super::version_facts::*;
     pub use crate::decide::facts::versions::{has_point_of_no_return_ahead as door_ahead, *};
 }

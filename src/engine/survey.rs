@@ -8,7 +8,7 @@ use futures::future::join_all;
 use super::{Kube, Ports, blue_green, emit::Events, execute::Act, observe::observe, stop::Stop};
 use crate::{
     decide::{
-        facts::{cluster_ids, downtime, versions::removed_plugins},
+        facts::{cluster_ids, downtime},
         planning::{
             permissions::{Access, permissions_with},
             planned_writes,
@@ -30,6 +30,7 @@ use crate::{
         room::Room,
         server_config::Server,
         survey::{DryRun, Login, Survey},
+        version_data::VersionData,
         workload::Pod,
     },
     ports::{
@@ -155,7 +156,9 @@ struct Needs {
 impl Needs {
     fn of(run: &RunRecord) -> Self {
         Self {
-            backends: !removed_plugins(&run.from, &run.target.version).is_empty(),
+            backends: !VersionData::built_in()
+                .removed_plugins(&run.from, &run.target.version)
+                .is_empty(),
             membership_changes: run.kind().changes_membership(),
         }
     }

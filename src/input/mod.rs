@@ -31,6 +31,7 @@ impl Limit {
     pub(crate) const SCENARIO: Self = Self(1);
     /// Kubernetes allows no larger ConfigMap, which is where the Jobs of a fleet read it.
     pub(crate) const FLEET: Self = Self(1);
+    pub(crate) const VERSION_DATA: Self = Self(1);
     pub(crate) const RECORDING: Self = Self(32);
     pub(crate) const RECORDING_LINE: Self = Self(4);
 

@@ -64,6 +64,7 @@ pub mod survey;
 pub mod upgrade_line;
 pub mod verification;
 pub mod version;
+pub(crate) mod version_data;
 pub mod volume;
 pub mod waiver;
 pub mod warning;

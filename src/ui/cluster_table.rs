@@ -13,6 +13,16 @@ use super::{
 /// # Errors
 /// When the output cannot be written to.
 pub fn write(out: &mut dyn Write, look: Look, list: &ClusterList) -> io::Result<()> {
+    with_unknown(out, look, list, &[])
+}
+
+/// The same, with the versions that the version data does not cover.
+pub(super) fn with_unknown(
+    out: &mut dyn Write,
+    look: Look,
+    list: &ClusterList,
+    unknown: &[String],
+) -> io::Result<()> {
     if list.clusters.is_empty() && list.unreachable.is_empty() {
         return writeln!(out, "no cluster found in any namespace");
     }
@@ -28,7 +38,7 @@ pub fn write(out: &mut dyn Write, look: Look, list: &ClusterList) -> io::Result<
         "VULNERABILITIES",
     ];
     let mut rows = vec![head.map(str::to_owned)];
-    rows.extend(list.clusters.iter().map(row));
+    rows.extend(list.clusters.iter().map(|it| row(it, unknown)));
     rows.extend(
         list.unreachable.iter().map(|it| {
             [&it.context, "-", "-", "-", "unreachable", "", "", "", ""].map(str::to_owned)
@@ -66,7 +76,7 @@ fn name(one: &ClusterSummary) -> String {
     }
 }
 
-fn row(one: &ClusterSummary) -> [String; 9] {
+fn row(one: &ClusterSummary, unknown: &[String]) -> [String; 9] {
     let upgrade = match (&one.unfinished, &one.spec_version, &one.current_version) {
         (Some(begun), ..) => Some(format!(
             "to {}, unfinished, started by {}",
@@ -83,6 +93,12 @@ fn row(one: &ClusterSummary) -> [String; 9] {
             .unwrap_or("chart")
             .to_owned()
     };
+    let is_unknown = one.current_version.iter().any(|it| unknown.contains(it));
+    let vulnerabilities = match one.vulnerabilities.as_slice() {
+        [] if is_unknown => "unknown".to_owned(),
+        ids @ ([] | [_] | [_, _]) => ids.join(","),
+        ids => format!("{} advisories", ids.len()),
+    };
     let operator = if one.paused { "paused" } else { "-" };
     [
         one.context.clone().unwrap_or_default(),
@@ -93,6 +109,6 @@ fn row(one: &ClusterSummary) -> [String; 9] {
         or_dash(one.phase.clone()),
         or_dash(upgrade),
         operator.to_owned(),
-        one.vulnerabilities.join(","),
+        vulnerabilities,
     ]
 }

@@ -53,8 +53,14 @@ pub(crate) fn supplemented(
         (Document::FleetReport(report), _) => {
             super::fleet::table(out, look, report, result.credentials)
         }
+        (Document::ClusterList(list), _) => {
+            let unknown = result.version_data.map(|it| it.unknown_versions.as_slice());
+            cluster_table::with_unknown(out, look, list, unknown.unwrap_or_default())
+        }
         (document, _) => success(out, look, document),
-    }
+    }?;
+    let mut lines = result.version_data.iter().flat_map(|it| it.lines());
+    lines.try_for_each(|line| writeln!(out, "{}", look.line("", Tone::Faint, &line)))
 }
 
 /// What failed, what was seen, how the cluster stands, what to type next.

@@ -402,14 +402,11 @@
         statefulset_step::hold(world).filter(|_| !bugs::has(Bug::ImageBeforeHold))
     {
 
-- file: src/decide/facts/versions.rs
+- file: src/decide/preflight/version.rs
   rule: |
-    let echo_broken = Version::new(2, 6, 0)..=Version::new(2, 6, 2);
+    findings.push(match data.bad_pair(from, to) {
   wrong: |
-    if bugs::has(Bug::AnyPair) {
-        return None;
-    }
-    let echo_broken = Version::new(2, 6, 0)..=Version::new(2, 6, 2);
+    findings.push(match data.bad_pair(from, to).filter(|_| !bugs::has(Bug::AnyPair)) {
 
 - file: src/decide/safety/may_disrupt.rs
   rule: |

@@ -78,7 +78,7 @@ fn manual_pages_are_those_of_the_command_line() {
 }
 
 #[test]
-fn the_versions_that_were_tested_are_those_that_are_pinned() {
+fn the_version_constants_are_those_that_are_pinned() {
     let wheels = read("tests/real/pins/openbao/wheels.txt");
     let servers: Vec<&str> = wheels
         .lines()

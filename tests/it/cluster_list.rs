@@ -22,7 +22,8 @@ fn a_chart_cluster_is_listed_with_its_pending_upgrade_and_vulnerabilities() {
         (&cluster["currentVersion"], &cluster["specVersion"]),
         (&json!("2.6.2"), &json!("2.7.2"))
     );
-    assert_eq!(cluster["vulnerabilities"], json!(["GHSA-j6wc-jpvg-xfxq"]));
+    let ids = cluster["vulnerabilities"].as_array().expect("advisories");
+    assert!(ids.contains(&json!("GHSA-j6wc-jpvg-xfxq")), "{ids:?}");
     assert!(String::from_utf8_lossy(&server.run("status -A").stdout).contains("to 2.7.2, pending"));
     assert!(
         server

@@ -27,7 +27,7 @@ use crate::{
     error::Error,
     event::fleet::FleetEventKind,
     k8s::{self, JobState, WaveJob},
-    model::{exit_code::ExitCode, fleet::MemberState},
+    model::{exit_code::ExitCode, fleet::MemberState, version_data::VersionData},
     ui::{Screen, fleet::FleetView},
 };
 
@@ -37,8 +37,9 @@ pub(super) async fn run(
     target: &TargetArgs,
     screen: Screen,
     arguments: &FleetJobArgs,
+    versions: &VersionData,
 ) -> Result<ExitCode, Error> {
-    let run = FleetRun::read(&arguments.file, screen, ReportArgs::default())?;
+    let run = FleetRun::read(&arguments.file, screen, ReportArgs::default(), versions)?;
     let mut clusters = run.real_clusters(target, &arguments.snapshot_dir)?;
     clusters
         .shared

@@ -36,6 +36,7 @@ use crate::{
         fleet::{Credential, FleetStrategy},
         names::is_name,
         rights::{ClusterKind, Grants, Purpose, Role, Rule, Subject},
+        version_data::VersionData,
     },
     ui::{Format, Screen, manifests},
 };
@@ -46,6 +47,7 @@ const SNAPSHOT_DIR: &str = "/snapshots";
 /// Holds a projected token for each cluster that logs in as the wave's ServiceAccount.
 const TOKEN_DIR: &str = "/var/run/secrets/baoctl";
 const FLEET_KEY: &str = "fleet.yaml";
+const VERSION_DATA_KEY: &str = "baoctl-version-data.yaml";
 const KUBECONFIG_KEY: &str = "kubeconfig";
 /// The user of the baoctl image.
 const USER: u32 = 65532;
@@ -161,17 +163,19 @@ struct Manifests<'a> {
     context: Option<String>,
     namespace: String,
     arguments: &'a FleetManifestsArgs,
+    versions: &'a VersionData,
 }
 
 pub(super) async fn run(
     target: &TargetArgs,
     screen: Screen,
     arguments: &FleetManifestsArgs,
+    versions: &VersionData,
 ) -> Result<ExitCode, Error> {
     if !matches!(screen.format, Format::Human | Format::Yaml) {
         return Err(usage("the manifests can be printed only as YAML".to_owned()).hint("Omit -o"));
     }
-    let run = FleetRun::read(&arguments.file, screen, ReportArgs::default())?;
+    let run = FleetRun::read(&arguments.file, screen, ReportArgs::default(), versions)?;
     let mut names = [
         &arguments.snapshot_claim,
         &arguments.secret,
@@ -216,6 +220,7 @@ pub(super) async fn run(
             None => connection(target).await?.default_namespace().to_owned(),
         },
         arguments,
+        versions,
     };
     for located in &mut manifests.members {
         located.restrict_login(&run.fleet, &manifests.namespace);
@@ -405,11 +410,15 @@ impl Manifests<'_> {
             wave.clusters = self.of_wave(at).map(entry).collect();
             (wave.access, wave.waivers) = (Access::default(), Vec::new());
         }
+        let mut data = json!({ FLEET_KEY: yaml(&fleet)? });
+        if self.versions.file().is_some() {
+            data[VERSION_DATA_KEY] = yaml(self.versions.facts())?.into();
+        }
         Ok(json!({
             "apiVersion": "v1", "kind": "ConfigMap", "metadata": self.metadata(&self.config_name()),
             // Running Jobs would otherwise see their indexes change.
             "immutable": true,
-            "data": { FLEET_KEY: yaml(&fleet)? },
+            "data": data,
         }))
     }
 
@@ -495,6 +504,9 @@ impl Manifests<'_> {
             format!("{CONFIG_DIR}/{FLEET_KEY}"),
             format!("--wave={}", wave.name),
         ];
+        if self.versions.file().is_some() {
+            args.push(format!("--version-data={CONFIG_DIR}/{VERSION_DATA_KEY}"));
+        }
         let mut sources = vec![json!({ "configMap": { "name": self.config_name() } })];
         sources.extend(
             self.arguments

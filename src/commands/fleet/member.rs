@@ -35,6 +35,7 @@ use crate::{
         intent::{DriverChange, OrderChoice},
         rights::ClusterKind,
         version::Version,
+        version_data::VersionData,
         waiver::Waiver,
         yaml::YamlError,
     },
@@ -223,6 +224,7 @@ pub(in crate::commands) struct Shared {
     pub(super) snapshot_dir: PathBuf,
     /// Replaces `--kubeconfig` for members that have a context.
     pub(super) remote_kubeconfig: Option<PathBuf>,
+    pub(super) versions: VersionData,
 }
 
 impl Shared {
@@ -271,6 +273,8 @@ impl Shared {
         let snapshot = member
             .takes_snapshot()
             .then(|| self.snapshot_file(member, now));
+        let mut change = member.entry.change(snapshot);
+        change.supplement.version_data.file = self.versions.file().map(Path::to_owned);
         Ok(Request {
             target: self.target_of(&member.entry),
             screen: self.screen,
@@ -280,7 +284,8 @@ impl Shared {
             dry_run: true,
             order: OrderChoice::Auto,
             until_no_return: (strategy == FleetStrategy::Rolling).then_some(false),
-            change: member.entry.change(snapshot),
+            change,
+            versions: self.versions.clone(),
             ends_pause: EndsPause::Any,
         })
     }
@@ -431,6 +436,7 @@ mod tests {
                 to: Version::new(2, 7, 2),
                 snapshot_dir: PathBuf::new(),
                 remote_kubeconfig: None,
+                versions: VersionData::default(),
             };
             let member = Member::example(&format!("{{ namespace: a, name: b, {fields} }}"));
             let strategy = serde_yaml::from_str(strategy).expect(strategy);

@@ -50,6 +50,7 @@ use crate::{
         exit_code::ExitCode,
         fleet::{CredentialUse, MemberReport, MemberState, most_serious},
         version::Version,
+        version_data::VersionData,
     },
     ui::{
         Screen,
@@ -75,12 +76,14 @@ pub(super) struct FleetRun {
     file: PathBuf,
     screen: Screen,
     reports: ReportArgs,
+    versions: VersionData,
 }
 
 pub(super) async fn run(
     target: &TargetArgs,
     screen: Screen,
     command: &FleetCommand,
+    versions: &VersionData,
 ) -> Result<ExitCode, Error> {
     if target.kind.is_some() {
         let message = "--kind does not apply to a fleet";
@@ -88,9 +91,9 @@ pub(super) async fn run(
     }
     let (arguments, extent, timeout) = match command {
         FleetCommand::Manifests(arguments) => {
-            return manifests::run(target, screen, arguments).await;
+            return manifests::run(target, screen, arguments, versions).await;
         }
-        FleetCommand::Job(arguments) => return job::run(target, screen, arguments).await,
+        FleetCommand::Job(arguments) => return job::run(target, screen, arguments, versions).await,
         FleetCommand::Plan(arguments) => (arguments, Extent::Plan, None),
         FleetCommand::Upgrade(typed) if typed.yes => (&typed.plan, Extent::Upgrade, typed.timeout),
         FleetCommand::Upgrade(typed) => (&typed.plan, Extent::UpgradeIfConfirmed, typed.timeout),
@@ -99,8 +102,9 @@ pub(super) async fn run(
         file,
         snapshot_dir,
         reports,
+        ..
     } = arguments;
-    let run = FleetRun::read(file, screen, reports.files())?;
+    let run = FleetRun::read(file, screen, reports.files(), versions)?;
     let target = with_current_context(target).await;
     let scope = Scope {
         context: target.context.clone(),
@@ -146,12 +150,18 @@ fn question(clusters: &[MemberReport], to: &Version) -> String {
 }
 
 impl FleetRun {
-    pub(super) fn read(file: &Path, screen: Screen, reports: ReportArgs) -> Result<Self, Error> {
+    pub(super) fn read(
+        file: &Path,
+        screen: Screen,
+        reports: ReportArgs,
+        versions: &VersionData,
+    ) -> Result<Self, Error> {
         Ok(Self {
             fleet: Fleet::read(file)?,
             file: file.to_owned(),
             screen,
             reports,
+            versions: versions.clone(),
         })
     }
 
@@ -162,6 +172,7 @@ impl FleetRun {
             to: self.fleet.to.clone(),
             snapshot_dir: snapshot_dir.to_owned(),
             remote_kubeconfig: None,
+            versions: self.versions.clone(),
         }
     }
 

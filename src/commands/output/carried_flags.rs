@@ -1,7 +1,7 @@
 //! Adds the user's flags to every printed command. Pasted without them, a command could reach
 //! another cluster or run as another user.
 
-use std::{fmt::Display, time::Duration};
+use std::{fmt::Display, path::Path, time::Duration};
 
 use crate::{
     cli::{
@@ -39,6 +39,9 @@ const RUNS: [&str; 2] = ["upgrade", "resume"];
 /// Subcommands that connect to OpenBao.
 const ASKS_SERVERS: [&str; 5] = ["upgrade", "resume", "preflight", "status", "support-bundle"];
 
+/// Subcommands that take `--version-data`.
+const READS_VERSION_DATA: [&str; 4] = ["upgrade", "resume", "preflight", "status"];
+
 /// One flag, with its value if it has one.
 pub(crate) type Flag = Vec<String>;
 
@@ -55,6 +58,8 @@ pub(crate) struct CarriedFlags {
     access: Vec<Flag>,
     /// Timeouts and the step-down method of a run.
     run: Vec<Flag>,
+    /// The user's facts about OpenBao releases.
+    version_data: Vec<Flag>,
     /// The operator's account, without which the lock denies kubectl's writes.
     operator: Option<String>,
     /// The namespace of the run's cluster.
@@ -109,6 +114,13 @@ impl CarriedFlags {
             run: flags.into_iter().flatten().collect(),
             ..Self::of(target, Some(&change.lock), Some(&change.access))
         }
+        .with_version_data(change.supplement.version_data.file.as_deref())
+    }
+
+    /// The same with the file of `--version-data`.
+    pub(crate) fn with_version_data(mut self, file: Option<&Path>) -> Self {
+        self.version_data = Vec::from_iter(file.map(|it| flag("--version-data", it.display())));
+        self
     }
 
     /// Of these flags.
@@ -223,6 +235,7 @@ impl CarriedFlags {
             (is_in(&LOCKED), &self.lock),
             (is_in(&ASKS_SERVERS), &self.access),
             (is_in(&RUNS), &self.run),
+            (is_in(&READS_VERSION_DATA), &self.version_data),
         ];
         let taken = groups.into_iter().filter(|(is_taken, _)| *is_taken);
         taken.flat_map(|(_, flags)| flags.clone()).collect()

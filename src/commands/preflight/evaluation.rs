@@ -14,7 +14,7 @@ use crate::{
     engine,
     model::{
         fact::Fact, finding::Finding, intent::Intent, observation::Observation, record::RunRecord,
-        run_kind::RunKind, survey::Survey,
+        run_kind::RunKind, survey::Survey, version_data::VersionData,
     },
     ports::{Clock, Freshness, PortError},
 };
@@ -26,6 +26,7 @@ pub(crate) struct Checks<'a, T, C> {
     /// The cluster already has the run's record.
     pub(crate) resumed: bool,
     pub(crate) invoker: Invoker<'a>,
+    pub(crate) versions: &'a VersionData,
 }
 
 /// The result of the checks, and what they are based on.
@@ -113,6 +114,7 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
         let evidence = crate::commands::evidence::gather(session, &survey.observed).await;
         let supplement = Supplement {
             evidence,
+            versions: self.versions.clone(),
             image_failure_policy: session.kubernetes.kube.image_failure_policy(),
             login_failure: session.nodes.login_failure(),
             record: session.kubernetes.kube.supplement.borrow().clone(),

@@ -46,6 +46,7 @@ use crate::{
         fleet::FleetStrategy,
         intent::{Intent, OrderChoice, StepDownVia},
         run_kind::RunKind,
+        version_data::VersionData,
     },
     ports::Clock,
     ui::{
@@ -63,6 +64,7 @@ pub(super) async fn run(
     target: &TargetArgs,
     screen: Screen,
     arguments: &PreflightArgs,
+    versions: &VersionData,
 ) -> Result<ExitCode, Error> {
     if arguments.list_checks {
         return check_ids::list(screen);
@@ -76,7 +78,7 @@ pub(super) async fn run(
     .await?;
     let cluster = kubernetes.cluster().await?;
     if arguments.list_targets {
-        return targets::list(screen, cluster);
+        return targets::list(screen, cluster, versions);
     }
     let access = (&arguments.access, Some(&arguments.waivers));
     let session = kubernetes
@@ -84,8 +86,12 @@ pub(super) async fn run(
         .await?;
     session.announce_credentials(screen);
     let work = Box::pin(async {
-        let report = report(&session, arguments, |it| goal(arguments, it.cluster)).await?;
-        let flags = CarriedFlags::of(target, Some(&arguments.lock), Some(&arguments.access));
+        let report = report(&session, arguments, versions, |it| {
+            goal(arguments, it.cluster)
+        })
+        .await?;
+        let flags = CarriedFlags::of(target, Some(&arguments.lock), Some(&arguments.access))
+            .with_version_data(versions.file());
         let document = flags.on(session.cluster.platform()).document(report);
         let mut shows = reports::beside(screen.quiet(), &arguments.reports);
         shown(shows.close(&document), document.exit_code())
@@ -99,6 +105,7 @@ pub(super) async fn run(
 pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     arguments: &PreflightArgs,
+    versions: &VersionData,
     goal: impl FnOnce(&Beginning<'_>) -> Goal,
 ) -> Result<Document, Error> {
     let first = Box::pin(FirstObservation::take(session, &nonce())).await?;
@@ -144,6 +151,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         session,
         intent: &intent,
         resumed,
+        versions,
         invoker: Invoker {
             user: &first.user,
             asked: false,

@@ -1,18 +1,27 @@
 //! `baoctl preflight --list-targets`: where a cluster can go.
 
 use crate::{
-    commands::{shown, version::OPENBAO},
-    decide::facts::versions,
+    commands::shown,
+    decide::facts::versions::{is_one_way, missing_fixes},
     error::Error,
-    model::{cluster::Cluster, exit_code::ExitCode, version::Version},
+    model::{
+        cluster::Cluster,
+        exit_code::ExitCode,
+        version::Version,
+        version_data::{Feature, VersionData},
+    },
     ui::{
         Screen,
-        document::{Document, Target, TargetList},
+        document::{Document, SupplementedDocument, Target, TargetList, VersionDataUse},
     },
 };
 
-/// Shows the versions that baoctl is tested with and that are newer than the cluster's.
-pub(super) fn list(screen: Screen, cluster: Cluster) -> Result<ExitCode, Error> {
+/// Shows the known releases that are newer than the cluster's.
+pub(super) fn list(
+    screen: Screen,
+    cluster: Cluster,
+    data: &VersionData,
+) -> Result<ExitCode, Error> {
     let running = cluster.status.current_version.as_deref();
     let running = running.unwrap_or(&cluster.spec.version);
     let from: Version = running.parse().map_err(|error| {
@@ -22,35 +31,42 @@ pub(super) fn list(screen: Screen, cluster: Cluster) -> Result<ExitCode, Error> 
         )
         .because(error)
     })?;
-    let targets = OPENBAO.iter().filter_map(|text| text.parse().ok());
-    let targets = targets.filter(|to| *to > from).map(|to| target(&from, to));
-    let list = TargetList::new(cluster.reference, from.clone(), targets.collect());
+    let newer = data.releases().into_iter().filter(|to| **to > from);
+    let targets = newer.map(|to| target(data, &from, to)).collect();
+    let list = TargetList::new(cluster.reference, from, targets);
     let document = Document::TargetList(Box::new(list));
-    shown(screen.present(&document), ExitCode::Ok)
+    let used = VersionDataUse::of(data);
+    let result = SupplementedDocument::dated(&document, &used);
+    shown(screen.present_supplemented(&result), ExitCode::Ok)
 }
 
-/// What is known of the step, the gravest first.
-fn target(from: &Version, version: Version) -> Target {
-    let refused = versions::known_bad(from, &version);
-    let mut known: Vec<String> = refused.into_iter().map(str::to_owned).collect();
-    if versions::is_one_way(from, &version) {
+/// What is known of an upgrade, the most serious first.
+fn target(data: &VersionData, from: &Version, to: &Version) -> Target {
+    let mut known = Vec::from_iter(data.bad_pair(from, to).map(str::to_owned));
+    let mut refused = !known.is_empty();
+    if is_one_way(from, to) {
         known.push(format!(
-            "irreversible once a {version} server becomes leader; requires --accept-one-way"
+            "irreversible once a {to} server becomes leader; requires --accept-one-way"
         ));
+    } else if data.is_irreversible(from, to) {
+        refused = true;
+        known.push("irreversible; requires a baoctl release that knows this step".to_owned());
     }
-    known.extend(versions::vulnerable(&version).map(str::to_owned));
+    known.extend(missing_fixes(data, to));
+    let removed = |kind| data.removed(kind, from, to).join(", ");
     for (what, gone) in [
-        ("seal types ", versions::removed_seals(from, &version)),
-        ("storage type ", versions::removed_storage(from, &version)),
-        ("", versions::removed_plugins(from, &version)),
+        ("seal types ", removed(Feature::Seal)),
+        ("storage type ", removed(Feature::Storage)),
+        ("audit format ", removed(Feature::AuditFormat)),
+        ("", data.removed_plugins(from, to).join(", ")),
     ] {
         if !gone.is_empty() {
-            known.push(format!("no longer built in: {what}{}", gone.join(", ")));
+            known.push(format!("no longer built in: {what}{gone}"));
         }
     }
     Target {
-        version,
-        refused: refused.is_some(),
+        version: to.clone(),
+        refused,
         known,
     }
 }
@@ -61,14 +77,16 @@ mod tests {
 
     #[test]
     fn a_step_comes_with_what_is_known_of_it() {
-        let known = |from: Version, to: Version| target(&from, to);
-        let door = known(Version::new(2, 6, 2), Version::new(2, 7, 2));
-        assert!(!door.refused);
-        assert!(door.known[0].contains("--accept-one-way"), "{door:?}");
+        let known = |from: Version, to: Version| target(VersionData::built_in(), &from, &to);
+        let irreversible = known(Version::new(2, 6, 2), Version::new(2, 7, 2));
+        assert!(!irreversible.refused);
+        assert!(irreversible.known[0].contains("--accept-one-way"));
         let broken = known(Version::new(2, 5, 5), Version::new(2, 6, 1));
         assert!(broken.refused);
         assert!(broken.known[0].contains("openbao#3899"), "{broken:?}");
-        let free = known(Version::new(2, 7, 0), Version::new(2, 7, 2));
+        let old = known(Version::new(2, 4, 4), Version::new(2, 5, 5));
+        assert!(old.known.concat().contains("audit format jsonx"), "{old:?}");
+        let free = known(Version::new(2, 7, 0), Version::new(2, 7, 3));
         assert_eq!((free.refused, free.known), (false, Vec::new()));
     }
 }

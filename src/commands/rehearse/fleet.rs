@@ -35,7 +35,10 @@ use crate::{
     decide::fleet::{Healthy, Unhealthy},
     engine::Stop,
     error::Error,
-    model::{exit_code::ExitCode, fleet::ClusterId, image::tag, rights::ClusterKind},
+    model::{
+        exit_code::ExitCode, fleet::ClusterId, image::tag, rights::ClusterKind,
+        version_data::VersionData,
+    },
     sim::{executor::Pace, scenario::Scenario, strategy::Strategy},
     ui::{Screen, document::Document},
 };
@@ -93,8 +96,9 @@ pub(in crate::commands) fn run(
     target: &TargetArgs,
     screen: Screen,
     arguments: &RehearseFleetArgs,
+    versions: &VersionData,
 ) -> Result<ExitCode, Error> {
-    let run = FleetRun::read(&arguments.file, screen, arguments.reports.files())?;
+    let run = FleetRun::read(&arguments.file, screen, arguments.reports.files(), versions)?;
     let failures = arguments.fail.iter().map(|it| Failure::parse(it));
     let failures: BTreeMap<_, _> = failures.collect::<Result<_, _>>()?;
     let snapshots = SnapshotDir::create()?;

@@ -1,5 +1,7 @@
 //! `baoctl status --all-namespaces`: the clusters of one or more Kubernetes clusters.
 
+use std::collections::BTreeSet;
+
 use futures::{StreamExt as _, stream};
 
 use crate::{
@@ -8,13 +10,15 @@ use crate::{
         connect::api_server::{ApiServer, logged_in, unconfigured},
         shown,
     },
-    decide::facts::versions::advisories,
     error::Error,
     k8s::{self, ClusterFilter},
-    model::{command::Command, exit_code::ExitCode},
+    model::{command::Command, exit_code::ExitCode, version_data::VersionData},
     ui::{
         Screen,
-        document::{ClusterList, ClusterSummary, ContextError, Document},
+        document::{
+            ClusterList, ClusterSummary, ContextError, Document, SupplementedDocument,
+            VersionDataUse,
+        },
     },
 };
 
@@ -32,6 +36,7 @@ pub(crate) async fn run(
     target: &TargetArgs,
     screen: Screen,
     arguments: &StatusArgs,
+    data: &VersionData,
 ) -> Result<ExitCode, Error> {
     let selector = arguments.selector.as_deref();
     let contexts = contexts(target, arguments)?;
@@ -78,7 +83,30 @@ pub(crate) async fn run(
         let _ = screen.announce(warning);
     }
     let code = list.exit_code;
-    shown(screen.present(&Document::ClusterList(Box::new(list))), code)
+    let used = add_vulnerabilities(&mut list.clusters, data);
+    let document = Document::ClusterList(Box::new(list));
+    let result = SupplementedDocument::dated(&document, &used);
+    shown(screen.present_supplemented(&result), code)
+}
+
+/// Sets the advisories of each cluster, and returns which data they are from.
+fn add_vulnerabilities(clusters: &mut [ClusterSummary], data: &VersionData) -> VersionDataUse {
+    let mut unknown = BTreeSet::new();
+    for cluster in clusters {
+        let Some(text) = &cluster.current_version else {
+            continue;
+        };
+        let version = text.parse().ok();
+        let ids = version.iter().flat_map(|it| data.advisories(it));
+        cluster.vulnerabilities = ids.map(str::to_owned).collect();
+        if !version.is_some_and(|it| data.covers(&it)) {
+            unknown.insert(text.clone());
+        }
+    }
+    VersionDataUse {
+        unknown_versions: unknown.into_iter().collect(),
+        ..VersionDataUse::of(data)
+    }
 }
 
 /// The contexts that were asked for; none means the default one.
@@ -137,12 +165,6 @@ async fn of_context(
         let mut summary = ClusterSummary::of(reference, &cluster);
         summary.context = context.map(str::to_owned);
         summary.resource = Some(platform.resource());
-        let version = summary
-            .current_version
-            .as_ref()
-            .and_then(|it| it.parse().ok());
-        let known = version.iter().flat_map(advisories);
-        summary.vulnerabilities = known.map(str::to_owned).collect();
         clusters.push(summary);
     });
     let forbidden = listed.await.map_err(|error| {

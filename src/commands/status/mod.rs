@@ -45,6 +45,7 @@ use crate::{
         observation::Observation,
         record::RunRecord,
         run_kind::RunKind,
+        version_data::VersionData,
     },
     ports::{Checkpoints as _, Clock, Freshness, Leases as _},
     ui::{
@@ -66,13 +67,14 @@ pub(super) async fn run(
     screen: Screen,
     arguments: &StatusArgs,
     supplement: StatusSupplement,
+    data: &VersionData,
 ) -> Result<ExitCode, Error> {
     if arguments.all_namespaces {
         report_unused(
             arguments.access.server_flags(),
             "--all-namespaces contacts no server",
         );
-        return all_namespaces::run(target, screen, arguments).await;
+        return all_namespaces::run(target, screen, arguments, data).await;
     }
     if arguments.watch && screen.format.is_one_document() {
         let message =
@@ -102,8 +104,9 @@ pub(super) async fn run(
         .open_session(cluster, (&arguments.access, None), StepDownVia::Direct)
         .await?;
     session.announce_credentials(screen);
-    let carried_flags =
-        CarriedFlags::of(target, None, Some(&arguments.access)).on(session.cluster.platform());
+    let carried_flags = CarriedFlags::of(target, None, Some(&arguments.access))
+        .with_version_data(data.file())
+        .on(session.cluster.platform());
     let observe = || Box::pin(observe(&session, unread.as_deref()));
     if arguments.goes_on() {
         let stop = signals::listen(arguments.timeout)?;

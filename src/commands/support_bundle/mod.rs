@@ -37,6 +37,7 @@ use crate::{
         names::PodName,
         next_step,
         node::NodeView,
+        version_data::VersionData,
     },
     ports::{BaoNodes as _, Clock, of_requests},
     ui::{
@@ -207,7 +208,7 @@ async fn preflight_report<T: Transport, C: Clock + Clone + 'static>(
             upgrade
         }
     };
-    let report = preflight::report(session, &checked, goal).await;
+    let report = preflight::report(session, &checked, VersionData::built_in(), goal).await;
     report.map_err(|error| error.body().message)
 }
 

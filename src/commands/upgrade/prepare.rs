@@ -138,10 +138,8 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         session,
         intent: &intent,
         resumed,
-        invoker: Invoker {
-            user: &user,
-            asked: !request.dry_run && !request.change.run.yes && prompt::can_ask(),
-        },
+        versions: &request.versions,
+        invoker: invoker(request, &user),
     };
     let Evaluation {
         mut survey,
@@ -182,6 +180,11 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         resumed,
         answers: answers.filter(|request| request.is_for(&user, intent.end_pause)),
     })))
+}
+
+fn invoker<'a>(request: &Request, user: &'a str) -> Invoker<'a> {
+    let asked = !request.dry_run && !request.change.run.yes && prompt::can_ask();
+    Invoker { user, asked }
 }
 
 /// A pause of this user that the run may not end. Preflight refuses the pauses of other users.

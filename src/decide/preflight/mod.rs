@@ -48,6 +48,7 @@ use crate::model::{
     record::RunRecord,
     record_supplement::RecordSupplement,
     survey::Survey,
+    version_data::VersionData,
     waiver::Waiver,
 };
 
@@ -86,6 +87,7 @@ pub(crate) struct Supplement {
     pub(crate) login_failure: Option<LoginFailure>,
     pub(crate) record: RecordSupplement,
     pub(crate) evidence: Evidence,
+    pub(crate) versions: VersionData,
 }
 
 /// Evaluates every check.
@@ -96,7 +98,7 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
     cluster::check(preflight, &mut findings);
     ownership_marks::check(preflight, &mut findings);
     operator::check(preflight, supplement.image_failure_policy, &mut findings);
-    version::check(preflight, &supplement.record, &mut findings);
+    version::check(preflight, supplement, &mut findings);
     workload::check(preflight, &mut findings);
     findings.push(storage::check(preflight));
     findings.push(config::differences(preflight));
@@ -127,7 +129,10 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
             .iter()
             .chain(&preflight.intent.waivers)
             .any(|waiver| *waiver == Waiver::IgnoreCheck(finding.id.clone()));
-        if finding.verdict.stops() && waived && !version::is_not_waived_by_id(preflight, finding) {
+        if finding.verdict.stops()
+            && waived
+            && !version::is_not_waived_by_id(preflight, &supplement.versions, finding)
+        {
             finding.verdict = Verdict::Ignored;
         }
     }

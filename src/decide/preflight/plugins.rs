@@ -2,10 +2,7 @@
 
 use super::{Preflight, print_policy};
 use crate::{
-    decide::{
-        facts::versions::{removed_backends, removed_plugins},
-        safety::irreversible,
-    },
+    decide::safety::irreversible,
     model::{
         backends::{Backend, Backends},
         check_id,
@@ -14,15 +11,15 @@ use crate::{
         finding::Finding,
         next_step::NextStep,
         server_config::Server,
-        version::Version,
+        version_data::VersionData,
     },
 };
 
 const ID: &str = check_id::VERSION_REMOVED_PLUGINS;
 
-pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
+pub(super) fn check(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
     let (from, to) = (&preflight.run.from, &preflight.run.target.version);
-    let removed = removed_plugins(from, to).join(", ");
+    let removed = data.removed_plugins(from, to).join(", ");
     if removed.is_empty() {
         return Finding::pass(ID, "none");
     }
@@ -42,7 +39,7 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
                 .steps([print_policy()]);
         }
     };
-    let affected = affected(preflight, backends, from, to);
+    let affected = affected(preflight, backends, &data.removed_backends(from, to));
     if let Some(failure) = affected.as_ref().filter(|finding| finding.verdict.stops()) {
         return failure.clone();
     }
@@ -91,10 +88,9 @@ fn is_reversible(preflight: &Preflight<'_>) -> bool {
 fn affected(
     preflight: &Preflight<'_>,
     backends: &Backends,
-    from: &Version,
-    to: &Version,
+    removed: &[(&str, &str)],
 ) -> Option<Finding> {
-    let removed = removed_backends(from, to);
+    let to = &preflight.run.target.version;
     let registered = |mount: &Backend| {
         let all = backends.registered.iter();
         let versions = all.filter(|(plugin, _)| *plugin == mount.plugin);

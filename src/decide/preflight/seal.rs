@@ -4,13 +4,11 @@ use super::{
     Preflight,
     config::{judge_replaced, unverified},
 };
-use crate::{
-    decide::facts::versions::removed_seals,
-    model::{
-        check_id,
-        finding::Finding,
-        server_config::{Gap, Plugin, SHAMIR, Server},
-    },
+use crate::model::{
+    check_id,
+    finding::Finding,
+    server_config::{Gap, Plugin, SHAMIR, Server},
+    version_data::{Feature, VersionData},
 };
 use crate::{
     decide::{assessment::sealed_namespaces, facts::downtime},
@@ -18,10 +16,10 @@ use crate::{
 };
 
 /// A seal that the target no longer includes must be declared as a KMS plugin.
-pub(super) fn removed(preflight: &Preflight<'_>) -> Finding {
+pub(super) fn removed(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
     const ID: &str = check_id::VERSION_REMOVED_SEAL;
     let to = &preflight.run.target.version;
-    let removed = removed_seals(&preflight.run.from, to);
+    let removed = data.removed(Feature::Seal, &preflight.run.from, to);
     if removed.is_empty() {
         return Finding::pass(ID, "the target version removes no seal type");
     }

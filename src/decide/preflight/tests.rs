@@ -9,6 +9,7 @@ mod consent;
 mod ownership_marks;
 mod resource;
 mod servers;
+mod version_data;
 mod waivers;
 mod workload;
 

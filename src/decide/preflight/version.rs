@@ -1,12 +1,14 @@
 //! Checks of the pair of versions.
 
-use super::{Preflight, config::judge_replaced, is_before_point_of_no_return, plugins, seal};
+use super::{
+    Preflight, Supplement, config::judge_replaced, is_before_point_of_no_return, plugins, seal,
+};
 use crate::{
     decide::{
         diagnosis::{another_target, restore_path},
         facts::{
             downtime, image_version,
-            versions::{is_one_way, known_bad, removed_storage, stops_before_the_door, vulnerable},
+            versions::{is_one_way, missing_fixes, stops_before_the_door},
         },
         operator::rendering,
         safety::irreversible,
@@ -18,15 +20,30 @@ use crate::{
         record_supplement::RecordSupplement,
         run_kind::TargetSource,
         version::Version,
+        version_data::{Feature, VersionData},
         waiver::Waiver,
     },
 };
 
+/// The checks whose messages end with the date of the version data.
+const BASED_ON_DATA: [&str; 6] = [
+    check_id::VERSION_KNOWN_BAD_PAIR,
+    check_id::VERSION_ONE_WAY_PAIR,
+    check_id::VERSION_REMOVED_SEAL,
+    check_id::VERSION_REMOVED_STORAGE,
+    check_id::VERSION_REMOVED_PLUGINS,
+    check_id::VERSION_VULNERABLE,
+];
+
+const NEWER_DATA: &str = "Use a newer baoctl, or pass newer facts with --version-data FILE";
+
 pub(super) fn check(
     preflight: &Preflight<'_>,
-    supplement: &RecordSupplement,
+    supplement: &Supplement,
     findings: &mut Vec<Finding>,
 ) {
+    let (data, supplement) = (&supplement.versions, &supplement.record);
+    let first = findings.len();
     let run = preflight.run;
     let (from, to) = (&run.from, &run.target.version);
     // Going back to the version a run came from is its own way out, for as long
@@ -36,7 +53,7 @@ pub(super) fn check(
         check_id::VERSION_SEMVER,
         format!("{from} to {to}"),
     ));
-    findings.push(image_tag(preflight, to));
+    findings.push(image_tag(preflight, data));
     findings.push(if to < from {
         downgrade(preflight, supplement)
     } else if let Some(newest) = irreversible::shut_by(to, run, &preflight.survey.observed) {
@@ -60,7 +77,7 @@ pub(super) fn check(
             },
         )
     });
-    findings.push(match known_bad(from, to) {
+    findings.push(match data.bad_pair(from, to) {
         Some(why) => Finding::fail(check_id::VERSION_KNOWN_BAD_PAIR, why),
         None if is_refused_by_operator(preflight) => Finding::warn(
             check_id::VERSION_KNOWN_BAD_PAIR,
@@ -69,16 +86,16 @@ pub(super) fn check(
         ),
         None => Finding::pass(check_id::VERSION_KNOWN_BAD_PAIR, "no known problem"),
     });
-    findings.push(one_way(preflight, from, to));
-    findings.push(seal::removed(preflight));
-    findings.push(storage(preflight));
-    findings.push(plugins::check(preflight));
-    findings.push(match vulnerable(to).filter(|_| !back) {
-        Some(why) => {
-            Finding::warn(check_id::VERSION_VULNERABLE, why).remedy("Upgrade to a later release")
+    findings.push(one_way(preflight, data));
+    findings.push(seal::removed(preflight, data));
+    findings.push(storage(preflight, data));
+    findings.push(plugins::check(preflight, data));
+    findings.push(vulnerable(data, to, back));
+    for finding in &mut findings[first..] {
+        if BASED_ON_DATA.contains(&finding.id.as_str()) {
+            finding.message = format!("{} ({data})", finding.message);
         }
-        None => Finding::pass(check_id::VERSION_VULNERABLE, "no known vulnerability"),
-    });
+    }
     // A server may say any number.
     let steps = to.line().1.saturating_sub(from.line().1);
     findings.push(if to.major() == from.major() && steps > 1 {
@@ -105,6 +122,33 @@ pub(super) fn check(
     });
 }
 
+/// A rollback is not discouraged, but its result names what the version lacks.
+fn vulnerable(data: &VersionData, to: &Version, is_rollback: bool) -> Finding {
+    const ID: &str = check_id::VERSION_VULNERABLE;
+    let (message, remedy) = match missing_fixes(data, to) {
+        Some(message) => {
+            let fixed = data.first_fixed(to).map(ToString::to_string);
+            let fixed = fixed.as_deref().unwrap_or("a later release");
+            (
+                message,
+                format!("To get every known fix, upgrade to {fixed}"),
+            )
+        }
+        None if data.covers(to) => return Finding::pass(ID, "no known vulnerability"),
+        None => (
+            format!(
+                "baoctl knows nothing about {to}, including its vulnerabilities and removed features"
+            ),
+            NEWER_DATA.to_owned(),
+        ),
+    };
+    if is_rollback {
+        Finding::pass(ID, message)
+    } else {
+        Finding::warn(ID, message).remedy(remedy)
+    }
+}
+
 fn downgrade(preflight: &Preflight<'_>, supplement: &RecordSupplement) -> Finding {
     const ID: &str = check_id::VERSION_NO_DOWNGRADE;
     let run = preflight.run;
@@ -122,10 +166,24 @@ fn downgrade(preflight: &Preflight<'_>, supplement: &RecordSupplement) -> Findin
     ))
 }
 
-fn image_tag(preflight: &Preflight<'_>, to: &Version) -> Finding {
+fn image_tag(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
     const ID: &str = check_id::VERSION_IMAGE_TAG;
-    let image = &preflight.run.target.image;
+    let run = preflight.run;
+    let (to, image) = (&run.target.version, &run.target.image);
+    let discontinued = |image: &str| {
+        let row = data.discontinued(image, &run.from, to)?;
+        let message = format!(
+            "OpenBao does not publish images like {image} for {} and later ({data})",
+            row.since
+        );
+        Some((message, &*row.instead))
+    };
     if image.is_empty() {
+        if let Some((message, instead)) = run.from_image.as_deref().and_then(discontinued) {
+            return Finding::fail(ID, message)
+                .remedy(instead)
+                .remedy("Specify the image with --image");
+        }
         return Finding::fail(
             ID,
             "the target image cannot be derived from the current image",
@@ -140,6 +198,10 @@ fn image_tag(preflight: &Preflight<'_>, to: &Version) -> Finding {
         )
         .remedy("Specify the image of the target version with --image");
     }
+    // The user may have built this image.
+    if let Some((message, instead)) = discontinued(image) {
+        return Finding::warn(ID, message).remedy(instead);
+    }
     match image_version::by_tag(image, observed) {
         Some(_) => Finding::pass(ID, image.clone()),
         None => Finding::warn(
@@ -150,9 +212,57 @@ fn image_tag(preflight: &Preflight<'_>, to: &Version) -> Finding {
     }
 }
 
-fn one_way(preflight: &Preflight<'_>, from: &Version, to: &Version) -> Finding {
+/// An irreversible step that only the user's file knows. A run delays and records only the
+/// built-in steps, and a `resume` without the file would not know of this one, so a run that could
+/// pass it in either direction is refused.
+fn added_irreversible_step(preflight: &Preflight<'_>, data: &VersionData) -> Option<Finding> {
     const ID: &str = check_id::VERSION_ONE_WAY_PAIR;
+    let run = preflight.run;
+    let (from, to) = (&run.from, &run.target.version);
+    let is_added = |older: &Version, newer: &Version| {
+        data.is_irreversible(older, newer) && !is_one_way(older, newer)
+    };
+    let led = irreversible::newest_led(run, &preflight.survey.observed);
+    if let Some(led) = led.filter(|led| is_added(to, led)) {
+        let message = format!(
+            "a {led} server has been the leader, so a {to} server can no longer become leader"
+        );
+        return Some(Finding::fail(ID, message).remedy(format!(
+            "Finish the upgrade to {led}. Returning to {to} requires a snapshot from before the upgrade"
+        )));
+    }
+    if !is_added(from, to) {
+        return None;
+    }
+    if led.is_some_and(|led| !data.is_irreversible(led, to)) {
+        let message = format!("the upgrade is already irreversible, so do not roll back to {from}");
+        return Some(Finding::warn(ID, message));
+    }
+    let message = format!(
+        "the upgrade from {from} to {to} is irreversible, and this baoctl release can protect only \
+         the irreversible steps in its built-in data"
+    );
+    Some(Finding::fail(ID, message).remedy(format!("Use a baoctl release that knows {to}")).remedy(
+        "Alternatively, omit --version-data and pass --snapshot FILE. baoctl then treats the \
+         upgrade as reversible, so ignore any advice to roll back",
+    ))
+}
+
+fn one_way(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
+    const ID: &str = check_id::VERSION_ONE_WAY_PAIR;
+    let (from, to) = (&preflight.run.from, &preflight.run.target.version);
+    if let Some(finding) = added_irreversible_step(preflight, data) {
+        return finding;
+    }
     if !is_one_way(from, to) {
+        let left = preflight.run.leaves();
+        if let Some(newer) = Some(left.max(to)).filter(|it| left != to && !data.covers(it)) {
+            let message =
+                format!("baoctl knows nothing about {newer}, so a rollback from it is untested");
+            return Finding::warn(ID, message).remedy(format!(
+                "Read the release notes of {newer}, and pass --snapshot FILE"
+            ));
+        }
         return Finding::pass(ID, "the upgrade is reversible");
     }
     if stops_before_the_door(preflight.run) {
@@ -219,9 +329,16 @@ fn by_snapshot(
 
 /// Whether a check is not waived by its id: it has a flag of its own, or there
 /// is no way on at all.
-pub(super) fn is_not_waived_by_id(preflight: &Preflight<'_>, finding: &Finding) -> bool {
+pub(super) fn is_not_waived_by_id(
+    preflight: &Preflight<'_>,
+    data: &VersionData,
+    finding: &Finding,
+) -> bool {
     match finding.id.as_str() {
-        check_id::VERSION_ONE_WAY_PAIR => is_before_point_of_no_return(preflight),
+        check_id::VERSION_ONE_WAY_PAIR => {
+            is_before_point_of_no_return(preflight)
+                || added_irreversible_step(preflight, data).is_some()
+        }
         check_id::VERSION_NO_DOWNGRADE => {
             let to = &preflight.run.target.version;
             irreversible::shut_by(to, preflight.run, &preflight.survey.observed).is_some()
@@ -240,10 +357,10 @@ fn is_refused_by_operator(preflight: &Preflight<'_>) -> bool {
     cluster.is_some_and(|it| rendering::is_refused(run, it))
 }
 
-fn storage(preflight: &Preflight<'_>) -> Finding {
+fn storage(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
     const ID: &str = check_id::VERSION_REMOVED_STORAGE;
     let to = &preflight.run.target.version;
-    let removed = removed_storage(&preflight.run.from, to);
+    let removed = data.removed(Feature::Storage, &preflight.run.from, to);
     if removed.is_empty() {
         return Finding::pass(ID, "the target version removes no storage type");
     }

@@ -2,6 +2,7 @@
 
 use crate::model::{
     cluster::Cluster, image::is_reference, observation::Observation, version::Version,
+    version_data::VersionData,
 };
 
 use super::goal::{ColourGoal, Goal};
@@ -59,6 +60,7 @@ pub(super) fn derive(
     swap_tag(&present, from, to).or_else(declared)
 }
 
+/// Returns `None` if OpenBao does not publish such an image for the target.
 pub(crate) fn swap_tag(image: &str, from: &Version, to: &Version) -> Option<String> {
     if image.contains('@') {
         return None;
@@ -67,12 +69,30 @@ pub(crate) fn swap_tag(image: &str, from: &Version, to: &Version) -> Option<Stri
     let prefix = if tag.starts_with('v') { "v" } else { "" };
     let tag = tag.parse::<Version>().ok().filter(|tag| tag == from)?;
     let image = format!("{repository}:{prefix}{}", to.in_variant_of(&tag));
-    is_reference(&image).then_some(image)
+    let discontinued = VersionData::built_in().discontinued(&image, from, to);
+    (is_reference(&image) && discontinued.is_none()).then_some(image)
 }
 
 #[cfg(test)]
 mod tests {
     use super::swap_tag;
+
+    #[test]
+    fn a_discontinued_image_is_not_derived() {
+        for (image, from, to, is_derived) in [
+            ("quay.io/openbao/openbao-hsm:2.6.2", "2.6.2", "2.7.2", false),
+            ("r.io:5000/openbao-hsm-ubi:2.5.5", "2.5.5", "2.7.0", false),
+            ("openbao/openbao-hsm:2.6.2", "2.6.2", "2.6.6", true),
+            ("r.io/openbao-hsm:2.7.0", "2.7.0", "2.7.2", true),
+            ("r.io/openbao-hsm/openbao:2.6.2", "2.6.2", "2.7.2", true),
+            ("openbao/openbao:2.5.5-arm64", "2.5.5", "2.6.3", false),
+            ("openbao/openbao-ubi:2.4.4-amd64", "2.4.4", "2.7.2", false),
+            ("openbao/openbao:2.4.4-arm64", "2.4.4", "2.5.5", true),
+        ] {
+            let [from, to] = [from, to].map(|it| it.parse().expect("a version"));
+            assert_eq!(swap_tag(image, &from, &to).is_some(), is_derived, "{image}");
+        }
+    }
 
     #[test]
     fn only_a_tag_that_is_the_present_version_is_replaced() {

@@ -10,6 +10,7 @@ mod status;
 mod support_bundle;
 mod targets;
 mod version;
+mod version_data;
 pub mod write;
 
 use serde::{Deserialize, Serialize};
@@ -39,6 +40,7 @@ pub use status::{ColoursStatus, SilentDriver, TemplateStatus, UpgradeStatus};
 pub use support_bundle::{MissingPart, SupportBundle};
 pub use targets::{Target, TargetList};
 pub use version::{Tested, VersionInfo};
+pub(crate) use version_data::VersionDataUse;
 
 /// Version of every document's schema.
 pub const API_VERSION: &str = "baoctl.openbao.org/v1";
@@ -76,6 +78,7 @@ pub enum Document {
 /// A document as it is written. Add new output fields here: the document types are public, so
 /// they cannot gain fields.
 #[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) struct SupplementedDocument<'a> {
     #[serde(flatten)]
     pub(crate) document: &'a Document,
@@ -83,6 +86,8 @@ pub(crate) struct SupplementedDocument<'a> {
     pub(crate) credentials: &'a [CredentialUse],
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) assessment: Option<&'a Assessment>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) version_data: Option<&'a VersionDataUse>,
 }
 
 impl<'a> SupplementedDocument<'a> {
@@ -91,6 +96,14 @@ impl<'a> SupplementedDocument<'a> {
             document,
             credentials: &[],
             assessment: None,
+            version_data: None,
+        }
+    }
+
+    pub(crate) const fn dated(document: &'a Document, version_data: &'a VersionDataUse) -> Self {
+        Self {
+            version_data: Some(version_data),
+            ..Self::of(document)
         }
     }
 

@@ -8,7 +8,7 @@ use super::{API_VERSION, ErrorBody};
 
 /// The result of `preflight --list-targets`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(transform = super::version_data::add_to_schema))]
 #[serde(rename_all = "camelCase")]
 pub struct TargetList {
     /// Version of the schema.

@@ -8,7 +8,7 @@ use super::{API_VERSION, ErrorBody};
 
 /// The result of `version`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(transform = super::version_data::add_to_schema))]
 #[serde(rename_all = "camelCase")]
 pub struct VersionInfo {
     /// Version of the schema.

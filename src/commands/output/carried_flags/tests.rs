@@ -241,3 +241,17 @@ fn every_command_after_every_halt_parses() {
     }
     assert!(commands > 1000, "{commands}");
 }
+
+#[test]
+fn the_version_data_file_reaches_the_commands_that_read_it() {
+    let cli = Cli::try_parse_from(["baoctl", "resume", "--version-data", "my data.yaml"]);
+    let flags = CarriedFlags::typed(&cli.expect("a command"));
+    for command in ["resume", "status", "preflight", "upgrade rollback"] {
+        let printed = format!("baoctl {command} prod -n vault");
+        assert_eq!(
+            flags.text(&printed),
+            format!("{printed} --version-data 'my data.yaml'")
+        );
+    }
+    assert_eq!(flags.text("baoctl pause prod"), "baoctl pause prod");
+}

@@ -1,0 +1,121 @@
+//! The checks that use the version data.
+
+use super::*;
+use crate::{
+    decide::preflight::{Supplement, check_with},
+    model::version_data::{VersionData, tests::with_rows},
+};
+
+fn upgrade(from: &str, to: &str) -> Fine {
+    let mut fine = Fine::new();
+    fine.run.from = from.parse().expect("a version");
+    fine.run.target.version = to.parse().expect("a version");
+    fine.run.target.image = image(to);
+    fine
+}
+
+fn checked(fine: &Fine, versions: &VersionData, id: &str) -> Finding {
+    let preflight = Preflight {
+        intent: &fine.intent,
+        run: &fine.run,
+        resuming: fine.resuming,
+        survey: &fine.survey,
+        as_operator: false,
+        maintenance: false,
+        invoker: Invoker {
+            user: &fine.run.user,
+            asked: false,
+        },
+    };
+    let supplement = Supplement {
+        versions: versions.clone(),
+        ..Supplement::default()
+    };
+    let mut findings = check_with(&preflight, &supplement).into_iter();
+    findings.find(|it| it.id == id).expect(id)
+}
+
+#[test]
+fn every_claim_has_a_date_and_a_newer_version_gets_no_assurance() {
+    let data = VersionData::built_in();
+    for (to, id, verdict, message) in [
+        (
+            "2.7.2",
+            "version.vulnerable",
+            Verdict::Warn,
+            "GHSA-fgmw-h9wp-wc7g",
+        ),
+        ("2.7.3", "version.vulnerable", Verdict::Pass, "no known"),
+        (
+            "2.7.3",
+            "version.one-way-pair",
+            Verdict::Pass,
+            "is reversible",
+        ),
+        (
+            "2.8.0",
+            "version.vulnerable",
+            Verdict::Warn,
+            "knows nothing about 2.8.0",
+        ),
+        (
+            "2.7.4",
+            "version.one-way-pair",
+            Verdict::Warn,
+            "is untested",
+        ),
+    ] {
+        let finding = checked(&upgrade("2.7.1", to), data, id);
+        assert_eq!(finding.verdict, verdict, "{finding:?}");
+        assert!(finding.message.contains(message), "{finding:?}");
+        assert!(finding.message.contains(&data.as_of().to_string()));
+    }
+}
+
+#[test]
+fn the_facts_of_a_file_reach_the_checks() {
+    let data = with_rows(
+        "badPairs: [{ to: [2.8.0], problem: broken, source: s }]\n\
+         removals: [{ since: 2.8.0, kind: storage, names: [raft], source: s }]",
+    );
+    for id in ["version.known-bad-pair", "version.removed-storage"] {
+        let verdict = |to| checked(&upgrade("2.7.3", to), &data, id).verdict;
+        assert_eq!(
+            (verdict("2.7.4"), verdict("2.8.0")),
+            (Verdict::Pass, Verdict::Fail)
+        );
+    }
+}
+
+#[test]
+fn an_irreversible_step_that_only_a_file_knows_cannot_be_waived() {
+    const ID: &str = "version.one-way-pair";
+    let data = with_rows("irreversible: [{ since: 2.8.0, source: s }]");
+    let waived = |from, to, led: Option<&str>| {
+        let mut fine = upgrade(from, to);
+        fine.run.waivers = vec![Waiver::AcceptOneWay, Waiver::IgnoreCheck(ID.to_owned())];
+        fine.run.newest_active = led.map(|it| it.parse().expect("a version"));
+        checked(&fine, &data, ID).verdict
+    };
+    assert_eq!(waived("2.7.3", "2.8.0", None), Verdict::Fail);
+    // After the step, a run can finish but not roll back.
+    assert_eq!(waived("2.7.3", "2.8.0", Some("2.8.0")), Verdict::Warn);
+    assert_eq!(waived("2.7.3", "2.7.3", Some("2.8.0")), Verdict::Fail);
+    // The built-in step at 2.7 already protects this run.
+    assert_eq!(waived("2.6.2", "2.8.0", None), Verdict::Warn);
+}
+
+#[test]
+fn a_discontinued_image_is_explained() {
+    let finding = |target: &str| {
+        let mut fine = upgrade("2.6.2", "2.7.2");
+        fine.run.from_image = Some("quay.io/openbao/openbao-hsm:2.6.2".to_owned());
+        target.clone_into(&mut fine.run.target.image);
+        checked(&fine, VersionData::built_in(), "version.image-tag")
+    };
+    let underived = finding("");
+    assert_eq!(underived.verdict, Verdict::Fail);
+    assert!(underived.remedy.is_some_and(|it| it.contains("PKCS#11")));
+    assert_eq!(finding("r.io/openbao-hsm:2.7.2").verdict, Verdict::Warn);
+    assert_eq!(finding("r.io/openbao:2.7.2").verdict, Verdict::Pass);
+}

@@ -1,0 +1,52 @@
+//! The version data that a result is based on.
+
+use jiff::civil::Date;
+use serde::Serialize;
+
+use crate::model::version_data::VersionData;
+
+/// The date and origin of the facts about OpenBao releases.
+#[derive(Debug, Clone, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct VersionDataUse {
+    /// Later releases and advisories are unknown.
+    pub(crate) as_of: Date,
+    /// The file of `--version-data`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) file: Option<String>,
+    /// The listed versions that are newer than the data.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) unknown_versions: Vec<String>,
+}
+
+impl VersionDataUse {
+    pub(crate) fn of(data: &VersionData) -> Self {
+        Self {
+            as_of: data.as_of(),
+            file: data.file().map(|file| file.display().to_string()),
+            unknown_versions: Vec::new(),
+        }
+    }
+
+    /// The lines below a result.
+    pub(crate) fn lines(&self) -> Vec<String> {
+        let file = self.file.as_ref().map(|file| format!(", with {file}"));
+        let file = file.unwrap_or_default();
+        let mut lines = vec![format!("version data as of {}{file}", self.as_of)];
+        if !self.unknown_versions.is_empty() {
+            lines.push(format!(
+                "baoctl knows nothing about {}; pass newer data with --version-data FILE",
+                self.unknown_versions.join(", ")
+            ));
+        }
+        lines
+    }
+}
+
+/// Adds the field of `SupplementedDocument` to the schema of a document.
+#[cfg(test)]
+pub(super) fn add_to_schema(schema: &mut schemars::Schema) {
+    let description = "The date and origin of the facts about OpenBao releases.";
+    super::add_to_schema::<VersionDataUse>(schema, "versionData", description);
+}
