@@ -1,8 +1,8 @@
-//! Durations as people type them: `90s`, `30m`, `1h30m`.
+//! Durations as people type them: `90s`, `30m`, `1h30m`, `1d`.
 
 use std::time::Duration;
 
-use jiff::SignedDuration;
+use jiff::{SignedDuration, Span, SpanRelativeTo};
 
 /// Longer than anybody waits, and short enough for every clock.
 const LONGEST: Duration = Duration::from_secs(366 * 24 * 3600);
@@ -13,19 +13,41 @@ const LONGEST: Duration = Duration::from_secs(366 * 24 * 3600);
 /// # Errors
 /// Says what is wrong with the text, and what would be right.
 pub fn parse(text: &str) -> Result<Duration, String> {
-    let duration = match text.trim().parse::<f64>() {
-        // A unit would not make it valid.
-        Ok(number) if number <= 0.0 => SignedDuration::ZERO,
-        Ok(_) => return Err(format!("a unit is required, such as {text}s or {text}m")),
-        Err(_) => text
-            .parse()
-            .map_err(|_| "expected a duration such as 90s, 30m or 1h30m".to_owned())?,
-    };
-    match Duration::try_from(duration) {
-        Ok(duration) if duration > LONGEST => Err("must be no longer than a year".to_owned()),
-        Ok(duration) if !duration.is_zero() => Ok(duration),
+    match Duration::try_from(signed(text)?) {
+        Ok(duration) if !duration.is_zero() => at_most_a_year(duration),
         _ => Err("must be greater than zero; omit the flag to use the default".to_owned()),
     }
+}
+
+/// Like [`parse`], for a wait that can be zero. Zero needs no unit.
+pub(crate) fn parse_or_zero(text: &str) -> Result<Duration, String> {
+    let duration = Duration::try_from(signed(text)?);
+    at_most_a_year(duration.map_err(|_| "must not be negative".to_owned())?)
+}
+
+fn signed(text: &str) -> Result<SignedDuration, String> {
+    let text = text.trim();
+    match text.parse::<f64>() {
+        // A unit would not make it valid.
+        Ok(number) if number < 0.0 => Ok(SignedDuration::MIN),
+        Ok(0.0) => Ok(SignedDuration::ZERO),
+        Ok(_) => Err(format!("a unit is required, such as {text}s or {text}m")),
+        Err(_) => {
+            let with_days = |_| {
+                let span: Span = text.parse()?;
+                span.to_duration(SpanRelativeTo::days_are_24_hours())
+            };
+            let duration = text.parse::<SignedDuration>().or_else(with_days);
+            duration.map_err(|_| "expected a duration such as 90s, 30m, 1h30m or 2d".to_owned())
+        }
+    }
+}
+
+fn at_most_a_year(duration: Duration) -> Result<Duration, String> {
+    if duration > LONGEST {
+        return Err("must be no longer than a year".to_owned());
+    }
+    Ok(duration)
 }
 
 #[cfg(test)]
@@ -39,6 +61,9 @@ mod tests {
         assert_eq!(seconds("30m"), Ok(1800));
         assert_eq!(seconds("1h30m"), Ok(5400));
         assert_eq!(seconds("1h 30m"), Ok(5400));
+        assert_eq!(seconds("1d"), Ok(86_400));
+        assert_eq!(seconds("1w1d12h"), Ok(734_400));
+        assert!(parse("1mo").is_err() && parse("-1d").is_err() && parse("400d").is_err());
         assert!(parse("90").expect_err("no unit").contains("90s"));
         assert!(parse("soon").expect_err("no number").contains("1h30m"));
         assert!(parse("0s").is_err());

@@ -27,7 +27,7 @@ pub(crate) fn place(line: usize) -> String {
 
 /// Reads one document.
 pub(crate) fn read<T: DeserializeOwned>(text: &str) -> Result<T, YamlError> {
-    let text = without_empty_documents_at_end(text);
+    let text = &without_empty_documents(text);
     if text.trim().is_empty() {
         return Err(YamlError {
             line: 0,
@@ -52,37 +52,45 @@ pub(crate) fn read<T: DeserializeOwned>(text: &str) -> Result<T, YamlError> {
     read.map_err(|error: Yaml| {
         let at = error.location();
         let line = at.map_or(0, |at| usize::try_from(at.line()).unwrap_or(0));
-        let column = at.map_or(0, |at| usize::try_from(at.column()).unwrap_or(0));
-        let mut why = why(&error, value(text, line, column));
+        let mut why = why(&error, text);
         let mut lines = text.lines().skip(line.saturating_sub(1));
         if lines.next().is_some_and(|line| line.contains('\u{a0}')) {
             why.push_str(
                 "; the line contains a no-break space (U+00A0), which is not a space in YAML",
             );
         }
-        // A dot stands for the file itself.
-        let field = field.trim_start_matches('.');
-        let field = if field == "?" { "" } else { field }.to_owned();
+        // A dot stands for the file itself, and a question mark for a key that was not read.
+        let field = field.trim_end_matches('?').trim_matches('.').to_owned();
         YamlError { line, field, why }
     })
 }
 
-/// Template tools often end a file with a document separator.
-fn without_empty_documents_at_end(text: &str) -> &str {
-    let (mut end, mut offset) = (text.len(), text.len());
-    for line in text.split_inclusive('\n').rev() {
-        offset -= line.len();
-        match line.split('#').next().unwrap_or_default().trim_end() {
-            "---" => end = offset,
-            "" => {}
-            _ => break,
-        }
+/// Template tools leave empty documents before and after the content. Their markers become blank
+/// lines, so that every other line keeps its number.
+fn without_empty_documents(text: &str) -> String {
+    let is_marker = |line: &str| matches!(without_comment(line), "---" | "...");
+    let is_content = |line: &&str| !is_marker(line) && !without_comment(line).is_empty();
+    let mut lines: Vec<&str> = text.split_inclusive('\n').collect();
+    let first = lines.iter().position(is_content).unwrap_or(lines.len());
+    let last = lines.iter().rposition(is_content).unwrap_or(lines.len());
+    if let Some(end) = (last..lines.len()).find(|at| is_marker(lines[*at])) {
+        lines.truncate(end);
     }
-    &text[..end]
+    for line in lines[..first].iter_mut().filter(|line| is_marker(line)) {
+        *line = "\n";
+    }
+    lines.concat()
+}
+
+fn without_comment(line: &str) -> &str {
+    line.split('#').next().unwrap_or_default().trim_end()
 }
 
 /// What stands there, up to the end of its line or of what encloses it.
-fn value(text: &str, line: usize, column: usize) -> &str {
+fn value<'a>(text: &'a str, error: &Yaml) -> &'a str {
+    let at = error.location();
+    let line = at.map_or(0, |at| usize::try_from(at.line()).unwrap_or(0));
+    let column = at.map_or(0, |at| usize::try_from(at.column()).unwrap_or(0));
     let line = line
         .checked_sub(1)
         .and_then(|line| text.lines().nth(line))
@@ -97,8 +105,26 @@ fn value(text: &str, line: usize, column: usize) -> &str {
 }
 
 /// What is wrong, without the words of whoever parsed it.
-fn why(error: &Yaml, value: &str) -> String {
+fn why(error: &Yaml, text: &str) -> String {
+    let value = value(text, error);
     match error {
+        Yaml::AliasError { error, .. } => why(error, text),
+        Yaml::UnknownAnchor { .. } => {
+            "the alias (*NAME) matches no earlier anchor (&NAME)".to_owned()
+        }
+        Yaml::Budget { .. }
+        | Yaml::AliasReplayLimitExceeded { .. }
+        | Yaml::AliasExpansionLimitExceeded { .. }
+        | Yaml::AliasReplayStackDepthExceeded { .. } => {
+            "the file is too large or too deeply nested when its aliases are expanded".to_owned()
+        }
+        // The place of a missing value is the colon before it.
+        Yaml::InvalidScalar { ty, .. } if matches!(value, "" | ":") => {
+            format!("the value is blank; specify {}", kind(ty))
+        }
+        Yaml::ExpectedMappingEndAfterEnumVariantValue { .. } => {
+            "expected one name in this mapping; write each as its own list item".to_owned()
+        }
         Yaml::SerdeUnknownField {
             field, expected, ..
         } => unknown("field", field, expected),
@@ -116,7 +142,7 @@ fn why(error: &Yaml, value: &str) -> String {
             "this name takes no value; write only the name".to_owned()
         }
         Yaml::ExternallyTaggedEnumExpectedScalarOrMapping { .. } => {
-            "expected a name and its fields, such as { apiDown: { for: 10s } }".to_owned()
+            "expected a name, or a name with its value, such as { name: value }".to_owned()
         }
         Yaml::Unexpected { expected, .. } if expected.contains("mapping") => {
             "expected a mapping, such as { name: value }".to_owned()
@@ -153,10 +179,11 @@ fn unknown(what: &str, word: &str, known: &[&str]) -> String {
 /// A type in words.
 fn kind(rust: &str) -> String {
     match rust {
-        "bool" => "true or false".to_owned(),
+        "bool" | "boolean" => "true or false".to_owned(),
         "u8" => "a whole number from 0 to 255".to_owned(),
         "u16" => "a whole number from 0 to 65535".to_owned(),
-        "u32" | "u64" => "a whole number".to_owned(),
+        "u32" | "u64" | "usize" | "i32" | "i64" => "a whole number".to_owned(),
+        "f32" | "f64" => "a number".to_owned(),
         other => format!("a {other}"),
     }
 }

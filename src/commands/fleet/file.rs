@@ -13,7 +13,9 @@ use std::{
 use serde::{Deserialize, Serialize};
 use serde_yaml::Spanned;
 
-use super::values::{AsOperator, Connect, Image, Kind, Label, Name, Selector, Span, not_blank};
+use super::values::{
+    AsOperator, Connect, Image, Kind, Label, Name, Selector, SoakTime, Span, not_blank, parallelism,
+};
 use crate::{
     cli::change::ChangeArgs,
     commands::preflight::check_ids,
@@ -67,16 +69,16 @@ pub(super) struct Wave {
     /// A name that is unique in the file.
     pub(super) name: Label,
     /// How many clusters are upgraded at a time.
-    #[serde(default = "one")]
+    #[serde(default = "one", deserialize_with = "parallelism")]
     pub(super) parallelism: NonZeroU16,
     /// How long the clusters must run the target before the next wave starts.
     #[serde(
         default,
         deserialize_with = "not_blank",
-        skip_serializing_if = "Option::is_none"
+        skip_serializing_if = "SoakTime::is_omitted"
     )]
     #[cfg_attr(test, schemars(required))]
-    pub(super) soak: Option<Span>,
+    pub(super) soak: Option<SoakTime>,
     /// Waivers for every cluster of the wave.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) waivers: Vec<Waiver>,
@@ -252,7 +254,7 @@ impl Access {
 
 impl Wave {
     pub(super) fn soak(&self) -> Duration {
-        self.soak.map(Duration::from).unwrap_or_default()
+        self.soak.map(|soak| soak.0).unwrap_or_default()
     }
 }
 
@@ -418,9 +420,40 @@ mod tests {
                 "line 7",
                 "did you mean \"parallelism\"",
             ),
-            (wave("  parallelism: 0\n"), "line 7", "parallelism"),
+            (
+                wave("  parallelism: 0\n"),
+                "line 7",
+                "parallelism: must be at least 1",
+            ),
+            (
+                wave("  parallelism:\n"),
+                "line 7",
+                "parallelism: the value is blank",
+            ),
+            (
+                named("setImage: maybe"),
+                "line 8",
+                "\"maybe\" is not true or false",
+            ),
+            (
+                named("image: &i a, setImage: *i"),
+                "line 8",
+                "\"a\" is not true or false",
+            ),
+            (named("access: *none"), "line 8", "no earlier anchor"),
+            (
+                wave("  name: two\n"),
+                "line 7, waves[0]: ",
+                "specified twice",
+            ),
+            (
+                format!("---\n# a\n---\n{}", wave("  soak: 30\n")),
+                "line 10",
+                "a unit",
+            ),
             (wave("  soak: 30\n"), "line 7", "a unit is required"),
-            (wave("  soak: 0\n"), "line 7", "omit the field"),
+            (wave("  soak: -1\n"), "line 7", "must not be negative"),
+            (named("startTimeout: 0"), "line 8", "omit the field"),
             (HEAD.replace(" 2.7.2", ""), "line 4", "the value is blank"),
             (HEAD.replacen(' ', "\u{a0}", 1), "line 1", "no-break space"),
             (
@@ -485,11 +518,50 @@ mod tests {
         let others =
             (0..150).map(|at| format!("  - {{ namespace: a, name: n{at}, access: *a }}\n"));
         let others = others.collect::<Vec<_>>().concat();
-        let text = format!("---\n{HEAD}- name: one\n  clusters:\n{first}{others}---\n# end\n\n");
+        let text = format!(
+            "---\n# empty\n---\n{HEAD}- name: one\n  clusters:\n{first}{others}---\n# end\n...\n\n"
+        );
         let fleet = Fleet::parse(&text).expect("a fleet");
         let clusters = &fleet.waves[0].value.clusters;
         assert_eq!(clusters[0].value.kind, Some(Kind::StatefulSet));
         assert_eq!(clusters[150].value.access.ca_cert, Some("ca".into()));
+    }
+
+    #[test]
+    fn a_soak_can_be_zero_or_days() {
+        let schema = serde_json::to_value(schemars::schema_for!(Fleet)).expect("a schema");
+        for (soak, seconds) in [
+            ("0", 0),
+            ("'0'", 0),
+            ("0s", 0),
+            ("1d", 86_400),
+            ("1d12h", 129_600),
+        ] {
+            let text = format!("{HEAD}- {{ name: a, soak: {soak}, clusters: [selector: a] }}\n");
+            let fleet = Fleet::parse(&text).expect(soak);
+            assert_eq!(fleet.waves[0].value.soak().as_secs(), seconds);
+            let written = serde_yaml::to_string(&fleet).expect("YAML");
+            assert_eq!(written.contains("soak"), seconds > 0, "{written}");
+            assert!(
+                jsonschema::is_valid(&schema, &serde_yaml::from_str(&text).expect("YAML")),
+                "{soak}"
+            );
+        }
+    }
+
+    #[test]
+    fn aliases_that_multiply_are_refused() {
+        let level = |at: usize| {
+            format!(
+                ", &a{} {{ <<: [{}] }}",
+                at + 1,
+                vec![format!("*a{at}"); 9].join(", ")
+            )
+        };
+        let levels = (0..12).map(level).collect::<Vec<_>>().concat();
+        let text = format!("{HEAD}- name: a\n  access: {{ <<: [&a0 {{ caCert: c }}{levels}] }}\n");
+        let error = Fleet::parse(&text).expect_err("too large").to_string();
+        assert!(error.contains("aliases are expanded"), "{error}");
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! The values of a fleet file. Each is checked as it is read, so that an error has its line.
 
-use std::{fmt, sync::LazyLock, time::Duration};
+use std::{fmt, num::NonZeroU16, sync::LazyLock, time::Duration};
 
 use regex::Regex;
 use serde::{Deserialize, Deserializer, Serialize, de::Error as _};
@@ -148,7 +148,7 @@ impl AsOperator {
     }
 }
 
-/// A duration such as 90s, 30m or 1h30m.
+/// A duration such as 90s, 30m, 1h30m or 2d.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(with = "String"))]
 #[serde(try_from = "String", into = "String")]
@@ -178,10 +178,38 @@ impl From<Span> for String {
     }
 }
 
-impl From<Span> for Duration {
-    fn from(span: Span) -> Self {
-        span.0
+/// A duration such as 90s, 30m, 1h30m or 2d, or 0 for no soak.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(with = "String"))]
+#[cfg_attr(test, schemars(extend("type" = ["string", "integer"], "minimum" = 0, "maximum" = 0)))]
+#[serde(try_from = "String", into = "String")]
+pub(super) struct SoakTime(pub(super) Duration);
+
+impl SoakTime {
+    /// A zero soak is not written, because Jobs with an earlier baoctl image would refuse it.
+    #[expect(clippy::ref_option, reason = "serde's signature")]
+    pub(super) fn is_omitted(soak: &Option<Self>) -> bool {
+        soak.is_none_or(|soak| soak.0.is_zero())
     }
+}
+
+impl TryFrom<String> for SoakTime {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        cli::duration::parse_or_zero(&text).map(Self)
+    }
+}
+
+impl From<SoakTime> for String {
+    fn from(soak: SoakTime) -> Self {
+        Span(soak.0).into()
+    }
+}
+
+/// Reads how many clusters are upgraded at a time.
+pub(super) fn parallelism<'de, D: Deserializer<'de>>(field: D) -> Result<NonZeroU16, D::Error> {
+    NonZeroU16::new(u16::deserialize(field)?).ok_or_else(|| D::Error::custom("must be at least 1"))
 }
 
 /// The kind of object that represents a cluster.
