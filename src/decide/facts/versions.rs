@@ -7,6 +7,9 @@ use crate::model::{
     version_data::{Feature, VersionData},
 };
 
+/// The most advisories that a message names. It counts a longer list.
+pub(crate) const NAMED_ADVISORIES: usize = 3;
+
 /// Whether a text is that version.
 #[must_use]
 pub fn is(text: &str, version: &Version) -> bool {
@@ -57,18 +60,18 @@ pub(crate) fn removed_audit_formats(from: &Version, to: &Version) -> Vec<&'stati
 
 /// The advisories whose fixes a version lacks, as a sentence. Returns `None` if there are none.
 pub(crate) fn missing_fixes(data: &VersionData, version: &Version) -> Option<String> {
-    const NAMED: usize = 3;
     let ids = data.advisories(version);
-    let named: Vec<&str> = ids.iter().rev().take(NAMED).copied().collect();
-    let named = named.join(", ");
-    match ids.len() {
-        0 => None,
-        1..=NAMED => Some(format!("{version} lacks the security fixes for {named}")),
-        all => Some(format!(
-            "{version} lacks the security fixes for {named} and {} more",
-            all - NAMED
-        )),
+    let which = match ids.len() {
+        0 => return None,
+        1..=NAMED_ADVISORIES => ids.join(", "),
+        all => format!("{all} advisories"),
+    };
+    let mut message = format!("{version} lacks the security fixes for {which}");
+    let impacts = data.impacts(version);
+    if !impacts.is_empty() {
+        message = format!("{message}, including {}", impacts.join(", "));
     }
+    Some(message)
 }
 
 #[cfg(test)]

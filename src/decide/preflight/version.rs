@@ -8,7 +8,7 @@ use crate::{
         diagnosis::{another_target, restore_path},
         facts::{
             downtime, image_version,
-            versions::{is_one_way, missing_fixes, stops_before_the_door},
+            versions::{NAMED_ADVISORIES, is_one_way, missing_fixes, stops_before_the_door},
         },
         operator::rendering,
         safety::irreversible,
@@ -143,10 +143,11 @@ fn vulnerable(data: &VersionData, to: &Version, is_rollback: bool) -> Finding {
         ),
     };
     if is_rollback {
-        Finding::pass(ID, message)
-    } else {
-        Finding::warn(ID, message).remedy(remedy)
+        return Finding::pass(ID, message);
     }
+    let ids = Some(data.advisories(to)).filter(|ids| ids.len() > NAMED_ADVISORIES);
+    let list = ids.map(|ids| NextStep::note(format!("Review {}", ids.join(", "))));
+    Finding::warn(ID, message).remedy(remedy).steps(list)
 }
 
 fn downgrade(preflight: &Preflight<'_>, supplement: &RecordSupplement) -> Finding {

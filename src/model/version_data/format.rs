@@ -192,6 +192,9 @@ pub(super) struct Advisories {
     pub(super) ids: List<Text>,
     /// The first release with the fix, for each minor version that received it.
     pub(super) fixed_in: List<Version>,
+    /// What a serious flaw allows. Messages always name such a row.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) impact: Option<Text>,
     source: Text,
 }
 

@@ -176,6 +176,20 @@ impl VersionData {
         distinct(rows.flat_map(|row| row.ids.iter()).map(|id| &**id))
     }
 
+    /// The serious ones among those advisories, such as "code execution (GHSA-j6wc-jpvg-xfxq)".
+    pub(crate) fn impacts(&self, version: &Version) -> Vec<String> {
+        let rows = self
+            .facts
+            .advisories
+            .iter()
+            .filter(|row| row.affect(version));
+        rows.filter_map(|row| {
+            let ids = distinct(row.ids.iter().map(|id| &**id)).join(", ");
+            Some(format!("{} ({ids})", row.impact.as_deref()?))
+        })
+        .collect()
+    }
+
     /// The first later release that has every known fix.
     pub(crate) fn first_fixed(&self, version: &Version) -> Option<&Version> {
         let rows = &self.facts.advisories;

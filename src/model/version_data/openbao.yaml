@@ -107,7 +107,11 @@ advisories:
   - ids: [GHSA-rh46-vc3j-w2w3, GHSA-g892-p242-8g86]
     fixedIn: [2.6.2]
     source: Release notes of 2.6.2
-  - ids: [GHSA-j6wc-jpvg-xfxq, GHSA-8gmq-wv9h-fcwp, GHSA-fg5x-7whg-6c28, GHSA-cg72-x35g-xfp8,
+  - ids: [GHSA-j6wc-jpvg-xfxq]
+    fixedIn: [2.6.3, 2.7.0]
+    impact: code execution
+    source: Release notes of 2.6.3 and 2.7.0
+  - ids: [GHSA-8gmq-wv9h-fcwp, GHSA-fg5x-7whg-6c28, GHSA-cg72-x35g-xfp8,
           GHSA-hr5j-3j78-4vh2, GHSA-mjch-vcw3-hhmf, GHSA-8xxq-mq9m-xmhw, GHSA-x8fg-h69x-p28f,
           GHSA-2cjw-94fw-wqjx]
     fixedIn: [2.6.3, 2.7.0]

@@ -1,3 +1,5 @@
+//! Tests of the built-in data and of a user's file.
+
 use super::*;
 
 const HEAD: &str = "apiVersion: baoctl.openbao.org/v1\nkind: VersionData\nasOf: 2099-01-31\n";

@@ -45,6 +45,12 @@ fn every_claim_has_a_date_and_a_newer_version_gets_no_assurance() {
             Verdict::Warn,
             "GHSA-fgmw-h9wp-wc7g",
         ),
+        (
+            "2.6.2",
+            "version.vulnerable",
+            Verdict::Warn,
+            "20 advisories, including code execution",
+        ),
         ("2.7.3", "version.vulnerable", Verdict::Pass, "no known"),
         (
             "2.7.3",
