@@ -130,6 +130,14 @@ fn why(error: &Yaml, text: &str) -> String {
         } => unknown("field", field, expected),
         Yaml::SerdeUnknownVariant {
             variant, expected, ..
+        } if matches!(variant.as_str(), "" | "~") => {
+            format!(
+                "the value is blank; expected one of {}",
+                expected.join(", ")
+            )
+        }
+        Yaml::SerdeUnknownVariant {
+            variant, expected, ..
         } => unknown("value", variant, expected),
         Yaml::SerdeMissingField { field, .. } => format!("the field {field:?} is missing"),
         Yaml::DuplicateMappingKey { key: Some(key), .. } => format!("{key:?} is specified twice"),

@@ -414,6 +414,7 @@ mod tests {
         let named = |fields: &str| entry(&format!("namespace: a, name: b, {fields}"));
         let cases = [
             (HEAD.replace("/v1", "/v2"), "line 1", "unknown value"),
+            (HEAD.replace(" Fleet", ""), "line 2", "the value is blank"),
             (HEAD.replace("2.7.2", "latest"), "line 4", "latest"),
             (
                 wave("  paralelism: 2\n"),
@@ -504,12 +505,16 @@ mod tests {
             ),
         ];
         for (text, line, cause) in cases {
-            let error = Fleet::parse(&text).expect_err(&text).to_string();
-            assert!(
-                error.starts_with(line) && error.contains(cause),
-                "{error}\n{text}"
-            );
+            assert_mistake(&text, line, cause);
         }
+    }
+
+    fn assert_mistake(text: &str, line: &str, cause: &str) {
+        let error = Fleet::parse(text).expect_err(text).to_string();
+        assert!(
+            error.starts_with(line) && error.contains(cause),
+            "{error}\n{text}"
+        );
     }
 
     #[test]
