@@ -13,6 +13,7 @@ use crate::model::{
     exit_code::ExitCode,
     fact::Fact,
     fleet::ClusterId,
+    next_step::NextStep,
     node::NodeView,
     observation::Observation,
     version::Version,
@@ -30,6 +31,20 @@ const JITTER: SignedDuration = SignedDuration::from_secs(5);
 pub(crate) struct Unhealthy {
     pub(crate) code: ExitCode,
     pub(crate) why: String,
+    /// What `status` shows about its problems.
+    pub(crate) evidence: Vec<String>,
+    pub(crate) next_steps: Vec<NextStep>,
+}
+
+impl Unhealthy {
+    pub(crate) const fn new(code: ExitCode, why: String) -> Self {
+        Self {
+            code,
+            why,
+            evidence: Vec::new(),
+            next_steps: Vec::new(),
+        }
+    }
 }
 
 /// A cluster that is healthy on the target.
@@ -92,8 +107,7 @@ impl Soak {
                 healthy.event,
                 healthy.since.strftime("%Y-%m-%d %H:%M:%SZ")
             );
-            let code = ExitCode::Halted;
-            return Err(Unhealthy { code, why });
+            return Err(Unhealthy::new(ExitCode::Halted, why));
         }
         Ok(SoakProgress { left, restarted })
     }
@@ -112,7 +126,7 @@ pub(crate) fn health(
     evidence: &Evidence,
     to: &Version,
 ) -> Result<Healthy, Unhealthy> {
-    let unhealthy = |code, why| Err(Unhealthy { code, why });
+    let unhealthy = |code, why| Err(Unhealthy::new(code, why));
     let cluster = match (&observed.cluster, &observed.voters, &observed.read_replicas) {
         (Fact::Unknown(why), ..) | (_, Fact::Unknown(why), _) | (.., Fact::Unknown(why)) => {
             return unhealthy(
@@ -170,7 +184,14 @@ fn healthy(assessment: &Assessment) -> Result<(), Unhealthy> {
         .chain([health.to_string()])
         .collect::<Vec<_>>()
         .join("; ");
-    Err(Unhealthy { code, why })
+    let mut unhealthy = Unhealthy::new(code, why);
+    for problem in problems {
+        unhealthy.evidence.extend(problem.evidence.iter().cloned());
+        unhealthy
+            .next_steps
+            .extend(problem.next_steps.iter().cloned());
+    }
+    Err(unhealthy)
 }
 
 /// When a pod's server last became available. A quick restart may leave the pod Ready.
@@ -188,10 +209,8 @@ fn pod_event(pod: &Pod, observed: &Observation) -> (Timestamp, String) {
 /// When the leader became active. After a blue/green upgrade, that is the cutover: the pods can
 /// have been Ready for hours before they served a request.
 fn leader_event(observed: &Observation) -> Result<(Timestamp, String), Unhealthy> {
-    let leader = leadership::leader(observed).map_err(|blocker| Unhealthy {
-        code: ExitCode::Halted,
-        why: blocker.to_string(),
-    })?;
+    let leader = leadership::leader(observed)
+        .map_err(|blocker| Unhealthy::new(ExitCode::Halted, blocker.to_string()))?;
     let since = observed
         .at
         .checked_sub(leader.active_for().unwrap_or_default());

@@ -148,6 +148,10 @@ impl Screen {
     /// # Errors
     /// When the output cannot be written to.
     pub fn present(self, result: &Document) -> io::Result<()> {
+        if let (Format::Ndjson, Document::FleetReport(_)) = (self.format, result) {
+            let mut stream = Ndjson::with_schema(io::stdout(), crate::event::fleet::SCHEMA);
+            return stream.close(result);
+        }
         self.quiet().renderer().close(result)
     }
 

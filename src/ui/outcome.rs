@@ -2,11 +2,13 @@
 
 use std::io::{self, Write};
 
-use crate::model::names::PodName;
+use crate::model::{cluster_health::ClusterHealth, fleet::ClusterId, names::PodName};
 
 use super::{
     cluster_table,
-    document::{Document, ErrorBody, PodResult, SupplementedDocument, UpgradeResult},
+    document::{
+        Document, ErrorBody, MemberFailure, PodResult, SupplementedDocument, UpgradeResult,
+    },
     lists,
     next_steps::Steps,
     plan_table, preflight_table, rehearsal_table, status_table,
@@ -33,7 +35,7 @@ pub fn success(out: &mut dyn Write, look: Look, result: &Document) -> io::Result
         Document::RehearsalReport(report) => rehearsal_table::write(out, look, report),
         Document::CheckList(list) => lists::checks(out, look, list),
         Document::ClusterList(list) => cluster_table::write(out, look, list),
-        Document::FleetReport(report) => super::fleet::table(out, look, report, &[]),
+        Document::FleetReport(report) => super::fleet::table(out, look, report, &[], &[]),
         Document::TargetList(list) => lists::targets(out, look, list),
         Document::SupportBundle(bundle) => lists::bundle(out, look, bundle),
         Document::VersionInfo(info) => lists::version(out, look, info),
@@ -51,7 +53,7 @@ pub(crate) fn supplemented(
             status_table::with_problems(out, look, status, &assessment.problems)
         }
         (Document::FleetReport(report), _) => {
-            super::fleet::table(out, look, report, result.credentials)
+            super::fleet::table(out, look, report, result.credentials, result.failures)
         }
         (Document::ClusterList(list), _) => {
             let unknown = result.version_data.map(|it| it.unknown_versions.as_slice());
@@ -85,21 +87,8 @@ pub fn failure(out: &mut dyn Write, look: Look, result: &Document) -> io::Result
         }
     }
     if let Some(health) = &run.health {
-        let risk = health.risk();
-        let tone = if risk.is_some() {
-            Tone::Bad
-        } else {
-            Tone::Normal
-        };
-        let mut lines: Vec<String> = risk
-            .map(|risk| {
-                let word = if health.is_down() { "DOWN" } else { "AT RISK" };
-                format!("{word}: {risk}")
-            })
-            .into_iter()
-            .collect();
-        lines.extend(health.lines());
-        section(out, look, "Cluster state", tone, &lines)?;
+        let tone = health.risk().map_or(Tone::Normal, |_| Tone::Bad);
+        section(out, look, "Cluster state", tone, &cluster_state(health))?;
     }
     section(out, look, "Progress", Tone::Normal, &so_far(run))?;
     if let Some(rehearsal) = &run.rehearsal {
@@ -117,6 +106,22 @@ pub fn failure(out: &mut dyn Write, look: Look, result: &Document) -> io::Result
     steps
         .and(&run.next_steps, &run.next)
         .section(out, look, title)
+}
+
+/// The sections of [`failure`], for a cluster of a fleet.
+pub(crate) fn member_failure(cluster: ClusterId, run: &UpgradeResult) -> MemberFailure {
+    MemberFailure {
+        cluster,
+        evidence: run.halt.iter().flat_map(|it| it.evidence.clone()).collect(),
+        cluster_state: run.health.iter().flat_map(cluster_state).collect(),
+        progress: so_far(run),
+    }
+}
+
+fn cluster_state(health: &ClusterHealth) -> Vec<String> {
+    let word = if health.is_down() { "DOWN" } else { "AT RISK" };
+    let risk = health.risk().map(|risk| format!("{word}: {risk}"));
+    risk.into_iter().chain(health.lines()).collect()
 }
 
 /// An error with its hints.

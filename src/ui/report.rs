@@ -8,10 +8,11 @@ use crate::{
         finding::{Finding, Verdict},
         fleet::{MemberReport, MemberState},
         names::PodName,
+        next_step,
     },
 };
 
-use super::document::{Document, FleetReport, UpgradeResult};
+use super::document::{Document, FleetReport, MemberFailure, UpgradeResult};
 
 /// The prefix of the suite of a wave.
 pub(super) const WAVE: &str = "wave ";
@@ -21,6 +22,7 @@ pub(super) const WAVE: &str = "wave ";
 pub struct Report {
     findings: Vec<Finding>,
     planned: Vec<PodName>,
+    failures: Vec<MemberFailure>,
 }
 
 /// One check, one pod, or the command itself.
@@ -62,6 +64,14 @@ impl End {
 }
 
 impl Report {
+    /// The report of a fleet command.
+    pub(crate) fn of_fleet(failures: &[MemberFailure]) -> Self {
+        Self {
+            failures: failures.to_vec(),
+            ..Self::default()
+        }
+    }
+
     /// Takes an event in.
     pub fn record(&mut self, event: &Event) {
         match &event.event {
@@ -94,7 +104,12 @@ impl Report {
             cases.extend(self.pods(result));
         }
         if let Document::FleetReport(report) = document {
-            cases.extend(report.clusters.iter().map(|it| cluster(report, it)));
+            cases.extend(
+                report
+                    .clusters
+                    .iter()
+                    .map(|it| cluster(report, it, &self.failures)),
+            );
         }
         let told = cases.iter().any(|case| case.end.is_bad());
         cases.push(command(document, told));
@@ -167,13 +182,16 @@ fn check(finding: &Finding, warnings_fail: bool) -> Case {
     }
 }
 
-fn cluster(report: &FleetReport, member: &MemberReport) -> Case {
+fn cluster(report: &FleetReport, member: &MemberReport, failures: &[MemberFailure]) -> Case {
     let findings = member
         .findings
         .iter()
         .filter(|it| matches!(it.verdict, Verdict::Fail | Verdict::Unknown));
+    let failure = failures.iter().filter(|it| it.cluster == member.cluster);
     let advice: Vec<String> = findings
         .map(|it| format!("{}: {}", it.id, it.message))
+        .chain(failure.flat_map(|it| it.evidence.clone()))
+        .chain(next_step::paragraph(&member.next_steps))
         .collect();
     Case {
         end: match member.state {

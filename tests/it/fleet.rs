@@ -1,12 +1,17 @@
 //! `baoctl fleet` and `baoctl rehearse fleet`. Upgrades of real fleets are in `tests/real`.
 
-use std::{fs, process::Command};
+use std::{
+    fs,
+    process::Command,
+    sync::atomic::{AtomicBool, Ordering},
+};
 
 use baoctl::sim::kubernetes::{Key, Kind};
 use serde_json::{Value, json};
 
 use crate::{
     bao_world::Scratch,
+    mock_api::{MockApi, Reply},
     program::baoctl,
     schemas::{fits, schema},
     served::Server,
@@ -562,4 +567,96 @@ fn a_fault_on_a_cluster_that_is_not_upgraded_is_refused() {
         let message = report["error"]["message"].to_string();
         assert!(message.contains("names no cluster"), "{report}");
     }
+}
+
+/// The lines of a stream, which must have one opening line and match the fleet's schema.
+fn stream(output: &std::process::Output) -> Vec<Value> {
+    let text = String::from_utf8_lossy(&output.stdout);
+    let lines: Vec<Value> = text
+        .lines()
+        .map(|it| serde_json::from_str(it).expect(it))
+        .collect();
+    let schema = schema("fleet-event.json");
+    for line in &lines {
+        fits(&schema, line, "a line");
+    }
+    assert_eq!(
+        lines.iter().filter(|it| it["schema"].is_string()).count(),
+        1,
+        "{output:?}"
+    );
+    lines
+}
+
+#[test]
+fn an_early_failure_is_a_fleet_stream() {
+    let scratch = Scratch::new("fleet-early");
+    let invalid = file(&scratch, "- {}");
+    for line in [
+        format!("fleet plan {invalid}"),
+        format!("fleet upgrade {invalid} --nope"),
+        format!("fleet manifests {invalid} --image i"),
+        format!("fleet job {invalid} --wave a --index 0"),
+        format!("rehearse fleet {invalid}.missing"),
+    ] {
+        let lines = stream(&baoctl(&format!("{line} -o ndjson")));
+        assert_eq!(lines[1]["result"]["exitCode"], 2, "{line}");
+    }
+}
+
+#[test]
+fn a_job_that_fails_after_an_event_writes_one_stream() {
+    static WAS_READ: AtomicBool = AtomicBool::new(false);
+    let scratch = Scratch::new("fleet-job-stream");
+    // The Job of the previous wave is running at first, and has failed at the next read.
+    let api = MockApi::start("fleet-job-stream", |request| {
+        if !request.line.contains("/jobs/baoctl-all-first") {
+            return Reply::Status(404);
+        }
+        let failed = if WAS_READ.swap(true, Ordering::SeqCst) {
+            "True"
+        } else {
+            "False"
+        };
+        Reply::Json(json!({
+            "apiVersion": "batch/v1", "kind": "Job",
+            "metadata": { "name": "baoctl-all-first", "creationTimestamp": "2026-01-01T00:00:00Z" },
+            "status": { "conditions": [{ "type": "Failed", "status": failed }] },
+        }))
+    });
+    let line = format!(
+        "fleet job {} --wave second --index 0 -o ndjson",
+        file(&scratch, TWO_WAVES)
+    );
+    let mut job = crate::program::command(&line);
+    let output = job.env("KUBECONFIG", api.kubeconfig("{token: t}")).output();
+    let lines = stream(&output.expect("it runs"));
+    assert_eq!(lines[1]["type"], "awaitingWave");
+    assert_eq!(lines[2]["result"]["exitCode"], 3);
+}
+
+#[test]
+fn each_failed_cluster_shows_its_evidence_and_next_steps() {
+    let scratch = Scratch::new("fleet-evidence");
+    let (fleet, junit) = (file(&scratch, TWO_WAVES), scratch.0.join("junit.xml"));
+    let line = format!("rehearse fleet {fleet} --fail b/two --fail b/three");
+    let lines = stream(&baoctl(&format!("{line} -o ndjson")));
+    let failures = &lines.last().expect("a result")["result"]["failures"];
+    assert_eq!(failures.as_array().map(Vec::len), Some(2), "{failures}");
+    let output = baoctl(&format!("{line} --junit {}", junit.display()));
+    let text = String::from_utf8_lossy(&output.stdout);
+    for section in ["Evidence:", "Cluster state:", "Progress:"] {
+        assert_eq!(text.matches(section).count(), 2, "{text}");
+    }
+    let junit = fs::read_to_string(junit).expect("a report");
+    for command in ["baoctl resume two -n b", "baoctl resume three -n b"] {
+        assert!(
+            text.contains(command) && junit.contains(command),
+            "{text}\n{junit}"
+        );
+    }
+
+    let output = baoctl(&format!("rehearse fleet {fleet} --fail a/one=outage"));
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert!(text.contains("baoctl status one -n a"), "{text}");
 }

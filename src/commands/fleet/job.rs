@@ -4,6 +4,7 @@
 //! terminating the running ones. Each pod therefore decides whether its cluster may start.
 
 use std::{
+    io,
     ops::ControlFlow::{self, Break, Continue},
     time::Duration,
 };
@@ -22,13 +23,20 @@ use crate::{
             api_server::{ApiServer, connection, unconfigured},
             first_reads::FirstReads,
         },
+        output::carried_flags::CarriedFlags,
         process::{clock::SystemClock, signals},
+        shown,
     },
     error::Error,
     event::fleet::FleetEventKind,
     k8s::{self, JobState, WaveJob},
     model::{exit_code::ExitCode, fleet::MemberState, version_data::VersionData},
-    ui::{Screen, fleet::FleetView},
+    ui::{
+        Format, Screen,
+        document::{Document, FleetReport, SupplementedDocument},
+        fleet::FleetView,
+        outcome,
+    },
 };
 
 const POLL: Duration = Duration::from_secs(5);
@@ -69,11 +77,32 @@ pub(super) async fn run(
     let view = output
         .join()
         .map_err(|_| Error::new(ExitCode::Unexpected, "the output failed"))?;
-    let ended = ended?;
+    let ended = match ended {
+        Ok(ended) => ended,
+        Err(error) if screen.format == Format::Ndjson => {
+            return end_stream(view, target, screen, &error);
+        }
+        Err(error) => return Err(error),
+    };
     let reports = schedule.reports.into_iter().enumerate();
     let reports = reports.filter(|(other, it)| *other == at || it.state == MemberState::Unhealthy);
     let report = run.result(reports.map(|(_, it)| it).collect(), ended, &stop);
-    run.close(view, report, &[])
+    run.close(view, report, &[], &schedule.failures)
+}
+
+/// Ends a stream that may already have events. Returning the error would start a second stream.
+fn end_stream(
+    mut view: FleetView,
+    target: &TargetArgs,
+    screen: Screen,
+    error: &Error,
+) -> Result<ExitCode, Error> {
+    let (code, mut body) = (error.exit_code(), error.body());
+    CarriedFlags::of(target, None, None).error(Some(&mut body));
+    // The stream repeats it.
+    let _ = outcome::error(&mut io::stderr().lock(), screen.err, &body);
+    let document = Document::FleetReport(Box::new(FleetReport::new(code))).with_error(body);
+    shown(view.close(&SupplementedDocument::of(&document)), code)
 }
 
 /// Reads a Job in the namespace of this pod.

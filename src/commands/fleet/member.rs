@@ -245,6 +245,13 @@ impl Shared {
         }
     }
 
+    /// The flags that an entry stands for, with those of the fleet command.
+    pub(super) fn change(&self, entry: &Entry, snapshot: Option<PathBuf>) -> ChangeArgs {
+        let mut change = entry.change(snapshot);
+        change.supplement.version_data.file = self.versions.file().map(Path::to_owned);
+        change
+    }
+
     /// The dry run of the member's upgrade.
     pub(super) fn request(
         &self,
@@ -273,8 +280,6 @@ impl Shared {
         let snapshot = member
             .takes_snapshot()
             .then(|| self.snapshot_file(member, now));
-        let mut change = member.entry.change(snapshot);
-        change.supplement.version_data.file = self.versions.file().map(Path::to_owned);
         Ok(Request {
             target: self.target_of(&member.entry),
             screen: self.screen,
@@ -284,7 +289,7 @@ impl Shared {
             dry_run: true,
             order: OrderChoice::Auto,
             until_no_return: (strategy == FleetStrategy::Rolling).then_some(false),
-            change,
+            change: self.change(&member.entry, snapshot),
             versions: self.versions.clone(),
             ends_pause: EndsPause::Any,
         })

@@ -54,7 +54,7 @@ use crate::{
     },
     ui::{
         Screen,
-        document::{Document, FleetReport, SupplementedDocument},
+        document::{Document, FleetReport, MemberFailure, SupplementedDocument},
         fleet::{self as view, FleetView},
         prompt::{self, Consent},
         report::Report,
@@ -233,7 +233,7 @@ impl FleetRun {
         }
         report.seconds =
             u64::try_from(clusters.now().duration_since(start_time).as_secs()).unwrap_or_default();
-        self.close(view, report, &credentials)
+        self.close(view, report, &credentials, &schedule.failures)
     }
 
     async fn confirm(
@@ -247,7 +247,7 @@ impl FleetRun {
         let asks = extent == Extent::UpgradeIfConfirmed;
         if asks || self.screen.shows_progress() {
             // The upgrade does not depend on anyone reading the plan.
-            let _ = view::table(&mut io::stderr().lock(), look, plan, credentials);
+            let _ = view::table(&mut io::stderr().lock(), look, plan, credentials, &[]);
         }
         if !asks {
             return Ok(());
@@ -296,6 +296,7 @@ impl FleetRun {
         mut view: FleetView,
         mut report: FleetReport,
         credentials: &[CredentialUse],
+        failures: &[MemberFailure],
     ) -> Result<ExitCode, Error> {
         let code = report.exit_code;
         report.peak_rss_kib = peak_rss_kib();
@@ -305,12 +306,13 @@ impl FleetRun {
         let document = Document::FleetReport(Box::new(report));
         reports::write(
             &self.reports,
-            &Report::default(),
+            &Report::of_fleet(failures),
             &document,
             self.screen.err,
         );
         let result = SupplementedDocument {
             credentials,
+            failures,
             ..SupplementedDocument::of(&document)
         };
         shown(view.close(&result), code)

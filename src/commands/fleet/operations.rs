@@ -31,7 +31,7 @@ use crate::{
     error::Error,
     event::Event,
     model::{
-        assessment::Evidence, cluster::Cluster, fact::Fact, fleet::FleetStrategy,
+        assessment::Evidence, cluster::Cluster, command::Command, fact::Fact, fleet::FleetStrategy,
         next_step::NextStep, observation::Observation,
     },
     ports::Clock,
@@ -105,7 +105,10 @@ impl<C: Connector> Operations<'_, C> {
     }
 
     pub(in crate::commands) async fn check(&self) -> Result<Checked, Error> {
-        let (kubernetes, cluster) = self.cluster().await?;
+        let (kubernetes, cluster) = self.cluster().await.map_err(|error| {
+            let body = error.body();
+            Error::new(error.exit_code(), body.message).steps(self.flags().steps(&body.next_steps))
+        })?;
         let found = self.found(&kubernetes, &cluster).await?;
         let request = self.request(Some(&cluster), found.strategy)?;
         let (_stopper, never) = Stop::new();
@@ -159,11 +162,33 @@ impl<C: Connector> Operations<'_, C> {
         &self,
         token: &mut KeptToken,
     ) -> Result<Healthy, Unhealthy> {
-        let (observed, evidence) = self.observe(token).await.map_err(|error| Unhealthy {
-            code: error.exit_code(),
-            why: error.body().message,
-        })?;
-        fleet::health(&observed, &evidence, &self.shared.to)
+        let health = match self.observe(token).await {
+            Ok((observed, evidence)) => fleet::health(&observed, &evidence, &self.shared.to),
+            Err(error) => {
+                let body = error.body();
+                Err(Unhealthy {
+                    next_steps: body.next_steps,
+                    ..Unhealthy::new(error.exit_code(), body.message)
+                })
+            }
+        };
+        health.map_err(|mut unhealthy| {
+            let status = Command::baoctl("status", &self.member.id.cluster);
+            unhealthy
+                .next_steps
+                .push(NextStep::run("To see its current state", status));
+            unhealthy.next_steps = self.flags().steps(&unhealthy.next_steps);
+            unhealthy
+        })
+    }
+
+    /// The flags with which a suggested command reaches this member.
+    fn flags(&self) -> CarriedFlags {
+        let entry = &self.member.entry;
+        CarriedFlags::of_change(
+            &self.shared.target_of(entry),
+            &self.shared.change(entry, None),
+        )
     }
 
     async fn observe(&self, kept: &mut KeptToken) -> Result<(Observation, Evidence), Error> {

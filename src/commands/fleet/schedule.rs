@@ -31,6 +31,10 @@ use crate::{
         exit_code::ExitCode,
         fleet::{CredentialUse, MemberReport, MemberState},
     },
+    ui::{
+        document::{Document, MemberFailure},
+        outcome::member_failure,
+    },
 };
 
 /// How many clusters are read at a time, outside their upgrades.
@@ -46,6 +50,8 @@ pub(super) struct Schedule<'a, C> {
     pub(super) clusters: &'a C,
     pub(super) members: &'a [Member],
     pub(super) reports: Vec<MemberReport>,
+    /// The evidence for the members that failed, stopped or are unhealthy.
+    pub(super) failures: Vec<MemberFailure>,
     /// Each cluster as the user approved its upgrade, if it could be read.
     pub(super) found: Vec<Option<Found>>,
     pub(super) stop: &'a Stop,
@@ -76,6 +82,7 @@ impl<'a, C: Clusters> Schedule<'a, C> {
             clusters,
             members,
             reports,
+            failures: Vec::new(),
             found: vec![None; members.len()],
             stop,
         }
@@ -184,6 +191,13 @@ impl<'a, C: Clusters> Schedule<'a, C> {
             };
             record_upgrade(&mut self.reports[at], &document);
             has_failed |= document.exit_code() != ExitCode::Ok;
+            if let Document::UpgradeResult(result) = &document
+                && result.exit_code != ExitCode::Ok
+                && result.run.is_some()
+            {
+                self.failures
+                    .push(member_failure(members[at].id.clone(), result));
+            }
             let result = Box::new(self.reports[at].clone());
             progress.send(clusters.now(), FleetEventKind::ClusterFinished { result });
         }
@@ -229,9 +243,16 @@ impl<'a, C: Clusters> Schedule<'a, C> {
                             is_announced = false;
                         }
                     }
-                    Err(Unhealthy { code, why }) => {
-                        (report.state, report.exit_code) = (MemberState::Unhealthy, code);
-                        (report.message, report.next_steps) = (Some(why), Vec::new());
+                    Err(unhealthy) => {
+                        (report.state, report.exit_code) = (MemberState::Unhealthy, unhealthy.code);
+                        (report.message, report.next_steps) =
+                            (Some(unhealthy.why), unhealthy.next_steps);
+                        self.failures.push(MemberFailure {
+                            cluster: report.cluster.clone(),
+                            evidence: unhealthy.evidence,
+                            cluster_state: Vec::new(),
+                            progress: Vec::new(),
+                        });
                         has_failed = true;
                     }
                 }

@@ -334,7 +334,8 @@ impl CarriedFlags {
         }
     }
 
-    fn steps(&self, steps: &[NextStep]) -> Vec<NextStep> {
+    /// Steps whose commands carry the flags.
+    pub(crate) fn steps(&self, steps: &[NextStep]) -> Vec<NextStep> {
         let step = |step: &NextStep| NextStep {
             description: step.description.clone(),
             command: step.command.clone().map(|command| self.command(command)),

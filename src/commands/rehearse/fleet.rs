@@ -271,11 +271,7 @@ impl Clusters for Simulated<'_> {
     }
 
     async fn health(&self, member: &Member) -> Result<Healthy, Unhealthy> {
-        self.observe(member).unwrap_or_else(|error| {
-            Err(Unhealthy {
-                code: error.exit_code(),
-                why: error.body().message,
-            })
-        })
+        self.observe(member)
+            .unwrap_or_else(|error| Err(Unhealthy::new(error.exit_code(), error.body().message)))
     }
 }

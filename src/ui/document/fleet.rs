@@ -5,13 +5,13 @@ use serde::{Deserialize, Serialize};
 use super::{API_VERSION, ErrorBody};
 use crate::model::{
     exit_code::ExitCode,
-    fleet::{MemberReport, MemberState},
+    fleet::{ClusterId, MemberReport, MemberState},
     version::Version,
 };
 
 /// The result of `fleet plan`, `fleet upgrade` or `rehearse fleet`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema), schemars(transform = with_credentials))]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(transform = with_supplement))]
 #[serde(rename_all = "camelCase")]
 pub struct FleetReport {
     /// Version of the schema.
@@ -38,13 +38,41 @@ pub struct FleetReport {
 
 /// Adds the fleet's fields of `SupplementedDocument` to the schema of the report.
 #[cfg(test)]
-fn with_credentials(schema: &mut schemars::Schema) {
+fn with_supplement(schema: &mut schemars::Schema) {
     let description = "The credentials that the file names, with the clusters that receive each.";
     super::add_to_schema::<Vec<crate::model::fleet::CredentialUse>>(
         schema,
         "credentials",
         description,
     );
+    let description = "The evidence for each cluster that failed, stopped or is unhealthy.";
+    super::add_to_schema::<Vec<MemberFailure>>(schema, "failures", description);
+}
+
+/// What a single run or `status` would show about a cluster, beyond its message and next steps.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct MemberFailure {
+    /// Which cluster.
+    pub(crate) cluster: ClusterId,
+    /// Events and log lines.
+    pub(crate) evidence: Vec<String>,
+    /// Its leader, quorum and versions.
+    pub(crate) cluster_state: Vec<String>,
+    /// How far its upgrade came.
+    pub(crate) progress: Vec<String>,
+}
+
+impl MemberFailure {
+    /// Each part with its title.
+    pub(crate) fn sections(&self) -> [(&'static str, &[String]); 3] {
+        [
+            ("Evidence", &self.evidence),
+            ("Cluster state", &self.cluster_state),
+            ("Progress", &self.progress),
+        ]
+    }
 }
 
 impl FleetReport {

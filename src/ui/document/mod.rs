@@ -30,6 +30,7 @@ use crate::model::{
 pub use checks::{Check, CheckList};
 pub use clusters::{ClusterList, ClusterSummary, ContextError, Unfinished};
 pub use fleet::FleetReport;
+pub(crate) use fleet::MemberFailure;
 pub use pod_status::{PodRole, PodStatus};
 pub use rehearsal::{
     CrashTally, FaultTally, Faults, Invariant, Judgement, NeverStruck, Rehearsal, RehearsalReport,
@@ -84,6 +85,8 @@ pub(crate) struct SupplementedDocument<'a> {
     pub(crate) document: &'a Document,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     pub(crate) credentials: &'a [CredentialUse],
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    pub(crate) failures: &'a [MemberFailure],
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) assessment: Option<&'a Assessment>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -95,6 +98,7 @@ impl<'a> SupplementedDocument<'a> {
         Self {
             document,
             credentials: &[],
+            failures: &[],
             assessment: None,
             version_data: None,
         }

@@ -10,7 +10,7 @@ use crate::{
         next_step::NextStep,
     },
     ui::{
-        document::FleetReport,
+        document::{FleetReport, MemberFailure},
         next_steps::Steps,
         style::{Look, Tone},
         table::{self, or_dash},
@@ -27,6 +27,9 @@ struct Problem<'a> {
     /// Those of the first cluster.
     steps: &'a [NextStep],
     clusters: Vec<&'a MemberReport>,
+    /// Another of the clusters has different steps.
+    steps_differ: bool,
+    failure: Option<&'a MemberFailure>,
 }
 
 pub(crate) fn table(
@@ -34,6 +37,7 @@ pub(crate) fn table(
     look: Look,
     report: &FleetReport,
     credentials: &[CredentialUse],
+    failures: &[MemberFailure],
 ) -> io::Result<()> {
     let head = [
         "WAVE",
@@ -67,7 +71,7 @@ pub(crate) fn table(
     for used in credentials.iter().filter(|_| !report.started) {
         write_credential(out, look, used)?;
     }
-    for problem in problems(report) {
+    for problem in problems(report, failures) {
         write_problem(out, look, &problem)?;
     }
     let to = report
@@ -108,18 +112,29 @@ fn write_credential(out: &mut dyn Write, look: Look, used: &CredentialUse) -> io
     })
 }
 
-/// Identical problems become one. Failures come before warnings.
-fn problems(report: &FleetReport) -> Vec<Problem<'_>> {
+/// Identical problems become one, unless a cluster has evidence of its own. Failures come before
+/// warnings.
+fn problems<'a>(report: &'a FleetReport, failures: &'a [MemberFailure]) -> Vec<Problem<'a>> {
     let mut problems: Vec<Problem<'_>> = Vec::new();
     for member in &report.clusters {
+        let mut own = failures.iter().find(|it| it.cluster == member.cluster);
         for (tone, text, steps) in of_member(member, report.started) {
-            match problems.iter_mut().find(|known| known.text == text) {
-                Some(known) => known.clusters.push(member),
+            let failure = own.take_if(|_| tone == Tone::Bad);
+            let same = problems
+                .iter_mut()
+                .find(|known| known.text == text && known.failure.or(failure).is_none());
+            match same {
+                Some(known) => {
+                    known.clusters.push(member);
+                    known.steps_differ |= known.steps != steps;
+                }
                 None => problems.push(Problem {
                     tone,
                     text,
                     steps,
                     clusters: vec![member],
+                    steps_differ: false,
+                    failure,
                 }),
             }
         }
@@ -189,6 +204,20 @@ fn write_problem(out: &mut dyn Write, look: Look, problem: &Problem<'_>) -> io::
         "{}",
         look.line("  in ", Tone::Normal, &names.join(", "))
     )?;
+    let sections = problem.failure.iter().flat_map(|it| it.sections());
+    for (title, lines) in sections.filter(|(_, lines)| !lines.is_empty()) {
+        writeln!(out, "  {}:", look.paint(Tone::Strong, title))?;
+        for line in lines {
+            writeln!(out, "{}", look.line("    ", Tone::Normal, line))?;
+        }
+    }
+    if problem.steps_differ {
+        let note = format!(
+            "These steps are for {}; -o json has those of each cluster",
+            names[0]
+        );
+        writeln!(out, "{}", look.line("  ", Tone::Faint, &note))?;
+    }
     Steps::of(problem.steps, []).write(out, look, "  ", "    ")
 }
 
@@ -225,7 +254,7 @@ mod tests {
         let mut report = FleetReport::new(ExitCode::PreflightFailed);
         report.clusters = (0..8).map(member).collect();
         let mut out = Vec::new();
-        table(&mut out, Look::default(), &report, &[]).expect("written");
+        table(&mut out, Look::default(), &report, &[], &[]).expect("written");
         let text = String::from_utf8(out).expect("UTF-8");
         assert_eq!(text.matches("the same cause").count(), 1, "{text}");
         assert!(text.contains("team-4/bao, and 2 more"), "{text}");

@@ -260,10 +260,10 @@ impl Clusters for Fake {
             .breaks
             .is_some_and(|(broken, at)| broken == name && self.second() >= at)
         {
-            return Err(Unhealthy {
-                code: ExitCode::HaltedAtRisk,
-                why: "no leader".to_owned(),
-            });
+            return Err(Unhealthy::new(
+                ExitCode::HaltedAtRisk,
+                "no leader".to_owned(),
+            ));
         }
         let (restarting, seconds) = &self.restarts;
         let restarts = seconds.iter().map(|second| self.time(*second));
