@@ -140,7 +140,8 @@ fn the_version_command_says_what_was_tested() {
     let stdout = text(&output.stdout);
     let first = format!("baoctl {}\n", env!("CARGO_PKG_VERSION"));
     assert!(stdout.starts_with(&first), "{stdout}");
-    assert!(stdout.contains("OpenBao 2.6.1, "), "{stdout}");
+    assert!(stdout.contains(", 2.6.2, "), "{stdout}");
+    assert!(stdout.contains("version data as of 20"), "{stdout}");
 
     let output = baoctl("version -o json");
     let document: Value = serde_json::from_slice(&output.stdout).expect("one JSON document");
