@@ -17,7 +17,7 @@ use crate::{
     engine,
     model::{
         fact::Fact, finding::Finding, intent::Intent, observation::Observation, record::RunRecord,
-        run_kind::RunKind, survey::Survey,
+        run_kind::RunKind, survey::Survey, version_data::VersionData,
     },
     ports::{Clock, Freshness, PortError},
 };
@@ -30,6 +30,7 @@ pub(crate) struct Checks<'a, T, C> {
     pub(crate) resumed: bool,
     pub(crate) invoker: Invoker<'a>,
     pub(crate) start_timeout: Duration,
+    pub(crate) versions: &'a VersionData,
 }
 
 /// The result of the checks, and what they are based on.
@@ -120,6 +121,7 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
             servers: session.kubernetes.kube.server_details(),
             cleanup: Box::pin(evidence::cleanup(session, &survey.observed)).await,
             start_timeout: self.start_timeout,
+            versions: self.versions.clone(),
             image_failure_policy: session.kubernetes.kube.image_failure_policy(),
             login_failure: session.nodes.login_failure(),
             record: session.kubernetes.kube.supplement.borrow().clone(),

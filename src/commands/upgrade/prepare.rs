@@ -136,10 +136,8 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         intent: &intent,
         resumed,
         start_timeout: request.change.run.start_timeout,
-        invoker: Invoker {
-            user: &user,
-            asked: !request.dry_run && !request.change.run.yes && prompt::can_ask(),
-        },
+        versions: &request.versions,
+        invoker: invoker(request, &user),
     };
     let Evaluation {
         mut survey,
@@ -180,6 +178,11 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         resumed,
         answers: answers.filter(|request| request.is_for(&user, intent.end_pause)),
     })))
+}
+
+fn invoker<'a>(request: &Request, user: &'a str) -> Invoker<'a> {
+    let asked = !request.dry_run && !request.change.run.yes && prompt::can_ask();
+    Invoker { user, asked }
 }
 
 /// A pause of this user that the run may not end. Preflight refuses the pauses of other users.

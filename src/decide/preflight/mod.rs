@@ -53,6 +53,7 @@ use crate::model::{
     record_supplement::RecordSupplement,
     server_details::ServerDetails,
     survey::Survey,
+    version_data::VersionData,
     waiver::Waiver,
 };
 
@@ -95,6 +96,7 @@ pub(crate) struct Supplement {
     /// `None` if it was not needed, or the token may not read it.
     pub(crate) cleanup: Option<Fact<Cleanup>>,
     pub(crate) start_timeout: Duration,
+    pub(crate) versions: VersionData,
 }
 
 /// Evaluates every check.
@@ -105,7 +107,7 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
     cluster::check(preflight, &mut findings);
     ownership_marks::check(preflight, &mut findings);
     operator::check(preflight, supplement.image_failure_policy, &mut findings);
-    version::check(preflight, &supplement.record, &mut findings);
+    version::check(preflight, supplement, &mut findings);
     workload::check(preflight, &mut findings);
     findings.push(storage::check(preflight));
     findings.push(config::differences(preflight));
@@ -136,7 +138,10 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
             .iter()
             .chain(&preflight.intent.waivers)
             .any(|waiver| *waiver == Waiver::IgnoreCheck(finding.id.clone()));
-        if finding.verdict.stops() && waived && !version::is_not_waived_by_id(preflight, finding) {
+        if finding.verdict.stops()
+            && waived
+            && !version::is_not_waived_by_id(preflight, &supplement.versions, finding)
+        {
             finding.verdict = Verdict::Ignored;
         }
     }

@@ -6,10 +6,7 @@ use super::{
     seal_key,
 };
 use crate::{
-    decide::{
-        assessment::sealed_namespaces,
-        facts::{downtime, versions::removed_seals},
-    },
+    decide::{assessment::sealed_namespaces, facts::downtime},
     model::{
         backends::{NamespaceSeal, NamespaceSeals},
         check_id,
@@ -17,14 +14,15 @@ use crate::{
         node::NodeView,
         server_config::{Gap, Plugin, SHAMIR, Server},
         server_details::ServerDetails,
+        version_data::{Feature, VersionData},
     },
 };
 
 /// A seal that the target no longer includes must be declared as a KMS plugin.
-pub(super) fn removed(preflight: &Preflight<'_>) -> Finding {
+pub(super) fn removed(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
     const ID: &str = check_id::VERSION_REMOVED_SEAL;
     let to = &preflight.run.target.version;
-    let removed = removed_seals(&preflight.run.from, to);
+    let removed = data.removed(Feature::Seal, &preflight.run.from, to);
     if removed.is_empty() {
         return Finding::pass(ID, "the target version removes no seal type");
     }

@@ -10,6 +10,7 @@ mod members;
 mod ownership_marks;
 mod resource;
 mod servers;
+mod version_data;
 mod waivers;
 mod workload;
 
