@@ -1,10 +1,7 @@
 //! Rules about versions. The facts are in `model::version_data`; a run uses the built-in ones.
 
 use crate::model::{
-    blue_green_run::Until,
-    record::RunRecord,
-    version::Version,
-    version_data::{Feature, VersionData},
+    blue_green_run::Until, record::RunRecord, version::Version, version_data::VersionData,
 };
 
 /// The most advisories that a message names. It counts a longer list.
@@ -49,15 +46,6 @@ pub fn standbys_read(version: &Version) -> bool {
     version.line() >= (2, 5)
 }
 
-/// The audit formats that `from` has and `to` lacks, by the built-in data.
-#[cfg_attr(
-    not(test),
-    expect(dead_code, reason = "no check reads the audit devices yet")
-)]
-pub(crate) fn removed_audit_formats(from: &Version, to: &Version) -> Vec<&'static str> {
-    VersionData::built_in().removed(Feature::AuditFormat, from, to)
-}
-
 /// The advisories whose fixes a version lacks, as a sentence. Returns `None` if there are none.
 pub(crate) fn missing_fixes(data: &VersionData, version: &Version) -> Option<String> {
     let ids = data.advisories(version);
@@ -99,12 +87,5 @@ mod tests {
         ] {
             assert!(!is_one_way(&v(from), &v(to)), "{from} to {to}");
         }
-    }
-
-    #[test]
-    fn jsonx_is_removed_in_2_5() {
-        assert_eq!(removed_audit_formats(&v("2.4.4"), &v("2.7.2")), ["jsonx"]);
-        assert!(removed_audit_formats(&v("2.4.1"), &v("2.4.4")).is_empty());
-        assert!(removed_audit_formats(&v("2.5.0"), &v("2.7.2")).is_empty());
     }
 }

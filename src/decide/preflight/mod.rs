@@ -2,6 +2,7 @@
 //! not be evaluated counts as failed.
 
 mod access;
+mod audit;
 mod autopilot;
 mod backup;
 mod blocked;

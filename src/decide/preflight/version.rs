@@ -26,12 +26,13 @@ use crate::{
 };
 
 /// The checks whose messages end with the date of the version data.
-const BASED_ON_DATA: [&str; 6] = [
+const BASED_ON_DATA: [&str; 7] = [
     check_id::VERSION_KNOWN_BAD_PAIR,
     check_id::VERSION_ONE_WAY_PAIR,
     check_id::VERSION_REMOVED_SEAL,
     check_id::VERSION_REMOVED_STORAGE,
     check_id::VERSION_REMOVED_PLUGINS,
+    check_id::VERSION_REMOVED_AUDIT,
     check_id::VERSION_VULNERABLE,
 ];
 
@@ -42,6 +43,7 @@ pub(super) fn check(
     supplement: &Supplement,
     findings: &mut Vec<Finding>,
 ) {
+    let audit = super::audit::check(preflight, supplement);
     let (data, supplement) = (&supplement.versions, &supplement.record);
     let first = findings.len();
     let run = preflight.run;
@@ -90,6 +92,7 @@ pub(super) fn check(
     findings.push(seal::removed(preflight, data));
     findings.push(storage(preflight, data));
     findings.push(plugins::check(preflight, data));
+    findings.push(audit);
     findings.push(vulnerable(data, to, back));
     for finding in &mut findings[first..] {
         if BASED_ON_DATA.contains(&finding.id.as_str()) {

@@ -11,6 +11,7 @@ use crate::{
         names::PodName,
         raft::Membership,
         server_config::{Gap, Plugin, SealStatus, Server, ServerConfig},
+        server_details::{ConfigDetails, ServerDetails},
         service::{ACTIVE_LABEL, Service},
         storage::{Backing, Mount},
     },
@@ -456,4 +457,30 @@ fn an_uninitialized_server_is_empty_and_not_sealed() {
         }
     });
     assert!(finding.message.contains("not initialized"), "{finding:?}");
+}
+
+#[test]
+fn a_removed_audit_format_is_refused_if_a_stanza_shows_it() {
+    fn from_2_4(fine: &mut Fine, format: &str) {
+        fine.run.from = "2.4.4".parse().expect("a version");
+        let next = ConfigDetails {
+            audit_formats: [format.to_owned()].into(),
+            ..ConfigDetails::default()
+        };
+        let pod = PodName::of("prod", 0);
+        fine.supplement.servers = vec![ServerDetails {
+            pod,
+            running: None,
+            next,
+            uses_host_network: false,
+        }];
+    }
+    each_is(
+        "version.removed-audit",
+        &[
+            (|_| (), Pass),
+            (|f| from_2_4(f, "json"), Warn),
+            (|f| from_2_4(f, "jsonx"), Fail),
+        ],
+    );
 }
