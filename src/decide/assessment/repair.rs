@@ -42,8 +42,9 @@ pub(super) fn add_steps(
             if steps.is_none() && id != ProblemId::SeveralClusters {
                 problem.next_steps.push(NextStep::note(
                     "Do not delete its volume: it may hold data that no other server has. baoctl \
-                     prints the repair once the other voters are healthy, no blue/green upgrade \
-                     is unfinished, and a token can read the Raft configuration",
+                     prints the repair once it can compare that data with the leader's, the other \
+                     voters are healthy, no blue/green upgrade is unfinished, and a token can \
+                     read the Raft configuration",
                 ));
             }
             problem.next_steps.extend(steps.into_iter().flatten());

@@ -21,6 +21,9 @@ use crate::{
     },
 };
 
+const RAISE_THRESHOLD: &str = "If autopilot removed it, raise dead_server_last_contact_threshold \
+                               above the time that a restart takes";
+
 /// The standbys that have not applied everything that the leader has committed.
 pub(crate) fn lagging(observed: &Observation) -> impl Iterator<Item = &Pod> {
     let committed = committed(observed);
@@ -143,11 +146,17 @@ impl<'a> Context<'a> {
             let message = format!("{name} is sealed, and has {given} of {needed} unseal keys");
             let cluster = self.observed.cluster.known();
             let command = unseal::command(name, cluster.map(|it| it.reference.namespace.as_str()));
-            // A Shamir server that is joining is not listed either until it is unsealed.
-            let unlisted = members::is_removed(name, self.observed)
-                .then(|| format!("the leader does not list {name}: it was removed, or is joining"));
+            if members::is_removed(name, self.observed) && !members::are_changing(self.observed) {
+                // A Shamir server that is joining is not listed either until it is unsealed.
+                let message =
+                    format!("{message}; it was removed from Raft, unless it is still joining");
+                let unseal = "To let it join, or to compare its data with the leader's, run this once for each key";
+                return Problem::new(ProblemId::Removed, message).steps([
+                    NextStep::note(RAISE_THRESHOLD),
+                    NextStep::run(unseal, command),
+                ]);
+            }
             return Problem::new(ProblemId::Sealed, message)
-                .evidence(unlisted)
                 .steps([NextStep::run("Run this once for each key", command)]);
         }
         let cause = server_log::cause(self.log(name));
@@ -196,11 +205,7 @@ impl<'a> Context<'a> {
             members::is_removed(name, self.observed) && !members::are_changing(self.observed);
         is_removed.then(|| {
             let message = format!("{name} was removed from Raft, and no longer receives writes");
-            let why = NextStep::note(
-                "If autopilot removed it, raise dead_server_last_contact_threshold \
-                 above the time that a restart takes",
-            );
-            Problem::new(ProblemId::Removed, message).steps([why])
+            Problem::new(ProblemId::Removed, message).steps([NextStep::note(RAISE_THRESHOLD)])
         })
     }
 

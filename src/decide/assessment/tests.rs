@@ -434,3 +434,23 @@ fn a_sealed_namespace_needs_its_key_holders() {
         &["unseal open"],
     );
 }
+
+#[test]
+fn a_server_that_was_removed_while_it_was_sealed_keeps_its_volume() {
+    let mut case = Case::healthy();
+    case.peers().pop();
+    let health = case.health(2);
+    (health.sealed, health.keys) = (
+        true,
+        Some(UnsealKeys {
+            given: 0,
+            needed: 2,
+        }),
+    );
+    case.raft(2).applied_index = None;
+    case.expect(
+        &["removed"],
+        &["was removed from Raft", "operator unseal"],
+        &["delete pvc"],
+    );
+}

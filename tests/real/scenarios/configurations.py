@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from fixture import pki
 from fixture.chart_values import SEAL_DIRECTORY, TLS_DIRECTORY
+from fixture.key_holder import KeyHolder
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
@@ -11,6 +12,7 @@ from .base import ON, Baoctl, Scenario, check, entry, image_of
 from .chart import run_on, token
 from .chart_case import FROM, GROUP, TO, Entry, check_secret, installed, pending, refused
 from .chart_disturbed import released
+from .unhealthy import follow, reported
 
 
 def _listener(address: str, directory: str) -> str:
@@ -56,7 +58,7 @@ def seal_key(ctx: Context) -> Entry:
 
 
 def dead_servers(ctx: Context) -> Entry:
-    """Autopilot removes a server that waits for its keys. The run warns, counts down and then halts."""
+    """Autopilot removes a server that waits for its keys. The run warns, counts down, halts and is repaired."""
     cluster = pending(ctx, replicas=4, policy="Parallel", set_node_id=True, shamir=True)
     cleanup = {"cleanup_dead_servers": True, "dead_server_last_contact_threshold": "1m", "min_quorum": 3}
     cluster.admin("POST", "sys/storage/raft/autopilot/configuration", cleanup)
@@ -68,7 +70,10 @@ def dead_servers(ctx: Context) -> Entry:
     check(waits and waits[0]["leftS"] <= 60, f"the waits were {waits}")
     halt = run.result["halt"]
     check(halt["reason"] == "NotVoter" and "removed" in halt["message"], f"it halted for {halt}")
-    return entry(FROM, FROM, [run], replicas=4)
+    with KeyHolder(cluster):
+        follow(ctx, cluster, reported(ctx, cluster, "removed", with_text="pvc"))
+        resumed = run_on(ctx, cluster, "resume", "--yes").finish()
+    return entry(FROM, TO, [run, resumed], replicas=4)
 
 
 SCENARIOS = [

@@ -51,15 +51,17 @@ def _initialize(cluster: ChartCluster, ordinal: int) -> None:
     until(cluster.node(ordinal).leads, 30, "the new cluster has a leader", every=0.3)
 
 
-def _problem(ctx: Context, cluster: ChartCluster, problem_id: str, code: int = 5) -> dict[str, Any]:
+def reported(
+    ctx: Context, cluster: ChartCluster, problem_id: str, code: int = 5, with_text: str = ""
+) -> dict[str, Any]:
     """Return the problem, once `status --check` reports it."""
 
-    def reported() -> dict[str, Any] | None:
+    def found_problem() -> dict[str, Any] | None:
         status = run_on(ctx, cluster, "status", "--check").finish(expect=(0, 5, 6, 10), seconds=60)
         found = [problem for problem in status.result["assessment"]["problems"] if problem["id"] == problem_id]
-        return found[0] if found and status.result["exitCode"] == code else None
+        return found[0] if found and with_text in str(found) and status.result["exitCode"] == code else None
 
-    problem: dict[str, Any] = until(reported, 60, f"status reports {problem_id} and exits with {code}", every=2)
+    problem: dict[str, Any] = until(found_problem, 60, f"status reports {problem_id} and exits with {code}", every=2)
     ctx.say(run_on(ctx, cluster, "status", output="human").finish(expect=(0, 10), seconds=60).stdout)
     return problem
 
@@ -80,7 +82,7 @@ def _commands(report: dict[str, Any]) -> list[list[str]]:
     return [[command["program"], *command["args"]] for command in commands]
 
 
-def _follow(ctx: Context, cluster: ChartCluster, report: dict[str, Any]) -> None:
+def follow(ctx: Context, cluster: ChartCluster, report: dict[str, Any]) -> None:
     """Run the printed commands that repair the cluster, and wait until status finds no problem."""
     for program, *arguments in _commands(report):
         if program == "bao":
@@ -114,15 +116,15 @@ def two_clusters(ctx: Context) -> Entry:
     cluster.place_leader(2)
     _empty(ctx, cluster, 0)
     _initialize(cluster, 0)
-    problem = _problem(ctx, cluster, "several-clusters", code=6)
+    problem = reported(ctx, cluster, "several-clusters", code=6)
     check("original data is on prod-1, prod-2" in problem["message"], problem["message"])
     runs = [_refused(ctx, cluster, problem)]
-    _follow(ctx, cluster, problem)
+    follow(ctx, cluster, problem)
 
     _empty(ctx, cluster, 0, 1)
     _initialize(cluster, 0)
     cluster.join(1)
-    problem = _problem(ctx, cluster, "several-clusters", code=6)
+    problem = reported(ctx, cluster, "several-clusters", code=6)
     check("original data is on prod-2," in problem["message"] and not _commands(problem), str(problem))
     runs.append(_refused(ctx, cluster, problem))
     return entry(FROM, FROM, runs)
@@ -138,9 +140,9 @@ def corrupt(ctx: Context) -> Entry:
     _shell(ctx, cluster, 2, f"cd {_DATA} && cp vault.db copy && {damage} && mv copy vault.db")
     run = run_on(ctx, cluster, "upgrade", "rolling", "--yes")
     halt = _halts(run, "CrashLoop", "its Raft data is corrupt", "panic: ")
-    problem = _problem(ctx, cluster, "corrupt-data")
+    problem = reported(ctx, cluster, "corrupt-data")
     check(_commands(halt)[:-1] == _commands(problem), f"the commands differ: {halt}")
-    _follow(ctx, cluster, halt)
+    follow(ctx, cluster, halt)
     resumed = run_on(ctx, cluster, "resume", "--yes").finish()
     check(set(cluster.versions().values()) == {TO}, f"the servers run {cluster.versions()}")
     return entry(FROM, TO, [run, resumed])
@@ -151,9 +153,9 @@ def removed(ctx: Context) -> Entry:
     cluster = _installed(ctx)
     cluster.place_leader(0)
     cluster.admin("POST", "sys/storage/raft/remove-peer", {"server_id": "prod-2"})
-    problem = _problem(ctx, cluster, "removed")
+    problem = reported(ctx, cluster, "removed")
     run = _refused(ctx, cluster, problem)
-    _follow(ctx, cluster, problem)
+    follow(ctx, cluster, problem)
     return entry(FROM, FROM, [run])
 
 
@@ -166,10 +168,10 @@ def stale_address(ctx: Context) -> Entry:
     run = run_on(ctx, cluster, "upgrade", "rolling", "--yes", "--ignore-check", "raft.addresses")
     halt = _halts(run, "NotCaughtUp", "receives no Raft entries")
     check(run.result["health"]["serving"] == 2, f"the health is {run.result['health']}")
-    problem = _problem(ctx, cluster, "stale-address")
+    problem = reported(ctx, cluster, "stale-address")
     check(problem["message"] in halt["message"], f"the causes differ: {halt}")
     cluster.helm_upgrade(cluster_addr="")
-    _follow(ctx, cluster, problem)
+    follow(ctx, cluster, problem)
     return entry(FROM, FROM, [run])
 
 
@@ -180,16 +182,16 @@ def audit(ctx: Context) -> Entry:
     _shell(ctx, cluster, 2, f"ln -sf /dev/shm/audit.log {_AUDIT_LOG}")
     _restart(cluster, 2)
     _shell(ctx, cluster, 2, "cat /dev/zero >>/dev/shm/audit.log || true")
-    problem = _problem(ctx, cluster, "audit-failing")
+    problem = reported(ctx, cluster, "audit-failing")
     check("backend=disk/" in json.dumps(problem["evidence"]), str(problem))
     run = run_on(ctx, cluster, "upgrade", "rolling", "--restart", "--yes").finish(expect=3, seconds=90)
     check(problem["message"] in json.dumps(run.result["findings"]), f"another cause: {run.result['error']}")
 
     _shell(ctx, cluster, 2, f"rm {_AUDIT_LOG}; mkdir {_AUDIT_LOG}")
     _restart(cluster, 2)
-    problem = _problem(ctx, cluster, "cannot-lead")
+    problem = reported(ctx, cluster, "cannot-lead")
     _shell(ctx, cluster, 2, f"rmdir {_AUDIT_LOG}")
-    _follow(ctx, cluster, problem)
+    follow(ctx, cluster, problem)
     return entry("2.7.2", "2.7.2", [run])
 
 
@@ -198,10 +200,10 @@ def seal_key(ctx: Context) -> Entry:
     cluster = _installed(ctx, replicas=1)
     cluster.helm_upgrade(seal_key_id="2")
     _restart(cluster, 0)
-    problem = _problem(ctx, cluster, "seal-key-missing", code=6)
+    problem = reported(ctx, cluster, "seal-key-missing", code=6)
     run = _refused(ctx, cluster, problem)
     cluster.helm_upgrade(seal_key_id="1")
-    _follow(ctx, cluster, problem)
+    follow(ctx, cluster, problem)
     return entry(FROM, FROM, [run], replicas=1)
 
 
