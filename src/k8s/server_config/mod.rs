@@ -1,6 +1,8 @@
 //! Reads the effective configuration of the running servers and of their template.
 
+mod decode;
 mod environment;
+mod hcl;
 mod launch;
 mod listener_ca;
 mod sources;

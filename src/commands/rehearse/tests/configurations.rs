@@ -74,7 +74,7 @@ fn a_dangerous_configuration_is_refused_before_any_pod_is_replaced() {
             RAFT.replace("/bao/data", "/home/openbao"),
             "workload.storage",
         ),
-        (RAFT.replace("\nnode_id", ", node_id"), "workload.storage"),
+        (RAFT.replace("\nnode_id", "; node_id"), "workload.storage"),
         (RAFT.replace("HOSTNAME", "new-HOSTNAME"), "raft.node-id"),
         (RAFT.replace("\"static\"", "awskms"), "version.removed-seal"),
     ] {
