@@ -1,6 +1,7 @@
 //! The expected results were observed on OpenBao 2.6 and 2.7.
 
 mod generated;
+mod real_server;
 
 use serde_json::json;
 
