@@ -7,7 +7,7 @@ use proptest::{
     test_runner::TestRunner,
 };
 
-use super::super::{merge, parse};
+use super::{merge, parse};
 use crate::model::server_config::ServerConfig;
 
 /// No key is a setting of OpenBao, so the server rejects a file only for its syntax.

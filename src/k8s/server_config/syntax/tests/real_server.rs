@@ -17,8 +17,8 @@ use proptest::{
 use serde_json::Value;
 
 use super::{
-    super::{is_true, labelled, parse, text_of},
     generated::{damaged_file, file_with_role, valid_file},
+    is_true, labelled, parse, text_of,
 };
 
 /// The server's error message, if it rejects the file.
