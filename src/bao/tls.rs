@@ -529,9 +529,13 @@ fn no_tls(error: &io::Error) -> PortError {
             ));
             PortError::Other(format!("{seen}{way}"))
         }
+        // The server sends the same alert for each of these causes.
         Some(rustls::Error::AlertReceived(AlertDescription::HandshakeFailure)) => {
             PortError::Other(format!(
-                "the server refused the TLS handshake, probably because of its key or cipher suites; {ALGORITHMS}"
+                "{}: baoctl does not support post-quantum key exchange (add X25519 to the \
+                 listener's tls_key_exchange_preferences), ML-DSA or P-521 certificates, or CBC \
+                 cipher suites; the server's log shows which applies",
+                ConnectionFailure::HandshakeRefused
             ))
         }
         Some(rustls::Error::InvalidMessage(_)) => {
@@ -593,5 +597,16 @@ mod tests {
             .expect_err("P-521");
         let message = no_tls(&io::Error::other(error)).to_string();
         assert!(message.contains("not P-521"), "{message}");
+    }
+
+    #[test]
+    fn a_refused_handshake_names_the_post_quantum_settings() {
+        let alert = rustls::Error::AlertReceived(AlertDescription::HandshakeFailure);
+        let message = clean(&no_tls(&io::Error::other(alert)).to_string());
+        for cause in ["tls_key_exchange_preferences", "ML-DSA", "which applies"] {
+            assert!(message.contains(cause), "{message}");
+        }
+        let failure = ConnectionFailure::in_error(&message);
+        assert!(failure.is_some_and(ConnectionFailure::is_permanent));
     }
 }

@@ -12,6 +12,8 @@ pub(crate) enum ConnectionFailure {
     CaUnreadable,
     InvalidCertificate,
     UnsupportedAlgorithm,
+    /// The server has no key exchange, signature algorithm or cipher suite in common with baoctl.
+    HandshakeRefused,
     NoTls,
     TlsRequired,
     ClientCertificateRequired,
@@ -24,6 +26,7 @@ impl ConnectionFailure {
         Self::CaUnreadable,
         Self::InvalidCertificate,
         Self::UnsupportedAlgorithm,
+        Self::HandshakeRefused,
         Self::NoTls,
         Self::TlsRequired,
         Self::ClientCertificateRequired,
@@ -45,8 +48,9 @@ impl ConnectionFailure {
             Self::CaUnreadable => "baoctl could not read the CA again",
             Self::InvalidCertificate => "the server's certificate failed verification",
             Self::UnsupportedAlgorithm => {
-                "baoctl supports P-256, P-384, Ed25519 and RSA keys, but not P-521"
+                "baoctl supports P-256, P-384, Ed25519 and RSA keys, but not P-521 or ML-DSA"
             }
+            Self::HandshakeRefused => "the server refused the TLS handshake",
             Self::TlsRequired => "the server requires TLS, but its pod specifies plain HTTP",
             Self::NoTls => "the server does not use TLS",
             Self::ClientCertificateRequired => {
