@@ -56,6 +56,15 @@ fn a_list_skips_missing_files_and_empty_values() {
 }
 
 #[test]
+fn an_incomplete_entry_and_a_repeated_key_are_accepted() {
+    let api = api("incomplete");
+    let config = api.kubeconfig("{token: first, token: last}");
+    let unused = "users: [{name: old, user: {auth-provider: {name: gcp, config: null}}}]\n";
+    let list = format!("{}:{config}", api.write("unused", unused));
+    assert_eq!(request(&api, &list).authorization, "Bearer last");
+}
+
+#[test]
 fn all_files_are_read_in_every_encoding() {
     let api = api("encodings");
     let config = api.kubeconfig("{tokenFile: token, client-certificate: cert, client-key: key}");

@@ -2,39 +2,27 @@
 
 use std::error::Error;
 
-use kube::{client::AuthError, config::KubeconfigError};
+use kube::client::AuthError;
 
 /// What is said of such an error; `None` for one that quotes nothing.
 ///
-/// That of a login plugin holds its environment, its arguments and what it printed, and that of a
-/// kubeconfig the lines around the mistake.
+/// That of a login plugin holds its environment, its arguments and what it printed.
 pub(crate) fn told(error: &(dyn Error + 'static)) -> Option<String> {
-    if let Some(error) = error.downcast_ref::<AuthError>() {
-        return match error {
-            AuthError::AuthExecRun { out, .. } => Some(format!(
-                "the kubeconfig's login plugin failed ({}); run kubectl to see the plugin's \
-                 output",
-                out.status
-            )),
-            AuthError::AuthExecParse(_) | AuthError::ParseTokenKey(_) => {
-                Some("the kubeconfig's login plugin did not return a valid credential".to_owned())
-            }
-            _ => None,
-        };
+    match error.downcast_ref()? {
+        AuthError::AuthExecRun { out, .. } => Some(format!(
+            "the kubeconfig's login plugin failed ({}); run kubectl to see the plugin's output",
+            out.status
+        )),
+        AuthError::AuthExecParse(_) | AuthError::ParseTokenKey(_) => {
+            Some("the kubeconfig's login plugin did not return a valid credential".to_owned())
+        }
+        _ => None,
     }
-    let Some(KubeconfigError::Parse(error)) = error.downcast_ref() else {
-        return None;
-    };
-    let line = error.location().map(|at| format!(", line {}", at.line()));
-    let line = line.unwrap_or_default();
-    Some(format!("the kubeconfig is not valid YAML{line}"))
 }
 
 #[cfg(test)]
 mod tests {
     use std::{os::unix::process::ExitStatusExt as _, process};
-
-    use kube::config::Kubeconfig;
 
     use super::*;
     use crate::k8s::client::errors::{chain, port_error};
@@ -58,14 +46,5 @@ mod tests {
             );
             assert!(!text.contains("s3cret"), "{text}");
         }
-    }
-
-    #[test]
-    fn a_kubeconfig_that_is_broken_is_not_quoted() {
-        let broken = "users:\n- name: x\n  user:\n    token: s3cret\n    password: @s3cret\n";
-        let error = Kubeconfig::from_yaml(broken).expect_err("no plain value begins so");
-        let text = chain(&error);
-        assert!(text.contains("not valid YAML, line 5"), "{text}");
-        assert!(!text.contains("s3cret"), "{text}");
     }
 }

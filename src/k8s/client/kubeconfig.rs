@@ -8,7 +8,7 @@ use std::{
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use kube::config::Kubeconfig;
 
-use super::errors::chain;
+use super::kubeconfig_text;
 use crate::input::{self, Limit};
 
 /// The merged configuration.
@@ -62,8 +62,8 @@ pub(super) fn load(flag: Option<&Path>) -> Result<Merged, String> {
 pub(super) fn read(file: &Path) -> Result<Kubeconfig, String> {
     let text = input::read_text(file, Limit::KUBECONFIG);
     let text = text.map_err(|error| unreadable(file, &error))?;
-    let mut kubeconfig = Kubeconfig::from_yaml(&text)
-        .map_err(|error| format!("{}: {}", file.display(), chain(&error)))?;
+    let mut kubeconfig =
+        kubeconfig_text::parse(&text).map_err(|error| format!("{}: {error}", file.display()))?;
     // kubectl writes an empty value, which must not hide the value in a later file.
     kubeconfig.current_context.take_if(|name| name.is_empty());
     resolve_paths(&mut kubeconfig, file.parent().unwrap_or(Path::new("")));

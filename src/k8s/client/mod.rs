@@ -12,6 +12,7 @@ pub(super) mod hidden_credentials;
 pub(super) mod http_client;
 pub(super) mod impersonation;
 mod kubeconfig;
+mod kubeconfig_text;
 pub(super) mod login;
 mod proxy;
 pub(super) mod quantity;
