@@ -1,6 +1,10 @@
 //! Selects the API server and the user from a kubeconfig, or from the pod's ServiceAccount.
 
-use std::path::{Path, PathBuf};
+use std::{
+    env,
+    ffi::OsString,
+    path::{Path, PathBuf},
+};
 
 use kube::{
     Config,
@@ -13,6 +17,10 @@ use super::{
     kubeconfig::{self, Merged},
     proxy,
 };
+use crate::input::{self, Limit};
+
+/// Where the kubelet mounts the token and the namespace of a pod's ServiceAccount.
+const SERVICE_ACCOUNT: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 /// A configuration, and where it came from.
 pub(super) struct Found {
@@ -93,7 +101,8 @@ fn select(Merged { kubeconfig, files }: &Merged, name: &str) -> Result<Found, St
     let user = user.and_then(|named| named.auth_info.clone());
 
     let mut config = Config::new(server(cluster, &context.cluster)?);
-    if let Some(namespace) = context.namespace.filter(|it| !it.is_empty()) {
+    let namespace = context.namespace.filter(|it| !it.is_empty());
+    if let Some(namespace) = namespace.or_else(own_namespace) {
         config.default_namespace = namespace;
     }
     let authority = kubeconfig::pem(
@@ -156,16 +165,39 @@ fn with_cluster_info(
 }
 
 fn in_cluster() -> Option<Found> {
-    Config::incluster().ok().map(|config| Found {
+    let mut config = Config::incluster().ok()?;
+    config.default_namespace = own_namespace().unwrap_or_else(|| "default".to_owned());
+    Some(Found {
         config,
         context: None,
         origin: UserOrigin::default(),
     })
 }
 
+/// The namespace of the pod that baoctl runs in. As in client-go, it applies to every context
+/// that has no namespace, even one for another cluster.
+fn own_namespace() -> Option<String> {
+    pod_namespace(|name| env::var_os(name), Path::new(SERVICE_ACCOUNT))
+}
+
+fn pod_namespace(variable: impl Fn(&str) -> Option<OsString>, account: &Path) -> Option<String> {
+    let variable = |name| variable(name).filter(|value| !value.is_empty());
+    let is_in_pod = variable("KUBERNETES_SERVICE_HOST").is_some()
+        && variable("KUBERNETES_SERVICE_PORT").is_some()
+        && account.join("token").is_file();
+    if !is_in_pod {
+        return None;
+    }
+    if let Some(namespace) = variable("POD_NAMESPACE") {
+        return namespace.into_string().ok();
+    }
+    let text = input::read_text(&account.join("namespace"), Limit::TOKEN).ok()?;
+    Some(text.trim().to_owned()).filter(|namespace| !namespace.is_empty())
+}
+
 #[cfg(test)]
 mod tests {
-    use std::{env, fs, process};
+    use std::{fs, process};
 
     use super::*;
 
@@ -181,6 +213,8 @@ mod tests {
             ("clusters: [\n", false),
             ("current-context: a\ncurrent-context: a\n", false),
             ("current-context: undefined\n", false),
+            ("apiVersion: v1\nkind: Secret\n", false),
+            ("Unauthorized\n", false),
         ] {
             fs::write(&file, text).expect("written");
             assert_eq!(selects_no_cluster(&file), falls_back, "{text}");
@@ -189,5 +223,25 @@ mod tests {
         assert!(!selects_no_cluster(&directory));
         assert!(!selects_no_cluster(&file.join("config")));
         fs::remove_dir_all(directory).expect("removed");
+    }
+
+    #[test]
+    fn the_namespace_of_a_pod_comes_from_its_variable_or_its_service_account() {
+        let account = env::temp_dir().join(format!("baoctl-pod-namespace-{}", process::id()));
+        fs::create_dir_all(&account).expect("a directory");
+        let namespace = |host: &str, named: &str| {
+            let variable = |name: &str| match name {
+                "POD_NAMESPACE" => Some(named.into()),
+                _ => Some(host.into()),
+            };
+            pod_namespace(variable, &account)
+        };
+        fs::write(account.join("namespace"), "mounted\n").expect("written");
+        assert_eq!(namespace("api", "named"), None, "no token is mounted");
+        fs::write(account.join("token"), "t").expect("written");
+        assert_eq!(namespace("", "named"), None, "not in a pod");
+        assert_eq!(namespace("api", "named").as_deref(), Some("named"));
+        assert_eq!(namespace("api", "").as_deref(), Some("mounted"));
+        fs::remove_dir_all(account).expect("removed");
     }
 }
