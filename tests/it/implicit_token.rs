@@ -296,6 +296,20 @@ fn a_helper_is_not_run_if_no_server_may_receive_its_token() {
 }
 
 #[test]
+fn a_relative_helper_runs_as_in_bao() {
+    let shell = Shell::new("relative-helper", Platform::Chart);
+    let script = format!("echo \"$1 $VAULT_ADDR\" > asked\necho {TOKEN}\n");
+    let helper = shell.write("my helper", &script);
+    fs::set_permissions(&helper, fs::Permissions::from_mode(0o755)).expect("executable");
+    shell.write(".bao", "token_helper = \"my helper\"\n");
+    let address = shell.address(CLUSTER_ID);
+    let variables = [("BAO_CACERT", "own-ca.pem"), ("BAO_ADDR", &address)];
+    shell.sends(STATUS, &variables, "the token helper");
+    let asked = fs::read_to_string(shell.home.0.join("asked")).expect("the helper ran");
+    assert_eq!(asked, format!("get {address}\n"));
+}
+
+#[test]
 fn commands_for_many_clusters_never_send_it() {
     for shell in Shell::on_each_platform("fleet") {
         let fleet = |access: &str| {

@@ -2,9 +2,9 @@
 
 use std::{
     env,
-    ffi::OsString,
+    ffi::{OsStr, OsString},
     io,
-    path::{Path, PathBuf},
+    path::{self, Path, PathBuf},
     process::{Command, Stdio},
     time::Duration,
 };
@@ -92,7 +92,10 @@ impl BaoCli {
             return Some(TokenStore::Variable(variable));
         }
         match self.token_helper() {
-            Some(helper) => self.runs_helper.then_some(TokenStore::Helper(helper)),
+            Some(path) => self.runs_helper.then(|| TokenStore::Helper {
+                path,
+                address: self.variable("ADDR").map(|it| it.value),
+            }),
             None => self
                 .file("TOKEN_PATH", ".vault-token")
                 .map(TokenStore::File),
@@ -106,8 +109,8 @@ impl BaoCli {
         let config =
             config.inspect_err(|why| tracing::warn!("cannot read {}: {why}", file.display()));
         let helper = config.ok()?.get("token_helper")?.as_str()?.to_owned();
-        // Like `bao`, which never searches the PATH for it.
-        Path::new(&helper).is_absolute().then_some(helper)
+        // `bao` resolves a relative path against the working directory and never searches PATH.
+        Some(path::absolute(helper).ok()?.to_string_lossy().into_owned())
     }
 
     /// The file that a variable names, or else one in the home directory, if it exists.
@@ -121,20 +124,23 @@ impl BaoCli {
 /// Where a token is kept that the user did not give for this command.
 pub(super) enum TokenStore {
     Variable(Variable),
-    Helper(String),
+    Helper {
+        path: String,
+        /// The server whose token the helper is asked for.
+        address: Option<OsString>,
+    },
     File(PathBuf),
 }
 
 impl TokenStore {
     pub(super) fn origin(&self) -> TokenOrigin {
-        let quoted = |text: &str| shlex::try_quote(text).unwrap_or_default().into_owned();
         let (source, explicit_form) = match self {
             Self::Variable(Variable { name, .. }) => {
                 (name.clone(), format!("set BAO_TOKEN=\"${name}\""))
             }
-            Self::Helper(helper) => (
-                format!("the token helper {helper}"),
-                format!("set BAO_TOKEN=\"$({} get)\"", quoted(helper)),
+            Self::Helper { path, .. } => (
+                format!("the token helper {path}"),
+                format!("set BAO_TOKEN=\"$({} get)\"", quoted(path)),
             ),
             Self::File(file) => (
                 format!("`bao login`, in {}", file.display()),
@@ -151,7 +157,7 @@ impl TokenStore {
     pub(super) async fn read(&self) -> Option<SecretString> {
         let token = match self {
             Self::Variable(variable) => Ok(input::trim_token(&variable.text()).into()),
-            Self::Helper(helper) => ask(helper.clone()).await,
+            Self::Helper { path, address } => ask(helper_command(path, address.as_deref())).await,
             Self::File(file) => input::read_token(file),
         };
         let token = token.inspect_err(|error| {
@@ -162,14 +168,25 @@ impl TokenStore {
     }
 }
 
-/// Runs `HELPER get`.
-async fn ask(helper: String) -> io::Result<SecretString> {
+fn quoted(text: &str) -> String {
+    shlex::try_quote(text).unwrap_or_default().into_owned()
+}
+
+/// `HELPER get`. As in `bao`, it runs in the user's shell, so a script needs no `#!` line, and it
+/// receives the address in both variables.
+fn helper_command(path: &str, address: Option<&OsStr>) -> Command {
+    let shell = env::var_os("SHELL").filter(|shell| !shell.is_empty());
+    let mut command = Command::new(shell.unwrap_or_else(|| "/bin/sh".into()));
+    command.arg("-c").arg(format!("{} get", quoted(path)));
+    if let Some(address) = address {
+        command.env("BAO_ADDR", address).env("VAULT_ADDR", address);
+    }
+    command
+}
+
+async fn ask(mut command: Command) -> io::Result<SecretString> {
     let asked = tokio::task::spawn_blocking(move || {
-        let mut command = Command::new(helper);
-        command
-            .arg("get")
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped());
+        command.stdin(Stdio::null()).stdout(Stdio::piped());
         let mut child = command.spawn()?;
         let output = child
             .stdout
