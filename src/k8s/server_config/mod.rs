@@ -1,8 +1,10 @@
 //! Reads the effective configuration of the running servers and of their template.
 
+mod decode;
 mod details;
 mod endpoints;
 mod environment;
+mod hcl;
 mod launch;
 mod listener_ca;
 mod sources;
