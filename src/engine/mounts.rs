@@ -143,7 +143,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         pod: &Pod,
     ) -> Result<Outcome, PortError> {
         let Some(probe) = probe else {
-            return self.compare_logs(None, leader, pod).await;
+            return self.compare_logs(None, false, leader, pod).await;
         };
         let backends = match &compared.backends {
             Some(backends) => backends,
@@ -151,7 +151,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 .backends
                 .insert(self.ports.nodes.backends(leader).await?),
         };
-        let mut is_partial = !backends.denied.is_empty() || !backends.unavailable.is_empty();
+        let is_list_complete = backends.denied.is_empty() && backends.unavailable.is_empty();
+        let mut is_partial = !is_list_complete;
         let (mut broken, mut sealed, mut requests) = (Vec::new(), None, 0);
         for mount in backends.mounted.iter().filter(|it| mounts::is_compared(it)) {
             let key = (pod.pod.uid.clone(), mount.path.clone());
@@ -179,7 +180,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             return Ok(Outcome::Broken(Broken::ByRequest(broken)));
         }
         let rest = if is_partial {
-            self.compare_logs(Some(probe), leader, pod).await?
+            self.compare_logs(Some(probe), is_list_complete, leader, pod)
+                .await?
         } else {
             Outcome::Same(Coverage::Requests)
         };
@@ -193,6 +195,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     async fn compare_logs(
         &self,
         probe: Option<&dyn MountProbe>,
+        is_list_complete: bool,
         leader: &Pod,
         pod: &Pod,
     ) -> Result<Outcome, PortError> {
@@ -204,10 +207,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
         let mut broken = Vec::new();
         for path in failed {
-            // A mount of the root namespace can be requested, which outranks the logs.
+            // A request outranks the logs, unless an unlisted namespace could have the same path.
             let is_settled = match probe {
                 Some(probe) => {
-                    probe.mount_state(pod, &path).await? == MountState::Loaded
+                    is_list_complete && probe.mount_state(pod, &path).await? == MountState::Loaded
                         || probe.mount_state(leader, &path).await? == MountState::Dead
                 }
                 None => false,

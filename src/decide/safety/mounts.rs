@@ -96,10 +96,10 @@ pub(crate) enum Change {
 pub(crate) const fn change(old: MountState, new: MountState) -> Change {
     use MountState::{Dead, Failing, Hidden, Loaded, Missing, Sealed};
     match (old, new) {
-        (_, Loaded) | (Dead | Missing | Sealed, _) | (Failing, Failing) => Change::None,
+        (_, Loaded) | (Dead | Missing | Sealed, _) => Change::None,
         (Loaded, Dead | Missing) => Change::Broken,
         (Loaded, Sealed) => Change::Sealed,
-        (Hidden, _) | (_, Hidden) => Change::Hidden,
+        (Hidden, _) | (_, Hidden) | (Failing, Failing) => Change::Hidden,
         (Failing, _) | (_, Failing) => Change::Unclear,
     }
 }
@@ -150,6 +150,7 @@ mod tests {
         use MountState::{Dead, Failing, Hidden, Loaded};
         assert_eq!(change(Loaded, Failing), Change::Unclear);
         assert_eq!(change(Failing, Dead), Change::Unclear);
+        assert_eq!(change(Failing, Failing), Change::Hidden);
         assert_eq!(change(Hidden, Dead), Change::Hidden);
         assert_eq!(change(Dead, Dead), Change::None);
     }
