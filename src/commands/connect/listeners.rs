@@ -19,7 +19,7 @@ use crate::{
         endpoint::{Endpoints, Route},
         exit_code::ExitCode,
     },
-    ports::{PortError, of_requests, within},
+    ports::PortError,
 };
 
 /// Where the CA certificates come from.
@@ -47,16 +47,9 @@ pub(super) async fn endpoints(
     if !Conventions::of(cluster).has_own_listeners {
         return Err(PortError::NotFound("a listener of the user".to_owned()));
     }
-    let find = Box::pin(kubernetes.kube.find_endpoints(cluster, route));
-    let found = within(
-        &kubernetes.clock,
-        of_requests(kubernetes.request_timeout),
-        find,
-    )
-    .await;
-    if let Err(PortError::Invalid(why)) = &found {
-        tracing::warn!("{why}");
-    }
+    let find = || Box::pin(kubernetes.kube.find_endpoints(cluster, route));
+    let found = kubernetes.first_reads.read(&kubernetes.clock, find).await;
+    kubernetes.kube.correct_scheme(cluster);
     found
 }
 

@@ -55,17 +55,15 @@ impl<C: Clock + 'static> Kube<C> {
         let workload = self.workloads.of(Rc::clone(&set), pods)?;
         let notes = self.notes(freshness).await?;
         let mut cluster = cluster_of(&set, chart, &self.reference, (&workload.pods, &notes))?;
-        self.correct_scheme(&mut cluster, &workload.pods);
+        self.correct_scheme(&mut cluster);
         Ok(cluster)
     }
 
     /// The listeners outrank the names of the container's ports.
-    pub(in crate::k8s) fn correct_scheme(&self, cluster: &mut Cluster, pods: &[Pod]) {
+    pub(crate) fn correct_scheme(&self, cluster: &mut Cluster) {
         if let (Some(endpoints), Some(chart)) = (self.endpoints.get(), &mut cluster.chart) {
             let is_plain = endpoints.next.is_plain;
-            chart.mixed_tls = pods
-                .iter()
-                .any(|pod| endpoints.of(pod).is_plain != is_plain);
+            chart.mixed_tls = endpoints.running.values().any(|it| it.is_plain != is_plain);
             cluster.spec.plain_http = is_plain || chart.mixed_tls;
         }
     }

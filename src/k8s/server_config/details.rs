@@ -1,10 +1,14 @@
 //! Reads the listeners and the identity of the seal's key from a configuration.
 
+use std::collections::BTreeMap;
+
+use k8s_openapi::api::core::v1::{Container, Volume};
 use sha2::{Digest as _, Sha256};
 
 use super::{
     environment::Environment,
     syntax::{Body, bodies, is_true, labelled, text_of},
+    volumes,
 };
 use crate::{
     k8s::client::errors::clean,
@@ -71,7 +75,7 @@ const SEAL_VARIABLES: &[(&str, &str, &str)] = &[
 ];
 
 /// Applies a file in the way the server merges several files.
-pub(super) fn merge(file: &Body, details: &mut ConfigDetails) {
+pub(super) fn merge(file: &Body, details: &mut ConfigDetails, seal: &mut SealValues) {
     let listeners = labelled(file, "listener").filter(|(kind, _)| kind.eq_ignore_ascii_case("tcp"));
     details
         .listeners
@@ -85,8 +89,8 @@ pub(super) fn merge(file: &Body, details: &mut ConfigDetails) {
         .into_iter()
         .flat_map(|block| labelled(file, block));
     for (_, body) in seals.filter(|(_, body)| !is_true(body, "disabled")) {
-        details.seal.clear();
-        set_seal(details, |name| text_of(body, name));
+        let value = |(name, _): &(&'static str, _)| Some((*name, text_of(body, name)?));
+        seal.0 = SEAL_SETTINGS.iter().filter_map(value).collect();
     }
     details.initializes_itself |= labelled(file, "initialize").next().is_some();
     let devices = labelled(file, "audit")
@@ -98,32 +102,102 @@ pub(super) fn merge(file: &Body, details: &mut ConfigDetails) {
         .extend(options.filter_map(|it| Some(clean(&text_of(it, "format")?))));
 }
 
-pub(super) fn override_files(env: &Environment, seal: &str, details: &mut ConfigDetails) {
-    set_seal(details, |name| {
-        let (_, variable, _) = SEAL_VARIABLES
-            .iter()
-            .find(|it| (it.0, it.2) == (seal, name))?;
-        let mut prefixes = ["BAO_", "VAULT_", ""].into_iter();
-        prefixes.find_map(|prefix| env.get(&format!("{prefix}{variable}")).map(str::to_owned))
-    });
+/// The settings of the seal as the files have them. Not `Debug`, because they can include a key.
+#[derive(Default)]
+pub(super) struct SealValues(BTreeMap<&'static str, String>);
+
+/// Where a container gets its variables and files.
+pub(super) struct Origins<'a> {
+    pub(super) env: &'a Environment,
+    pub(super) container: &'a Container,
+    pub(super) volumes: &'a [Volume],
 }
 
-fn set_seal(details: &mut ConfigDetails, value_of: impl Fn(&str) -> Option<String>) {
-    for (name, kind) in SEAL_SETTINGS {
-        let Some(value) = value_of(name) else {
-            continue;
+impl Origins<'_> {
+    /// The effective settings of a seal of this type.
+    pub(super) fn seal(
+        &self,
+        kind: &str,
+        values: &SealValues,
+    ) -> BTreeMap<&'static str, SealSetting> {
+        let setting = |&(name, meaning): &(&'static str, Kind)| {
+            let variable = SEAL_VARIABLES
+                .iter()
+                .find(|it| (it.0, it.2) == (kind, name));
+            let overridden = variable.and_then(|(_, variable, _)| {
+                let mut prefixes = ["BAO_", "VAULT_", ""].into_iter();
+                prefixes
+                    .find_map(|prefix| self.variable(&format!("{prefix}{variable}"), name, meaning))
+            });
+            Some((
+                name,
+                overridden.or_else(|| Some(self.setting(values.0.get(name)?, name, meaning)))?,
+            ))
         };
-        let digest = || Digest(Sha256::digest(value.trim()).into());
-        let setting = match kind {
-            Kind::Name if *name == "mount_path" || *name == "namespace" => {
+        SEAL_SETTINGS.iter().filter_map(setting).collect()
+    }
+
+    fn setting(&self, value: &str, name: &str, meaning: Kind) -> SealSetting {
+        match (meaning, value.split_once("://")) {
+            (Kind::Name, _) if name == "mount_path" || name == "namespace" => {
                 SealSetting::Name(clean(value.trim_matches('/')))
             }
-            Kind::Name => SealSetting::Name(clean(&value)),
-            Kind::Key if !value.contains("://") => SealSetting::Material(digest()),
-            Kind::Key | Kind::Location => SealSetting::Location(digest()),
-        };
-        details.seal.insert(name, setting);
+            (Kind::Name, _) => SealSetting::Name(clean(value)),
+            (Kind::Key, None) => SealSetting::Material(digest(value)),
+            (Kind::Key, Some(("env", variable))) => match self.env.get(variable) {
+                Some(key) => SealSetting::Material(digest(key)),
+                None => SealSetting::Location(digest(
+                    &self.reference(variable).unwrap_or_else(|| value.to_owned()),
+                )),
+            },
+            (Kind::Key, Some(("file", path))) => SealSetting::Location(digest(&self.file(path))),
+            _ => SealSetting::Location(digest(value)),
+        }
     }
+
+    fn variable(&self, variable: &str, name: &str, meaning: Kind) -> Option<SealSetting> {
+        match self.env.get(variable) {
+            Some(value) => Some(self.setting(value, name, meaning)),
+            None => Some(SealSetting::Location(digest(&self.reference(variable)?))),
+        }
+    }
+
+    /// The key of a Secret or ConfigMap that a variable refers to.
+    fn reference(&self, variable: &str) -> Option<String> {
+        let from = self
+            .container
+            .env
+            .iter()
+            .flatten()
+            .rfind(|it| it.name == variable)?
+            .value_from
+            .as_ref()?;
+        let secret = from
+            .secret_key_ref
+            .as_ref()
+            .map(|it| format!("Secret {}/{}", it.name, it.key));
+        secret.or_else(|| {
+            from.config_map_key_ref
+                .as_ref()
+                .map(|it| format!("ConfigMap {}/{}", it.name, it.key))
+        })
+    }
+
+    /// The objects that provide a file, or else its path.
+    fn file(&self, path: &str) -> String {
+        match volumes::projected(path, self.container, self.volumes) {
+            Some((all, within)) => all
+                .iter()
+                .map(|it| format!("{}/{}", it.source, it.key_of(&within)))
+                .collect::<Vec<_>>()
+                .join(" "),
+            None => path.to_owned(),
+        }
+    }
+}
+
+fn digest(value: &str) -> Digest {
+    Digest(Sha256::digest(value.trim()).into())
 }
 
 fn api_listener(body: &Body) -> Option<ApiListener> {
@@ -149,12 +223,54 @@ fn api_listener(body: &Body) -> Option<ApiListener> {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::{Value, from_value, json};
+
     use super::{super::syntax::parse, *};
 
     fn read(text: &str) -> ConfigDetails {
-        let mut details = ConfigDetails::default();
-        merge(&parse(text).expect(text), &mut details);
+        read_in(text, &json!([]), "seal")
+    }
+
+    /// Reads a file in a container with these variables, which mounts a Secret at `/seal`.
+    fn read_in(text: &str, env: &Value, secret: &str) -> ConfigDetails {
+        let mounts = json!([{ "name": "seal", "mountPath": "/seal" }]);
+        let container = json!({ "name": "openbao", "env": env, "volumeMounts": mounts });
+        let container = &from_value(container).expect("a container");
+        let volume = json!({ "name": "seal", "secret": { "secretName": secret } });
+        let volumes = &[from_value(volume).expect("a volume")];
+        let env = &Environment::of(container, ("bao-0", None), |_| None);
+        let (mut details, mut values) = (ConfigDetails::default(), SealValues::default());
+        merge(&parse(text).expect(text), &mut details, &mut values);
+        details.seal = Origins {
+            env,
+            container,
+            volumes,
+        }
+        .seal("static", &values);
         details
+    }
+
+    #[test]
+    fn a_key_is_identified_by_where_its_reference_leads() {
+        let (file, none) = (
+            r#"seal "static" { current_key = "file:///seal/key" }"#,
+            json!([]),
+        );
+        assert_eq!(read_in(file, &none, "a"), read_in(file, &none, "a"));
+        assert_ne!(read_in(file, &none, "a"), read_in(file, &none, "b"));
+        let variable = r#"seal "static" { current_key = "env://KEY" }"#;
+        for name in ["KEY", "BAO_STATIC_SEAL_CURRENT_KEY_ID"] {
+            let literal = |value| json!([{ "name": name, "value": value }]);
+            let secret = |key| json!([{ "name": name, "valueFrom": { "secretKeyRef": { "name": "keys", "key": key } } }]);
+            assert_ne!(
+                read_in(variable, &literal("x"), "a"),
+                read_in(variable, &literal("y"), "a")
+            );
+            assert_ne!(
+                read_in(variable, &secret("x"), "a"),
+                read_in(variable, &secret("y"), "a")
+            );
+        }
     }
 
     #[test]

@@ -2,9 +2,13 @@
 
 use std::rc::Rc;
 
-use k8s_openapi::{api::core::v1::Container, apimachinery::pkg::util::intstr::IntOrString};
+use k8s_openapi::{
+    api::core::v1::{Container, PodSpec},
+    apimachinery::pkg::util::intstr::IntOrString,
+};
 use kube::ResourceExt as _;
 
+use super::sources;
 use crate::{
     k8s::{
         adapter::Kube,
@@ -13,21 +17,22 @@ use crate::{
     },
     model::{
         cluster::Cluster,
-        endpoint::{Endpoint, Endpoints, Route},
+        endpoint::{DEFAULT_PORT, Endpoint, Endpoints, Route},
         names::Pool,
-        server_details::ApiListener,
+        server_config::Gap,
+        server_details::{ApiListener, ConfigDetails},
     },
     ports::{Clock, Freshness, Inspection, PortError},
 };
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Chooses the endpoints of this process, and corrects the cluster's scheme by them.
+    /// Chooses the endpoints of this process.
     ///
     /// # Errors
     /// If no listener is known. The pod's spec then gives the scheme, with the default port.
     pub(crate) async fn find_endpoints(
         &self,
-        cluster: &mut Cluster,
+        cluster: &Cluster,
         route: Route,
     ) -> Result<Rc<Endpoints>, PortError> {
         let missing = || PortError::NotFound("the server container".to_owned());
@@ -41,12 +46,19 @@ impl<C: Clock + 'static> Kube<C> {
             .await?;
         let details = self.server_details();
         let (server, config) = servers.first().zip(details.first()).ok_or_else(missing)?;
-        let Some(next) = route.choose(&config.next.listeners, probed_port(template)) else {
-            return Err(match (&server.next.gap, route) {
-                (Some(gap), _) => PortError::Other(gap.to_string()),
-                (None, Route::PortForward) => PortError::Invalid("no listener accepts connections on the loopback interface, where a port-forward arrives; run baoctl in the cluster with --connect direct".to_owned()),
-                (None, Route::Direct) => PortError::Invalid("no listener accepts connections on the pod's address; pass --connect port-forward".to_owned()),
-            });
+        let gap = server.next.gap.as_ref();
+        if let Some(failure) = gap.and_then(sources::failed_read) {
+            return Err(failure);
+        }
+        let spec = set.spec.as_ref().and_then(|it| it.template.spec.as_ref());
+        if spec.is_some_and(has_proxy) {
+            let why = format!("another container serves port {DEFAULT_PORT}");
+            return Err(PortError::Invalid(why));
+        }
+        let Some(next) = choose(route, &config.next, gap, template) else {
+            return Err(PortError::Invalid(
+                gap.map_or_else(|| unreachable(route), ToString::to_string),
+            ));
         };
         let mut endpoints = Endpoints {
             running: [].into(),
@@ -54,7 +66,7 @@ impl<C: Clock + 'static> Kube<C> {
             certificate_file: certificate(next),
             authorities: config.next.authorities.clone(),
         };
-        for server in &details {
+        for (server, details) in servers.iter().zip(&details) {
             let pod = pods
                 .iter()
                 .find(|pod| pod.name_any() == server.pod.as_str());
@@ -65,17 +77,55 @@ impl<C: Clock + 'static> Kube<C> {
             let (Some(uid), Some(container)) = (pod.and_then(|pod| pod.uid()), container) else {
                 continue;
             };
-            let running = server.running.as_ref();
-            let known = running.and_then(|it| route.choose(&it.listeners, probed_port(container)));
+            let running = server.running.as_ref().zip(details.running.as_ref());
+            let known = running.and_then(|(config, details)| {
+                choose(route, details, config.gap.as_ref(), container)
+            });
             let found =
                 known.map_or_else(|| inferred(container, template, endpoints.next), endpoint);
             endpoints.running.insert(uid, found);
             endpoints.certificate_file = endpoints.certificate_file.or(known.and_then(certificate));
         }
-        let endpoints = Rc::clone(self.endpoints.get_or_init(|| Rc::new(endpoints)));
-        self.correct_scheme(cluster, &workload.pods);
-        Ok(endpoints)
+        Ok(Rc::clone(self.endpoints.get_or_init(|| Rc::new(endpoints))))
     }
+}
+
+/// If part of the configuration is unknown, it may have a better listener than an unusual one.
+fn choose<'a>(
+    route: Route,
+    config: &'a ConfigDetails,
+    gap: Option<&Gap>,
+    container: &Container,
+) -> Option<&'a ApiListener> {
+    let probed = probed_port(container);
+    let chosen = route.choose(&config.listeners, probed);
+    chosen.filter(|it| gap.is_none() || it.port == DEFAULT_PORT || Some(it.port) == probed)
+}
+
+fn has_proxy(pod: &PodSpec) -> bool {
+    let others = pod
+        .containers
+        .iter()
+        .chain(pod.init_containers.iter().flatten());
+    let mut ports = others
+        .filter(|it| it.name != CONTAINER)
+        .flat_map(|it| it.ports.iter().flatten());
+    ports.any(|it| it.container_port == i32::from(DEFAULT_PORT))
+}
+
+/// Warns that the route reaches no listener, and returns the reason.
+fn unreachable(route: Route) -> String {
+    let why = match route {
+        Route::PortForward => {
+            "no listener accepts connections on the loopback interface, where a port-forward \
+             arrives; run baoctl in the cluster with --connect direct"
+        }
+        Route::Direct => {
+            "no listener accepts connections on the pod's address; pass --connect port-forward"
+        }
+    };
+    tracing::warn!("{why}");
+    why.to_owned()
 }
 
 fn endpoint(listener: &ApiListener) -> Endpoint {
@@ -127,6 +177,25 @@ mod tests {
     use serde_json::{from_value, json};
 
     use super::*;
+    use crate::model::server_details::Interface;
+
+    #[test]
+    fn an_unusual_listener_is_not_chosen_from_an_incomplete_list() {
+        let front = ApiListener {
+            interface: Interface::All,
+            port: 8210,
+            is_plain: false,
+            certificate_file: None,
+        };
+        let config = ConfigDetails {
+            listeners: vec![front],
+            ..ConfigDetails::default()
+        };
+        let chosen =
+            |gap| choose(Route::Direct, &config, gap, &Container::default()).map(|it| it.port);
+        let gap = Gap::Inaccessible("the ConfigMap has changed".to_owned());
+        assert_eq!((chosen(None), chosen(Some(&gap))), (Some(8210), None));
+    }
 
     #[test]
     fn an_old_pod_keeps_the_port_and_scheme_of_its_own_spec() {

@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{Container, Pod, Volume};
 
 use super::{
-    details,
+    details::{self, Origins, SealValues},
     environment::Environment,
     sources::{Source, Sources},
     syntax,
@@ -78,6 +78,7 @@ pub(super) struct Launch<'a> {
 pub(super) struct Description {
     pub(super) config: ServerConfig,
     pub(super) details: ConfigDetails,
+    seal: SealValues,
     /// The sources that still have to be read before the description is valid.
     pub(super) unread: BTreeSet<Source>,
     /// The sources that changed after the server started.
@@ -96,7 +97,7 @@ impl Description {
 
     fn parse(&mut self, what: &str, text: &str) {
         match syntax::merge(text, &mut self.config).and_then(|()| syntax::parse(text)) {
-            Ok(file) => details::merge(&file, &mut self.details),
+            Ok(file) => details::merge(&file, &mut self.details, &mut self.seal),
             Err(why) => self.lacks(Gap::Unreadable(format!("cannot parse {what}: {why}"))),
         }
     }
@@ -139,7 +140,12 @@ impl Launch<'_> {
         let config = &mut found.config;
         env.override_files(config);
         let seal = config.seal.as_deref().unwrap_or_default();
-        details::override_files(&env, seal, &mut found.details);
+        let origins = Origins {
+            env: &env,
+            container: self.container,
+            volumes: self.volumes,
+        };
+        found.details.seal = origins.seal(seal, &found.seal);
         let directory = self.container.working_dir.as_deref().unwrap_or_default();
         if let Some(path) = config.path.as_mut().filter(|path| !path.starts_with('/')) {
             *path = format!("{directory}/{path}");

@@ -71,10 +71,20 @@ impl<C: Clock + 'static> Kube<C> {
             }
             // A decoding error can quote the object.
             Err(_) if matches!(source, Source::Secret(_)) => {
-                Err(Gap::Unreadable(format!("reading {what} failed")))
+                Err(Gap::Unreadable(format!("{READING} {what} failed")))
             }
-            Err(error) => Err(Gap::Unreadable(format!("reading {what} failed: {error}"))),
+            Err(error) => Err(Gap::Unreadable(format!("{READING} {what} failed: {error}"))),
         }
+    }
+}
+
+/// The first word of a gap that another attempt can close. `Gap` is public, so it has no variant.
+const READING: &str = "reading";
+
+pub(super) fn failed_read(gap: &Gap) -> Option<PortError> {
+    match gap {
+        Gap::Unreadable(why) if why.starts_with(READING) => Some(PortError::Other(why.clone())),
+        Gap::Unreadable(_) | Gap::Inaccessible(_) => None,
     }
 }
 

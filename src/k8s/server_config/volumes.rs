@@ -58,6 +58,12 @@ impl Projection {
         }
     }
 
+    /// The key that provides a path within the volume.
+    pub(super) fn key_of<'a>(&'a self, path: &'a str) -> &'a str {
+        let item = self.items.iter().flatten().find(|item| item.path == path);
+        item.map_or(path, |item| &item.key)
+    }
+
     /// The path of a key within the volume; `None` if the key is not projected.
     pub(super) fn path_of<'a>(&'a self, key: &'a str) -> Option<&'a str> {
         match self.items.as_ref().filter(|items| !items.is_empty()) {
