@@ -127,7 +127,8 @@ fn replacement(
     let leader = answers.find(|it| it.is_self)?.leader_address.as_ref();
     steps.extend(leader.filter(|it| it.starts_with("http")).map(|address| {
         let join = kubectl("exec").arg(pod).words("-- bao operator raft join");
-        let is_voter = observed.possible_voters().any(|voter| voter == *pod);
+        let is_voter = observed.possible_voters().any(|voter| voter == *pod)
+            && !members::is_permanent_non_voter(pod, observed);
         let join = join.args((!is_voter).then_some("-non-voter"));
         let description = "Without retry_join, join the new server. With TLS, add -leader-ca-cert";
         NextStep::run(description, join.arg(address))

@@ -135,6 +135,7 @@ fn candidate<'w>(world: &World<'w>) -> Option<(&'w Pod, &'w Workload)> {
 }
 
 /// The highest old voter, if a new server has had time to be elected and at least two old ones remain.
+/// The new servers may all be non-voters, which cannot be seen without a leader.
 fn electing_each_other<'w>(world: &World<'w>) -> Option<&'w Pod> {
     let (run, observed) = (world.run, world.observed);
     let voters = observed.voters.known()?;
@@ -146,7 +147,7 @@ fn electing_each_other<'w>(world: &World<'w>) -> Option<&'w Pod> {
     let old = voters.pods.iter().filter(is_old);
     let is_stuck = run.kind().replaces_pods()
         && run.target.is_image(voters.image.as_deref())
-        && irreversible::needs_new_leader(run, observed)
+        && irreversible::is_leaderless(observed)
         && world.now.saturating_sub(since) >= LEADERLESS_FOR
         && old.clone().count() >= 2;
     old.max_by_key(|pod| pod.ordinal).filter(|_| is_stuck)

@@ -7,6 +7,7 @@ use crate::{
         facts::{
             leadership,
             limits::{TRIES_TO_LEAD_FIRST, TRIES_TO_STEP_DOWN},
+            members,
         },
         operator::{
             at_rest::{asks_for_target, is_completed},
@@ -127,6 +128,14 @@ fn lead_first(world: &World<'_>) -> Option<Decision> {
     };
     if leader.pod.ordinal == 0 || runs_the_target(world.run, leader.pod) {
         return None;
+    }
+    let first = voters.pod_names().next();
+    if let Some(first) = first.filter(|it| members::is_permanent_non_voter(it, world.observed)) {
+        let message = format!("{first} is a permanent non-voter, so it cannot become the leader");
+        return Some(Decision::Halt(Halt::new(
+            HaltReason::LeaderNotFirst,
+            message,
+        )));
     }
     let asked = world.history.step_downs.iter();
     let in_vain = asked.filter(|asked| asked.node == leader.pod.pod).count();

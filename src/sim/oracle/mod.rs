@@ -249,6 +249,9 @@ impl Oracle {
                 self.silent.entry(node.pod.clone()).or_insert(now);
             }
         }
+        for node in view.nodes.iter().filter(|node| !node.voter && node.serving) {
+            self.unfit.remove(&node.pod);
+        }
         for node in view.nodes.iter().filter(|node| node.voter) {
             if node.cannot_lead {
                 self.barred.entry(node.pod.clone()).or_insert(now);

@@ -231,3 +231,17 @@ fn a_template_that_was_rolled_back_must_be_put_forward_again() {
         .expect("a remedy");
     assert!(remedy.contains("back to 2.6.2"), "{remedy}");
 }
+
+#[test]
+fn a_cluster_with_a_permanent_non_voter_upgrades_on_both_platforms() {
+    for strategy in ["chart", "rollingUpdate"] {
+        let mut cluster = Cluster::new(&format!(
+            "name: x\nto: 2.7.2\ncluster: {{ strategy: {strategy}, replicas: 5, leader: 2 }}\n\
+             faults: [{{ when: {{ write: 1 }}, what: {{ demote: {{ on: prod-4 }} }} }}]"
+        ));
+        let ended = cluster.start(Purpose::Upgrade);
+        assert_eq!(ended, DONE, "{}", cluster.report());
+        let violations = cluster.violations();
+        assert!(violations.is_empty(), "{strategy}: {violations:#?}");
+    }
+}

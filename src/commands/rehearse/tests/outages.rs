@@ -139,3 +139,24 @@ fn a_cluster_in_which_no_old_voter_can_lead_recovers() {
         assert!(gap < Duration::from_secs(120), "{shape}: {gap:?}");
     }
 }
+
+#[test]
+fn upgraded_non_voters_do_not_prevent_that_recovery() {
+    let mut cluster = Cluster::new(
+        "name: x
+cluster: { leader: 2, replicas: 5 }
+to: 2.7.2
+faults:
+  - { when: { write: 1 }, what: { demote: { on: prod-4 } } }
+  - { when: { write: 2 }, what: { demote: { on: prod-3 } } }
+  - when: { event: nodeUnsealed, pod: prod-1 }
+    what: { slowReplication: { on: prod-0, for: 60s } }
+  - { when: { event: podReady, pod: prod-1 }, what: { suspend: { for: 70s } } }
+  - when: { event: podReady, pod: prod-1, after: 5s }
+    what: { freezeNode: { on: prod-2, for: 30s } }
+  - { when: { event: podReady, pod: prod-1, after: 50s }, what: { drain: { on: prod-1 } } }",
+    );
+    let ended = cluster.start(Purpose::Upgrade);
+    assert_eq!(ended, DONE, "{}", cluster.report());
+    assert!(warned(&cluster, "to restore service"));
+}
