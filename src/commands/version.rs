@@ -20,7 +20,9 @@ pub const OPENBAO: [&str; 5] = ["2.6.1", "2.6.2", "2.7.0", "2.7.1", "2.7.2"];
 pub const KUBERNETES: [&str; 1] = ["1.37.2"];
 
 /// The versions with the status "Real" in `docs/compatibility.md`.
-const TESTED_OPENBAO: [&str; 5] = ["2.4.4", "2.5.5", "2.6.1", "2.6.2", "2.7.2"];
+const TESTED_OPENBAO: [&str; 7] = [
+    "2.4.4", "2.5.5", "2.6.1", "2.6.2", "2.7.0", "2.7.1", "2.7.2",
+];
 const TESTED_KUBERNETES: [&str; 2] = ["1.34.3", "1.37.2"];
 
 /// The state of <https://github.com/dc-tec/openbao-operator> that was run on such a
