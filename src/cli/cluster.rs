@@ -1,13 +1,17 @@
 //! CLUSTER as it may be written: `NAME`, `NAMESPACE/NAME`, `KIND/NAME`.
 
-use super::{Cli, Command, kind::KindArg, upgrade::UpgradeCommand};
+use super::{Command, kind::KindArg, target::TargetArgs, upgrade::UpgradeCommand};
 
-impl Cli {
+impl TargetArgs {
     /// Leaves the bare name in CLUSTER, and its namespace where `-n` puts one. What is a
     /// kind is none: a namespace of that name is given with `-n`. `typed` says that `-n`
     /// itself was typed: a namespace that only the environment names gives way.
-    pub(super) fn settle_cluster(&mut self, typed: bool) -> Result<(), String> {
-        let Some(written) = self.command.cluster_mut() else {
+    pub(super) fn settle_cluster(
+        &mut self,
+        written: Option<&mut String>,
+        typed: bool,
+    ) -> Result<(), String> {
+        let Some(written) = written else {
             return Ok(());
         };
         let Some((first, name)) = written.split_once('/') else {
@@ -21,15 +25,14 @@ impl Cli {
         let kind = KindArg::written(first);
         let (first, name) = (first.to_owned(), name.to_owned());
         if kind.is_some() {
-            if self.target.kind.is_some_and(|other| Some(other) != kind) {
+            if self.kind.is_some_and(|other| Some(other) != kind) {
                 return Err(format!(
                     "conflicting kinds: {written} does not match --kind"
                 ));
             }
-            self.target.kind = kind;
+            self.kind = kind;
             if let Some(group) = KindArg::written_group(&first)
                 && self
-                    .target
                     .api_group
                     .replace(group)
                     .is_some_and(|other| other != group)
@@ -40,13 +43,13 @@ impl Cli {
             }
         } else {
             let namespace = first;
-            let other = self.target.namespace.as_ref().filter(|_| typed);
+            let other = self.namespace.as_ref().filter(|_| typed);
             if let Some(other) = other.filter(|other| **other != namespace) {
                 return Err(format!(
                     "conflicting namespaces: {written} is in {namespace}, but --namespace is {other}"
                 ));
             }
-            self.target.namespace = Some(namespace);
+            self.namespace = Some(namespace);
         }
         *written = name;
         Ok(())
@@ -54,7 +57,7 @@ impl Cli {
 }
 
 impl Command {
-    fn cluster_mut(&mut self) -> Option<&mut String> {
+    pub(super) fn cluster_mut(&mut self) -> Option<&mut String> {
         match self {
             Self::Preflight(typed) => typed.cluster.as_mut(),
             Self::Upgrade(UpgradeCommand::Rolling(typed)) => typed.cluster.as_mut(),
@@ -82,7 +85,7 @@ impl Command {
 mod tests {
     use std::ffi::OsString;
 
-    use super::Cli;
+    use crate::cli::Cli;
 
     fn settled(line: &str) -> Result<(Option<String>, String), String> {
         let words: Vec<OsString> = line.split(' ').map(OsString::from).collect();

@@ -179,6 +179,12 @@ Examples:
   baoctl support-bundle prod -n vault
   baoctl support-bundle prod -n vault --to 2.7.2 --log-lines 0 --file prod.tar.gz";
 
+/// Of `baoctl snapshot`.
+pub(super) const SNAPSHOT_EXAMPLES: &str = "\
+Examples:
+  baoctl snapshot save prod prod.snap -n vault
+  baoctl snapshot verify prod.snap";
+
 /// Of `baoctl rbac`.
 pub(super) const RBAC_EXAMPLES: &str = "\
 Examples:

@@ -13,6 +13,7 @@ pub mod output;
 pub mod preflight;
 pub mod program;
 pub mod rbac;
+pub(crate) mod recovery;
 pub mod rehearse;
 #[doc(hidden)]
 mod released;
@@ -41,6 +42,7 @@ use self::{
     output::OutputArgs,
     preflight::PreflightArgs,
     rbac::RbacArgs,
+    recovery::{RecoveryCli, RecoveryCommand},
     rehearse::RehearseCommand,
     reports::ReplayArgs,
     resume::ResumeArgs,
@@ -70,6 +72,7 @@ pub use self::released::*;
     subcommand_required = true,
     arg_required_else_help = true,
     max_term_width = 100,
+    subcommands = RecoveryCommand::definitions(),
     after_help = help::ROOT_EXAMPLES,
     after_long_help = help::with_exit_codes(help::ROOT_EXAMPLES)
 )]
@@ -92,6 +95,13 @@ pub(crate) struct CliSupplement {
     pub(crate) version_data: VersionDataArgs,
 }
 
+/// A command line of either kind.
+#[derive(Debug, Clone)]
+pub(crate) enum Parsed {
+    Released(Cli, CliSupplement),
+    Recovery(RecoveryCli),
+}
+
 impl Cli {
     /// Reads a command line, the program's name first. A variable that is set to
     /// nothing is as one that is not set: so a pipeline leaves one out. The fleet
@@ -100,13 +110,17 @@ impl Cli {
     /// # Errors
     /// Help that was asked for, or what is wrong with the line.
     pub fn of(arguments: &[OsString]) -> Result<Self, clap::Error> {
-        Self::supplemented(arguments).map(|(cli, _)| cli)
+        match Self::supplemented(arguments)? {
+            Parsed::Released(cli, _) => Ok(cli),
+            Parsed::Recovery(_) => Err(clap::Error::raw(
+                ErrorKind::InvalidSubcommand,
+                "this command is available only through commands::main",
+            )),
+        }
     }
 
-    /// The same, with the flags that the public types lack.
-    pub(crate) fn supplemented(
-        arguments: &[OsString],
-    ) -> Result<(Self, CliSupplement), clap::Error> {
+    /// The same, with the commands and flags that the public types lack.
+    pub(crate) fn supplemented(arguments: &[OsString]) -> Result<Parsed, clap::Error> {
         let is_empty = |name: &OsStr| env::var_os(name).is_some_and(|set| set.is_empty());
         let mut command = help::shorten(without_variables(Self::command(), is_empty));
         let plugin = arguments.first().and_then(|name| program::as_plugin(name));
@@ -116,17 +130,27 @@ impl Cli {
         let matches = command
             .try_get_matches_from_mut(arguments)
             .map_err(|error| misspelt::corrected(error, arguments))?;
+        let typed = matches.value_source("namespace") == Some(ValueSource::CommandLine);
+        if let Some(mut cli) =
+            RecoveryCli::of(&matches).map_err(|error| error.format(&mut command))?
+        {
+            cli.target.plugin = plugin;
+            let written = cli.command.save_mut().and_then(|it| it.cluster.as_mut());
+            let settled = cli.target.settle_cluster(written, typed);
+            settled.map_err(|why| command.error(ErrorKind::ValueValidation, why))?;
+            return Ok(Parsed::Recovery(cli));
+        }
         let supplement = CliSupplement {
             status: StatusSupplement::of(&matches),
             version_data: VersionDataArgs::of(&matches),
         };
-        let typed = matches.value_source("namespace") == Some(ValueSource::CommandLine);
         let mut cli = Self::of_matches(matches).map_err(|error| error.format(&mut command))?;
         cli.target.plugin = plugin;
-        cli.settle_cluster(typed)
+        cli.target
+            .settle_cluster(cli.command.cluster_mut(), typed)
             .and_then(|()| cli.check_fleet_scope(is_empty))
             .map_err(|why| command.error(ErrorKind::ValueValidation, why))?;
-        Ok((cli, supplement))
+        Ok(Parsed::Released(cli, supplement))
     }
 
     /// Refuses a blank context or namespace, with which a fleet would select other clusters.

@@ -14,6 +14,7 @@ mod recordings;
 mod rehearse;
 mod released;
 mod request;
+mod snapshot;
 mod status;
 mod support_bundle;
 mod upgrade;
@@ -21,7 +22,7 @@ mod verify;
 pub mod version;
 mod version_data;
 
-use std::{ffi::OsString, future::Future, io, path::Path};
+use std::{ffi::OsString, future::Future, io};
 
 use self::{
     output::{
@@ -36,13 +37,17 @@ use self::{
 };
 use crate::{
     cli::{
-        Cli, CliSupplement, Command, output::Format, rehearse::RehearseCommand,
-        reports::ReportArgs, status::StatusSupplement,
+        Cli, CliSupplement, Command, Parsed,
+        output::{Format, OutputArgs},
+        recovery::{RecoveryCli, RecoveryCommand, SnapshotCommand},
+        rehearse::RehearseCommand,
+        reports::ReportArgs,
+        status::StatusSupplement,
     },
     error::Error,
     logging,
     model::{exit_code::ExitCode, version_data::VersionData},
-    ui::{Screen, outcome, report::Report},
+    ui::{self, Screen, outcome, report::Report},
 };
 
 pub use self::process::defect;
@@ -57,7 +62,8 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
         return ExitCode::Ok;
     }
     match Cli::supplemented(arguments) {
-        Ok((cli, supplement)) => run_with(&cli, &supplement),
+        Ok(Parsed::Released(cli, supplement)) => run_with(&cli, &supplement),
+        Ok(Parsed::Recovery(cli)) => run_recovery(&cli),
         Err(error) => usage(&error, arguments),
     }
 }
@@ -68,14 +74,45 @@ pub fn run(cli: &Cli) -> ExitCode {
     run_with(cli, &CliSupplement::default())
 }
 
-fn run_with(cli: &Cli, supplement: &CliSupplement) -> ExitCode {
-    let screen = screen_of(&cli.output);
-    let (log, opened) = match reports::log(&cli.output) {
+/// Sets up the screen and the log. The error is that of the log's file.
+fn start(output: &OutputArgs) -> (Screen, Result<(), Error>) {
+    let screen = screen_of(output);
+    let (log, opened) = match reports::log(output) {
         Ok(log) => (log, Ok(())),
         Err(error) => (None, Err(error)),
     };
-    logging::start(cli.output.verbose, screen.err.color, log);
+    logging::start(output.verbose, screen.err.color, log);
     memory::keep_private();
+    (screen, opened)
+}
+
+fn run_recovery(cli: &RecoveryCli) -> ExitCode {
+    let (screen, opened) = start(&cli.output);
+    let RecoveryCommand::Snapshot(command) = &cli.command;
+    let run = || match command {
+        SnapshotCommand::Save(arguments) => {
+            wait_for(snapshot::save(&cli.target, screen, arguments))
+        }
+        SnapshotCommand::Verify { file } => snapshot::verify(screen, file),
+    };
+    opened
+        .and_then(|()| defect::caught(run))
+        .unwrap_or_else(|error| {
+            let access = match command {
+                SnapshotCommand::Save(arguments) => Some(&arguments.access),
+                SnapshotCommand::Verify { .. } => None,
+            };
+            fail(
+                (&CarriedFlags::of(&cli.target, None, access), Kind::Result),
+                screen,
+                &error,
+                None,
+            )
+        })
+}
+
+fn run_with(cli: &Cli, supplement: &CliSupplement) -> ExitCode {
+    let (screen, opened) = start(&cli.output);
     let files = reports::of(&cli.command);
     let files = files.as_ref();
     let typed = check_ids::typed(&cli.command);
@@ -84,8 +121,10 @@ fn run_with(cli: &Cli, supplement: &CliSupplement) -> ExitCode {
         .and_then(|()| files.map_or(Ok(()), reports::check));
     let data_file = supplement.version_data.file.as_deref();
     let data_file = data_file.or_else(|| cli.command.version_data());
+    let flags = CarriedFlags::typed(cli).with_version_data(data_file);
+    let command = (&flags, Kind::of(&cli.command));
     if let Err(error) = ready {
-        return fail(cli, data_file, screen, &error, None);
+        return fail(command, screen, &error, None);
     }
     defect::caught(|| {
         dispatch(
@@ -95,7 +134,7 @@ fn run_with(cli: &Cli, supplement: &CliSupplement) -> ExitCode {
             screen,
         )
     })
-    .unwrap_or_else(|error| fail(cli, data_file, screen, &error, files))
+    .unwrap_or_else(|error| fail(command, screen, &error, files))
 }
 
 /// Each command's function; those that need a cluster are `async` and go
@@ -176,24 +215,21 @@ pub fn shown(written: io::Result<()>, code: ExitCode) -> Result<ExitCode, Error>
 /// Tells of an error that ended the command, once on stderr, for machines as
 /// the command's own kind of document too, and in the files it was asked for.
 fn fail(
-    cli: &Cli,
-    data_file: Option<&Path>,
+    (flags, kind): (&CarriedFlags, Kind),
     screen: Screen,
     error: &Error,
     files: Option<&ReportArgs>,
 ) -> ExitCode {
     let mut body = error.body();
-    CarriedFlags::typed(cli)
-        .with_version_data(data_file)
-        .error(Some(&mut body));
+    flags.error(Some(&mut body));
     // Where stderr is gone there is nobody left to tell.
     let _ = outcome::error(&mut io::stderr().lock(), screen.err, &body);
-    let document = Kind::of(&cli.command).document(error.exit_code());
+    let document = kind.document(error.exit_code());
     let document = document.with_error(body);
     if let Some(files) = files {
         reports::write(files, &Report::default(), &document, screen.err);
     }
-    if !cli.output.output.is_for_people() {
+    if !matches!(screen.format, ui::Format::Human | ui::Format::Name) {
         let _ = screen.present(&document);
     }
     error.exit_code()

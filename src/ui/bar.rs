@@ -1,6 +1,6 @@
-//! A bar for work of a known amount.
+//! Progress bars.
 
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 
 use super::style::Look;
 
@@ -29,5 +29,28 @@ impl Bar {
     /// Takes the bar away.
     pub fn end(self) {
         self.0.finish_and_clear();
+    }
+}
+
+/// Shows the bytes of a transfer whose size is unknown. Dropping it clears the line.
+#[derive(Debug)]
+pub(crate) struct Transfer(ProgressBar);
+
+impl Transfer {
+    pub(crate) fn new(is_shown: bool) -> Self {
+        if !is_shown {
+            return Self(ProgressBar::hidden());
+        }
+        let style = ProgressStyle::with_template("{spinner} {bytes} received, {bytes_per_sec}")
+            .unwrap_or_else(|_| ProgressStyle::default_spinner());
+        let bar = ProgressBar::no_length()
+            .with_style(style)
+            .with_finish(ProgressFinish::AndClear);
+        bar.tick();
+        Self(bar)
+    }
+
+    pub(crate) fn reached(&self, bytes: u64) {
+        self.0.set_position(bytes);
     }
 }

@@ -59,6 +59,7 @@ mod reports; // the files that a command leaves for a pipeline
 mod schemas; // what machines read is what its schema says
 mod served; // an embedded cluster that the program finds by its kubeconfig
 mod slow_forward; // a port-forward that is slow to open
+mod snapshot;
 mod support_bundle; // the archive, with planted credentials
 mod version_data;
 mod wrong_rules; // each that must be caught still stands for a right one

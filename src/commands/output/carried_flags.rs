@@ -37,7 +37,14 @@ const LOCKED: [&str; 3] = ["upgrade", "resume", "preflight"];
 const RUNS: [&str; 2] = ["upgrade", "resume"];
 
 /// Subcommands that connect to OpenBao.
-const ASKS_SERVERS: [&str; 5] = ["upgrade", "resume", "preflight", "status", "support-bundle"];
+const ASKS_SERVERS: [&str; 6] = [
+    "upgrade",
+    "resume",
+    "preflight",
+    "status",
+    "support-bundle",
+    "snapshot",
+];
 
 /// Subcommands that take `--version-data`.
 const READS_VERSION_DATA: [&str; 4] = ["upgrade", "resume", "preflight", "status"];

@@ -1,0 +1,199 @@
+//! `baoctl snapshot save` and `baoctl snapshot verify`.
+
+use std::{fs::File, io, path::Path};
+
+use jiff::Timestamp;
+
+use super::{
+    connect::{
+        first_reads::FirstReads,
+        lease_holder::driver,
+        session::{KubeSession, Session},
+    },
+    output::carried_flags::CarriedFlags,
+    process::signals,
+    shown, status,
+};
+use crate::{
+    bao::{self, ArchiveError, Transport},
+    cli::{recovery::SaveArgs, target::TargetArgs},
+    decide::facts::cluster_ids,
+    error::Error,
+    model::{
+        command::Command, exit_code::ExitCode, fact::Fact, intent::StepDownVia, node::NodeView,
+        record::SnapshotRecord,
+    },
+    ports::{BaoNodes as _, Clock, Leases as _},
+    ui::{
+        Screen,
+        bar::Transfer,
+        document::{Document, UpgradeResult},
+        wording,
+    },
+};
+
+pub(super) async fn save(
+    target: &TargetArgs,
+    screen: Screen,
+    arguments: &SaveArgs,
+) -> Result<ExitCode, Error> {
+    check_destination(arguments)?;
+    let reads = FirstReads::patient(target.request_timeout);
+    let kubernetes = KubeSession::open(target, arguments.cluster.as_deref(), None, reads).await?;
+    let cluster = kubernetes.cluster().await?;
+    let access = (&arguments.access, None);
+    let session = kubernetes
+        .open_session(cluster, access, StepDownVia::Direct)
+        .await?;
+    if let Some(error) = &session.no_trust {
+        return Err(error.repeated());
+    }
+    session.announce_credentials(screen);
+    if arguments.force {
+        session.nodes.allow_overwriting();
+    }
+    let work = Box::pin(async {
+        let result = Box::pin(download(&session, screen, &arguments.file)).await?;
+        let flags = CarriedFlags::of(target, None, Some(&arguments.access));
+        let document = flags
+            .on(session.cluster.platform())
+            .document(Document::UpgradeResult(Box::new(result)));
+        shown(screen.present(&document), ExitCode::Ok)
+    });
+    session
+        .leaving_no_token(signals::unless_stopped(work))
+        .await
+}
+
+/// Reports a wrong path before anything is contacted. The download checks it again.
+fn check_destination(arguments: &SaveArgs) -> Result<(), Error> {
+    let (file, name) = (&arguments.file, arguments.file.display());
+    let directory = file.parent().filter(|it| !it.as_os_str().is_empty());
+    let usage = |message| Error::new(ExitCode::Usage, message);
+    match file.symlink_metadata() {
+        _ if file.as_os_str() == "-" => Err(usage(
+            "a snapshot cannot be verified on standard output".to_owned(),
+        )
+        .hint("Pass the name of a file")),
+        Ok(found) if !found.is_file() => Err(usage(format!("{name} is not a regular file"))),
+        Ok(_) if !arguments.force => Err(usage(format!("{name} already exists"))
+            .hint("Pass another name, or --force to overwrite it")),
+        _ if directory.is_some_and(|it| !it.is_dir()) => {
+            Err(usage(format!("the directory of {name} does not exist")))
+        }
+        _ => Ok(()),
+    }
+}
+
+async fn download<T: Transport, C: Clock + Clone + 'static>(
+    session: &Session<T, C>,
+    screen: Screen,
+    file: &Path,
+) -> Result<UpgradeResult, Error> {
+    let cluster = &session.cluster.reference;
+    let failed = |code, why: String| {
+        Error::new(code, format!("no snapshot of {cluster} was saved: {why}")).run(
+            "To see the state of the cluster",
+            Command::baoctl("status", cluster),
+        )
+    };
+    let kube = session.kubernetes.with_deadlines();
+    let (observed, lease) = futures::join!(status::observed(session), kube.lease());
+    // A download holds back a step-down, and with it every write (`docs/facts/openbao.md` O10).
+    match driver(lease.into(), session.kubernetes.clock.wall()).0 {
+        Fact::Known(None) => {}
+        Fact::Known(Some(holder)) => {
+            let why = format!(
+                "{holder} is changing the cluster, and a download would block its step-down"
+            );
+            return Err(failed(ExitCode::Locked, why));
+        }
+        Fact::Unknown(why) => {
+            let why = format!("baoctl cannot tell whether an upgrade is running: {why}");
+            return Err(failed(ExitCode::Unreachable, why));
+        }
+    }
+    if let [_, ..] = session.missing_flags.as_slice() {
+        let flags = session.missing_flags.join(" ");
+        let message = format!("baoctl cannot send a token to {cluster} without {flags}");
+        return Err(Error::new(ExitCode::Usage, message).hint(format!("Pass {flags}")));
+    }
+    // Of several clusters, the one that has a leader can be the empty one.
+    if cluster_ids::groups(&observed).len() > 1 {
+        return Err(failed(
+            ExitCode::PreflightFailed,
+            "its servers belong to several clusters".to_owned(),
+        ));
+    }
+    let leader = cluster_ids::leader_for_token(&observed)
+        .map_err(|why| failed(ExitCode::Unreachable, why))?;
+    let (name, node) = (&leader.pod.name, observed.node(&leader.pod.name));
+    let Some(index) = node.and_then(NodeView::applied_index) else {
+        return Err(failed(
+            ExitCode::PreflightFailed,
+            format!("{name} does not report a Raft index"),
+        ));
+    };
+    let bar = Transfer::new(screen.is_live());
+    let saved = session
+        .nodes
+        .snapshot(leader, file, index, &|bytes| bar.reached(bytes))
+        .await;
+    drop(bar);
+    let snapshot = saved.map_err(|error| {
+        let why = error.to_string();
+        failed(Error::from(error).exit_code(), why)
+    })?;
+    let mut result = result(
+        &format!("saved and verified a snapshot of {name} in"),
+        snapshot,
+    );
+    result.cluster = Some(cluster.clone());
+    result.from = node.and_then(NodeView::version).cloned();
+    Ok(result)
+}
+
+pub(super) fn verify(screen: Screen, file: &Path) -> Result<ExitCode, Error> {
+    let name = file.display();
+    let unreadable = |error: io::Error| {
+        Error::new(ExitCode::Usage, format!("cannot read {name}")).because(error)
+    };
+    let opened = File::open(file).map_err(unreadable)?;
+    let modified = opened.metadata().and_then(|it| it.modified()).ok();
+    let verified = bao::verify(opened).map_err(|error| match error {
+        ArchiveError::File(error) => unreadable(error),
+        error => Error::new(
+            ExitCode::PreflightFailed,
+            format!("{name} is not a complete snapshot"),
+        )
+        .because(error)
+        .hint("Do not rely on this file. Use another snapshot, or save a new one"),
+    })?;
+    let snapshot = SnapshotRecord {
+        file: name.to_string(),
+        index: verified.index,
+        bytes: verified.bytes,
+        sha256: verified.sha256,
+        at: modified
+            .and_then(|it| Timestamp::try_from(it).ok())
+            .unwrap_or_default(),
+    };
+    let document = Document::UpgradeResult(Box::new(result("verified", snapshot)));
+    shown(screen.present(&document), ExitCode::Ok)
+}
+
+fn result(done: &str, snapshot: SnapshotRecord) -> UpgradeResult {
+    let SnapshotRecord {
+        file,
+        index,
+        sha256,
+        ..
+    } = &snapshot;
+    let size = wording::bytes(snapshot.bytes);
+    let mut result = UpgradeResult::new(ExitCode::Ok);
+    result.message = Some(format!(
+        "{done} {file}: Raft index {index}, {size}, SHA-256 {sha256}"
+    ));
+    result.snapshot = Some(snapshot);
+    result
+}
