@@ -172,7 +172,7 @@ pub mod restore_path {
         snapshot: Option<&SnapshotRecord>,
         cluster: &ClusterRef,
     ) -> Vec<String> {
-        next_step::lines(&next_steps(older, snapshot, cluster))
+        next_step::lines(&next_steps(older, snapshot, cluster, true))
     }
 }
 

@@ -280,6 +280,7 @@ impl Halted<'_> {
                         &run.from,
                         run.snapshot.as_ref(),
                         cluster,
+                        run.kind().replaces_operator(),
                     ));
                 }
                 steps

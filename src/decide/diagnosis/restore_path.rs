@@ -1,5 +1,6 @@
-//! The way back once a one-way door is shut: a snapshot of before the upgrade,
-//! restored into another cluster.
+//! The steps that return to an older version by restoring a snapshot into another cluster.
+
+use std::fmt::Display;
 
 use crate::{
     decide::facts::versions::is_one_way,
@@ -9,7 +10,6 @@ use crate::{
         next_step::NextStep,
         record::{RunRecord, SnapshotRecord},
         record_supplement::RecordSupplement,
-        version::Version,
     },
 };
 
@@ -24,17 +24,13 @@ pub(crate) fn restorable(run: &RunRecord, supplement: &RecordSupplement) -> RunR
     run
 }
 
-/// The first step says what is lost.
-///
-/// Tried on real servers (`tests/real`, scenario `restored`): a snapshot of 2.6.2
-/// that was restored by force into a new cluster of 2.6.2 with the same seal
-/// serves the old secrets and takes the old tokens. A standby that is sent a
-/// snapshot to restore seals itself (`docs/facts/openbao.md` O28), so the leader
-/// is named.
+/// The first line says what is lost. `docs/facts/openbao.md` O28 and O35 give the reasons, and the
+/// real scenario `restored` follows the steps.
 pub(crate) fn next_steps(
-    older: &Version,
+    older: &dyn Display,
     snapshot: Option<&SnapshotRecord>,
     cluster: &ClusterRef,
+    has_operator: bool,
 ) -> Vec<NextStep> {
     let (source, file) = match snapshot {
         Some(snapshot) => (
@@ -44,16 +40,29 @@ pub(crate) fn next_steps(
             ),
             snapshot.file.as_str(),
         ),
-        None => (
-            "use one of your own backups; this run took none before the upgrade".to_owned(),
-            "FILE",
-        ),
+        None => ("use one of your own backups".to_owned(), "FILE"),
     };
     // bao would read a name that starts with a hyphen as a flag.
     let file = if file.starts_with('-') {
         format!("./{file}")
     } else {
         file.to_owned()
+    };
+    let (key, roles, lock) = if has_operator {
+        let key = format!(
+            ". With the operator's default seal, first copy the Secret {}-unseal-key to \
+             NEW-unseal-key, without its owner references",
+            cluster.name
+        );
+        let roles = ". The restored roles in auth/jwt-operator name the old cluster's \
+                     ServiceAccounts, so correct their bound_subject";
+        (
+            key,
+            roles,
+            ". If the admission lock denies that, use --as with the operator's ServiceAccount",
+        )
+    } else {
+        (String::new(), "", "")
     };
     vec![
         NextStep::note(format!(
@@ -62,26 +71,35 @@ pub(crate) fn next_steps(
         )),
         NextStep::run(
             format!("1. Save the current data of {cluster}"),
-            Command::new("bao", "operator raft snapshot save now.snap"),
+            Command::baoctl("snapshot save", cluster).arg("now.snap"),
         ),
         NextStep::note(format!(
-            "2. Create a new {older} cluster with another name and the same seal and key. Wait \
-             until it is initialized and unsealed"
+            "2. Block the new cluster's access to your databases and cloud accounts, or stop \
+             {cluster}. A restored copy at once revokes leases and rotates passwords that clients \
+             still use"
+        )),
+        NextStep::note(format!(
+            "3. Create a cluster of {older} with another name and the same seal key, and wait until \
+             it is initialized. Its retry_join must not name {cluster}{key}"
         )),
         NextStep::run(
             format!(
-                "3. Set BAO_ADDR to the leader of the new cluster. Do not use {cluster}, whose data \
-                 would be overwritten, or a standby, which would seal itself. Then restore"
+                "4. Set BAO_ADDR to the leader of the new cluster. Do not use {cluster}, whose data \
+                 would be overwritten, or a standby, which would seal itself. Then restore, with \
+                 -force only for a Shamir seal"
             ),
-            Command::new("bao", "operator raft snapshot restore -force").arg(file),
-        ),
-        NextStep::run(
-            "4. Log in with a token from the snapshot, read a secret that you know, and check the \
-             members. The recovery keys are also those of the snapshot",
-            Command::new("bao", "operator raft list-peers"),
+            Command::new("bao", "operator raft snapshot restore").arg(file),
         ),
         NextStep::note(format!(
-            "5. Move clients to the new cluster. Delete {cluster} when its data is no longer needed"
+            "5. When the leader serves the restored data, restart all servers of the new cluster at \
+             once{lock}. Until they restart, its standbys grant access that the restored policies deny, and no \
+             server can join. Unseal keys and recovery keys are now those of the snapshot"
+        )),
+        NextStep::note(format!(
+            "6. Log in with a credential from the snapshot, and read a secret from each server{roles}"
+        )),
+        NextStep::note(format!(
+            "7. Move clients to the new cluster, and lift the block once {cluster} is stopped"
         )),
     ]
 }
@@ -89,7 +107,7 @@ pub(crate) fn next_steps(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::restore_path::steps;
+    use crate::{decide::restore_path::steps, model::version::Version};
 
     fn told(snapshot: Option<&SnapshotRecord>) -> String {
         let cluster = ClusterRef {
@@ -100,9 +118,23 @@ mod tests {
     }
 
     #[test]
+    fn only_operator_clusters_get_the_operators_steps() {
+        let cluster = ClusterRef {
+            namespace: "vault".to_owned(),
+            name: "prod".to_owned(),
+        };
+        for has_operator in [true, false] {
+            let text = format!("{:?}", next_steps(&"2.6.2", None, &cluster, has_operator));
+            assert!(text.contains("restart all servers") && text.contains("revokes leases"));
+            assert_eq!(text.contains("prod-unseal-key"), has_operator);
+            assert_eq!(text.contains("bound_subject"), has_operator);
+        }
+    }
+
+    #[test]
     fn the_snapshot_of_the_run_is_named_with_what_proves_it() {
         assert!(told(None).contains("one of your own backups"));
-        assert!(told(None).contains("restore -force FILE"));
+        assert!(told(None).contains("restore FILE"));
         let snapshot = SnapshotRecord {
             file: "/backup/prod.snap".to_owned(),
             index: 4711,
@@ -117,8 +149,8 @@ mod tests {
             ),
             "{told}"
         );
-        assert!(told.contains("restore -force /backup/prod.snap"), "{told}");
-        assert!(told.contains("a new 2.6.2 cluster"), "{told}");
+        assert!(told.contains("restore /backup/prod.snap"), "{told}");
+        assert!(told.contains("a cluster of 2.6.2"), "{told}");
         for (file, argument) in [
             (
                 "my backups/prod.snap; echo X",
@@ -133,7 +165,7 @@ mod tests {
             let told = self::told(Some(&snapshot));
             let command = told
                 .lines()
-                .nth(3)
+                .nth(4)
                 .and_then(|line| line.split_once(": bao "));
             let command = command.expect("a command").1;
             assert_eq!(

@@ -328,7 +328,13 @@ fn by_snapshot(
     older: &Version,
 ) -> Vec<NextStep> {
     let snapshot = restore_path::restorable(preflight.run, supplement).snapshot;
-    restore_path::next_steps(older, snapshot.as_ref(), &preflight.intent.cluster)
+    let has_operator = preflight.run.kind().replaces_operator();
+    restore_path::next_steps(
+        older,
+        snapshot.as_ref(),
+        &preflight.intent.cluster,
+        has_operator,
+    )
 }
 
 /// Whether a check is not waived by its id: it has a flag of its own, or there

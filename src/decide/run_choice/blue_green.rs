@@ -42,6 +42,9 @@ pub(super) fn chosen(
                 image,
                 options,
             } => begun(version, image.as_deref(), *options, beginning),
+            ColourGoal::Rollback if beginning.cluster.status.operation_lock.is_none() => Err(
+                super::refusal::nothing_to_roll_back(&beginning.cluster.reference, true),
+            ),
             _ => Err(none_under_way(beginning.cluster)),
         };
     };

@@ -121,6 +121,15 @@ fn of_another_cluster(run: &RunRecord, beginning: &Beginning<'_>) -> Option<Refu
     ))
 }
 
+fn is_at_its_template(beginning: &Beginning<'_>) -> bool {
+    let voters = beginning.observed.voters.known();
+    voters.is_some_and(|set| {
+        set.pods
+            .iter()
+            .all(|pod| pod.revision == set.update_revision)
+    })
+}
+
 /// What such a cluster has in its place.
 fn needs_operator(
     goal: &ColourGoal,
@@ -146,6 +155,12 @@ fn needs_operator(
             }
         }
         Some(run) => refusal.steps([another_target::back(run, cluster, "")]),
+        None if stored.is_none()
+            && matches!(goal, ColourGoal::Rollback)
+            && is_at_its_template(beginning) =>
+        {
+            super::refusal::nothing_to_roll_back(cluster, false)
+        }
         None => refusal.run(
             "To upgrade the pods to their template",
             Command::baoctl("upgrade rolling", cluster),

@@ -1,5 +1,6 @@
 //! Why there is nothing that a command may do.
 
+use crate::decide::diagnosis::restore_path;
 use crate::model::{
     cluster::Cluster,
     command::Command,
@@ -98,4 +99,11 @@ pub(super) fn remove_record(cluster: &Cluster) -> Command {
         None => annotate.arg("openbaocluster").arg(name),
     };
     command.arg(format!("{}-", RunRecord::ANNOTATION))
+}
+
+/// A finished upgrade has no record, so its earlier version and its snapshot are unknown.
+pub(super) fn nothing_to_roll_back(cluster: &ClusterRef, has_operator: bool) -> Refusal {
+    let steps = restore_path::next_steps(&"the earlier version", None, cluster, has_operator);
+    Refusal::new("this cluster has no unfinished upgrade, and a finished one cannot be rolled back")
+        .steps(steps)
 }

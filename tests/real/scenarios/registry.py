@@ -6,14 +6,14 @@ from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candida
                claim_retention, claims, colours_killed, configurations, disturbed, fleet_jobs, fleet_terminal, going_back,
                green_broken, guarded, hook, hung_step_down, in_cluster_job, interrupted, killed, kubebao, leading,
                left_config, locked, mounts, none_can_lead, operated, operator_role, pinned, pinned_client, pod_trouble,
-               read_replicas, readme, restarted, rights, rolling, shapes, shown, snapshots, stored_token,
+               read_replicas, readme, restarted, restore, rights, rolling, shapes, shown, snapshots, stored_token,
                support_bundle, taken_over, unhealthy, voters, write_gap)
 
 
 def all_scenarios():
     """Every scenario: those that measure first, then the long ones."""
     return [*rolling.SCENARIOS, *by_hand.SCENARIOS, *killed.SCENARIOS, *interrupted.SCENARIOS, *shapes.SCENARIOS,
-            *snapshots.SCENARIOS, *broken.SCENARIOS, *pod_trouble.SCENARIOS, *going_back.SCENARIOS, *voters.SCENARIOS,
+            *restore.SCENARIOS, *snapshots.SCENARIOS, *broken.SCENARIOS, *pod_trouble.SCENARIOS, *going_back.SCENARIOS, *voters.SCENARIOS,
             *candidates.SCENARIOS, *pinned.SCENARIOS, *disturbed.SCENARIOS, *leading.SCENARIOS, *rights.SCENARIOS,
             *guarded.SCENARIOS, *claims.SCENARIOS, *chart.SCENARIOS, *chart_disturbed.SCENARIOS, *chart_image.SCENARIOS,
             *chart_keys.SCENARIOS, *chart_tokenless.SCENARIOS, *chart_unsafe.SCENARIOS, *chart_healthy.SCENARIOS,
