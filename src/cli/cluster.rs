@@ -157,7 +157,10 @@ mod tests {
             .expect("a command line");
         *cli.command.cluster_mut().expect("a cluster") = "vault/prod".to_owned();
         cli.target.namespace = Some("bank".to_owned());
-        assert_eq!(cli.settle_cluster(false), Ok(()));
+        assert_eq!(
+            cli.target.settle_cluster(cli.command.cluster_mut(), false),
+            Ok(())
+        );
         assert_eq!(cli.target.namespace.as_deref(), Some("vault"));
     }
 }
