@@ -1,7 +1,8 @@
 //! `baoctl snapshot save` and `baoctl snapshot verify`.
 
-use std::{fs::File, io, path::Path};
+use std::{fs::File, io, path::Path, time::Duration};
 
+use futures::future::{Either, select};
 use jiff::Timestamp;
 
 use super::{
@@ -97,17 +98,16 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
             Command::baoctl("status", cluster),
         )
     };
-    let kube = session.kubernetes.with_deadlines();
-    let (observed, lease) = futures::join!(status::observed(session), kube.lease());
-    // A download holds back a step-down, and with it every write (`docs/facts/openbao.md` O10).
-    match driver(lease.into(), session.kubernetes.clock.wall()).0 {
+    let in_the_way = |holder| {
+        let why =
+            format!("{holder} is upgrading the cluster, and a download would block its step-down");
+        failed(ExitCode::Locked, why)
+    };
+    let (observed, upgrader) =
+        futures::join!(status::observed(session), Box::pin(upgrader(session)));
+    match upgrader {
         Fact::Known(None) => {}
-        Fact::Known(Some(holder)) => {
-            let why = format!(
-                "{holder} is changing the cluster, and a download would block its step-down"
-            );
-            return Err(failed(ExitCode::Locked, why));
-        }
+        Fact::Known(Some(holder)) => return Err(in_the_way(holder)),
         Fact::Unknown(why) => {
             let why = format!("baoctl cannot tell whether an upgrade is running: {why}");
             return Err(failed(ExitCode::Unreachable, why));
@@ -134,12 +134,19 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
             format!("{name} does not report a Raft index"),
         ));
     };
+    // A stuck upgrade keeps this state, and a snapshot is then needed most.
+    if session.cluster.operator_upgrade().is_some() {
+        tracing::warn!(
+            "the operator is upgrading the cluster; if it moves the leader now, writes stop until the download ends"
+        );
+    }
     let bar = Transfer::new(screen.is_live());
-    let saved = session
-        .nodes
-        .snapshot(leader, file, index, &|bytes| bar.reached(bytes))
-        .await;
-    drop(bar);
+    let progress = |bytes| bar.reached(bytes);
+    let transfer = Box::pin(session.nodes.snapshot(leader, file, index, &progress));
+    let saved = match select(transfer, Box::pin(next_upgrader(session))).await {
+        Either::Left((saved, _)) => saved,
+        Either::Right((holder, _)) => return Err(in_the_way(holder)),
+    };
     let snapshot = saved.map_err(|error| {
         let why = error.to_string();
         failed(Error::from(error).exit_code(), why)
@@ -151,6 +158,23 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
     result.cluster = Some(cluster.clone());
     result.from = node.and_then(NodeView::version).cloned();
     Ok(result)
+}
+
+/// The baoctl process that is upgrading the cluster. A download holds back a step-down, and with it every write
+/// (`docs/facts/openbao.md` O10).
+async fn upgrader<T, C: Clock + Clone + 'static>(session: &Session<T, C>) -> Fact<Option<String>> {
+    let kube = session.kubernetes.with_deadlines();
+    driver(kube.lease().await.into(), session.kubernetes.clock.wall()).0
+}
+
+/// Waits until an upgrade starts.
+async fn next_upgrader<T, C: Clock + Clone + 'static>(session: &Session<T, C>) -> String {
+    loop {
+        session.kubernetes.clock.sleep(Duration::from_secs(5)).await;
+        if let Fact::Known(Some(holder)) = Box::pin(upgrader(session)).await {
+            return holder;
+        }
+    }
 }
 
 pub(super) fn verify(screen: Screen, file: &Path) -> Result<ExitCode, Error> {
