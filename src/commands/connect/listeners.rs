@@ -49,6 +49,9 @@ pub(super) async fn endpoints(
     }
     let find = || Box::pin(kubernetes.kube.find_endpoints(cluster, route));
     let found = kubernetes.first_reads.read(&kubernetes.clock, find).await;
+    if let Err(why) = &found {
+        tracing::info!("using port 8200 and the scheme in the pod's spec: {why}");
+    }
     kubernetes.kube.correct_scheme(cluster);
     found
 }
