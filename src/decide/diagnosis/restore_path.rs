@@ -48,58 +48,67 @@ pub(crate) fn next_steps(
     } else {
         file.to_owned()
     };
-    let (key, roles, lock) = if has_operator {
-        let key = format!(
-            ". With the operator's default seal, first copy the Secret {}-unseal-key to \
-             NEW-unseal-key, without its owner references",
-            cluster.name
-        );
-        let roles = ". The restored roles in auth/jwt-operator name the old cluster's \
-                     ServiceAccounts, so correct their bound_subject";
-        (
-            key,
-            roles,
-            ". If the admission lock denies that, use --as with the operator's ServiceAccount",
-        )
-    } else {
-        (String::new(), "", "")
+    let for_operator = |text: &str| {
+        if has_operator {
+            format!(". {text}")
+        } else {
+            String::new()
+        }
     };
+    let key = for_operator(&format!(
+        "With the operator's default seal, first create the Secret NEW-unseal-key with only the \
+         data of {}-unseal-key",
+        cluster.name
+    ));
+    let lock = for_operator(
+        "If the admission lock denies that, use --as with the operator's ServiceAccount",
+    );
+    let roles = for_operator(
+        "The restored roles in auth/jwt-operator name the old cluster's ServiceAccounts, so correct \
+         their bound_subject",
+    );
     vec![
         NextStep::note(format!(
             "To return to {older}, restore a snapshot from before the upgrade into a new cluster \
              ({source}). Everything written since that snapshot is lost"
         )),
         NextStep::run(
-            format!("1. Save the current data of {cluster}"),
+            format!(
+                "1. Do not delete {cluster} or its Secrets, which can hold the seal key. Save its current data"
+            ),
             Command::baoctl("snapshot save", cluster).arg("now.snap"),
         ),
+        NextStep::note(
+            "2. Block the new cluster's access to your databases and cloud accounts, except the \
+             seal's key service. A restored copy at once revokes leases and rotates passwords that \
+             clients still use",
+        ),
         NextStep::note(format!(
-            "2. Block the new cluster's access to your databases and cloud accounts, or stop \
-             {cluster}. A restored copy at once revokes leases and rotates passwords that clients \
-             still use"
-        )),
-        NextStep::note(format!(
-            "3. Create a cluster of {older} with another name and the same seal key, and wait until \
-             it is initialized. Its retry_join must not name {cluster}{key}"
+            "3. Create a cluster of {older} with another name, the same seal and key, and a login \
+             that may restore. Its retry_join must not name {cluster}. Initialize and unseal it{key}"
         )),
         NextStep::run(
             format!(
-                "4. Set BAO_ADDR to the leader of the new cluster. Do not use {cluster}, whose data \
-                 would be overwritten, or a standby, which would seal itself. Then restore, with \
-                 -force only for a Shamir seal"
+                "4. Set BAO_ADDR and BAO_CACERT to the new cluster's leader, and log in there. Check \
+                 that `bao operator raft list-peers` shows no server of {cluster}, whose data would \
+                 be overwritten. A standby would seal itself. Then restore, with -force only for a \
+                 Shamir seal"
             ),
             Command::new("bao", "operator raft snapshot restore").arg(file),
         ),
         NextStep::note(format!(
-            "5. When the leader serves the restored data, restart all servers of the new cluster at \
-             once{lock}. Until they restart, its standbys grant access that the restored policies deny, and no \
-             server can join. Unseal keys and recovery keys are now those of the snapshot"
+            "5. Wait until the leader serves the restored data or, with a Shamir seal, has sealed \
+             itself. Then restart all servers of the new cluster at once{lock}. Until they restart, \
+             its standbys grant access that the restored policies deny, and no server can join. \
+             Unseal Shamir servers with the keys of the snapshot"
         )),
         NextStep::note(format!(
             "6. Log in with a credential from the snapshot, and read a secret from each server{roles}"
         )),
         NextStep::note(format!(
-            "7. Move clients to the new cluster, and lift the block once {cluster} is stopped"
+            "7. Move clients to the new cluster, stop {cluster}, and lift the block. Then revoke \
+             the leases that expired during the block and the credentials issued since the \
+             snapshot, and rotate the static roles"
         )),
     ]
 }

@@ -104,6 +104,7 @@ pub(super) fn remove_record(cluster: &Cluster) -> Command {
 /// A finished upgrade has no record, so its earlier version and its snapshot are unknown.
 pub(super) fn nothing_to_roll_back(cluster: &ClusterRef, has_operator: bool) -> Refusal {
     let steps = restore_path::next_steps(&"the earlier version", None, cluster, has_operator);
-    Refusal::new("this cluster has no unfinished upgrade, and a finished one cannot be rolled back")
+    Refusal::new("this cluster has no unfinished upgrade to roll back")
+        .hint("If it runs the version that you want, do nothing. The steps below are only for undoing a finished, irreversible upgrade")
         .steps(steps)
 }
