@@ -1,6 +1,6 @@
 //! The commands that the public [`super::Command`] cannot gain.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::{ArgMatches, Args, FromArgMatches as _, Subcommand};
 
@@ -22,7 +22,7 @@ pub(crate) struct RecoveryCli {
 #[derive(Debug, Clone, Subcommand)]
 pub(crate) enum RecoveryCommand {
     /// Save or verify a snapshot of a cluster's data
-    #[command(subcommand, subcommand_required = true, arg_required_else_help = true, display_order = 4, after_help = help::SNAPSHOT_EXAMPLES)]
+    #[command(subcommand, subcommand_required = true, arg_required_else_help = true, display_order = 500, after_help = help::SNAPSHOT_EXAMPLES)]
     Snapshot(SnapshotCommand),
 }
 
@@ -30,9 +30,10 @@ pub(crate) enum RecoveryCommand {
 pub(crate) enum SnapshotCommand {
     /// Download a snapshot from the leader, and verify it
     ///
+    /// CLUSTER is the name of the OpenBaoCluster, or of the Helm chart's StatefulSet.
     /// FILE is created only once the download is complete and verified, and only its owner can
     /// read it.
-    #[command(allow_missing_positional = true, after_help = help::SNAPSHOT_EXAMPLES)]
+    #[command(override_usage = "baoctl snapshot save [OPTIONS] [CLUSTER] <FILE>", after_help = help::SNAPSHOT_EXAMPLES)]
     Save(Box<SaveArgs>),
     /// Check that a snapshot is complete, and print its index and size
     ///
@@ -46,15 +47,22 @@ pub(crate) enum SnapshotCommand {
 
 #[derive(Debug, Clone, Args)]
 pub(crate) struct SaveArgs {
-    /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
+    // The help would show the cluster as required and the file as optional.
+    #[arg(index = 1, required = true, hide = true, value_name = "FILE")]
     pub(crate) cluster: Option<String>,
-    /// File to create
-    pub(crate) file: PathBuf,
+    #[arg(index = 2, hide = true)]
+    file: Option<PathBuf>,
     /// Overwrite FILE if it exists
     #[arg(long)]
     pub(crate) force: bool,
     #[command(flatten)]
     pub(crate) access: AccessArgs,
+}
+
+impl SaveArgs {
+    pub(crate) fn file(&self) -> &Path {
+        self.file.as_deref().unwrap_or(Path::new(""))
+    }
 }
 
 impl RecoveryCommand {
@@ -76,6 +84,10 @@ impl RecoveryCli {
         let mut command = RecoveryCommand::from_arg_matches(matches)?;
         if let Some(arguments) = command.save_mut() {
             arguments.access.given = Given::of(matches);
+            // clap can skip an optional first value only if no flag is between the values.
+            if arguments.file.is_none() {
+                arguments.file = arguments.cluster.take().map(PathBuf::from);
+            }
         }
         Ok(Some(Self {
             target: TargetArgs::from_arg_matches(matches)?,

@@ -54,7 +54,7 @@ pub(super) async fn save(
         session.nodes.allow_overwriting();
     }
     let work = Box::pin(async {
-        let result = Box::pin(download(&session, screen, &arguments.file)).await?;
+        let result = Box::pin(download(&session, screen, arguments.file())).await?;
         let flags = CarriedFlags::of(target, None, Some(&arguments.access));
         let document = flags
             .on(session.cluster.platform())
@@ -68,7 +68,7 @@ pub(super) async fn save(
 
 /// Reports a wrong path before anything is contacted. The download checks it again.
 fn check_destination(arguments: &SaveArgs) -> Result<(), Error> {
-    let (file, name) = (&arguments.file, arguments.file.display());
+    let (file, name) = (arguments.file(), arguments.file().display());
     let directory = file.parent().filter(|it| !it.as_os_str().is_empty());
     let usage = |message| Error::new(ExitCode::Usage, message);
     match file.symlink_metadata() {

@@ -9,7 +9,7 @@ use std::{
 };
 
 use baoctl::{cli::Cli, model::exit_code::ExitCode, sim::scenario::Scenario};
-use clap::error::ErrorKind;
+use clap::{CommandFactory as _, error::ErrorKind};
 use k8s_openapi::api::{batch::v1::Job, core::v1::ServiceAccount, rbac::v1::RoleBinding};
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
@@ -44,8 +44,14 @@ fn manuals() -> Vec<PathBuf> {
 /// What is wrong with a command line, if anything is.
 fn refused(words: &[String]) -> Option<String> {
     let words: Vec<OsString> = words.iter().map(OsString::from).collect();
-    match Cli::of(&words) {
-        Ok(_) => None,
+    // The public type cannot hold these commands.
+    let parsed = if words.get(1).is_some_and(|it| it == "snapshot") {
+        Cli::command().try_get_matches_from(&words).map(drop)
+    } else {
+        Cli::of(&words).map(drop)
+    };
+    match parsed {
+        Ok(()) => None,
         Err(error) if error.kind() == ErrorKind::DisplayHelp => None,
         Err(error) => Some(error.to_string()),
     }

@@ -1,6 +1,6 @@
 //! Printed commands, as they are pasted.
 
-use clap::{Parser as _, error::ErrorKind};
+use clap::{CommandFactory as _, Parser as _, error::ErrorKind};
 use serde_json::json;
 
 use super::*;
@@ -180,7 +180,7 @@ pub(super) fn assert_parses(command: &Command) {
         "IMAGE" => "openbao:2.7.2",
         word => word,
     });
-    if let Err(error) = Cli::try_parse_from(words) {
+    if let Err(error) = Cli::command().try_get_matches_from(words) {
         assert_eq!(error.kind(), ErrorKind::DisplayHelp, "{command}: {error}");
     }
 }

@@ -173,7 +173,7 @@ fn a_snapshot_that_the_new_version_wrote_is_not_offered_for_a_restore() {
         assert_eq!(record["snapshot"]["version"], "2.7.2");
         assert_eq!(cluster.paste(ROLLBACK), REFUSED);
         let advice = format!("{:?}", cluster.finding("version.no-downgrade").next_steps);
-        assert!(advice.contains("took none before the upgrade"), "{advice}");
+        assert!(advice.contains("one of your own backups"), "{advice}");
     });
 }
 
