@@ -44,7 +44,7 @@ def _restore(older: OpenBaoCluster, file: Path, allowed: str, denied: str) -> No
 
     def all_serve() -> bool:
         nodes = [node for node in older.nodes() if node.uid not in before]
-        return len(nodes) == 3 and all(_serves(node, allowed, denied) for node in nodes)
+        return len(nodes) == 3 and all(node.ready and _serves(node, allowed, denied) for node in nodes)
 
     until(all_serve, 120, "every server serves the restored data and policies", every=0.5)
 
