@@ -35,8 +35,8 @@ pub(crate) fn to_compare<'a>(
     is_old.then(|| (leader, verification::upgraded_pods(world).collect()))
 }
 
-/// Whether a mount can fail by itself. Each namespace has these others; its cubbyhole shows
-/// whether it is sealed.
+/// Excludes the mounts that are part of the server. A namespace's cubbyhole is compared, because it
+/// shows whether the namespace is sealed.
 pub(crate) fn is_compared(mount: &Backend) -> bool {
     let name = mount.plugin.name.as_str();
     !matches!(
