@@ -16,7 +16,13 @@ use serde::Deserialize;
 use sha2::{Digest, Sha256};
 use tar::{EntryType, Header, PaxExtensions};
 
-use crate::bao::wire::{clean, parse};
+use crate::{
+    bao::{
+        state::StateScan,
+        wire::{clean, parse},
+    },
+    model::repair::Contents,
+};
 
 /// Why a file is not a whole snapshot.
 #[derive(Debug, thiserror::Error)]
@@ -141,7 +147,11 @@ impl Verifier {
     /// # Errors
     ///
     /// When it is not a whole snapshot.
-    pub fn finish(mut self) -> Result<Verified, ArchiveError> {
+    pub fn finish(self) -> Result<Verified, ArchiveError> {
+        self.finish_with_contents().map(|(verified, _)| verified)
+    }
+
+    fn finish_with_contents(mut self) -> Result<(Verified, Contents), ArchiveError> {
         if let Err(error) = self.gzip.try_finish() {
             return Err(self.failure(&error));
         }
@@ -168,12 +178,13 @@ impl Verifier {
                 found: state.size,
             });
         }
-        Ok(Verified {
+        let verified = Verified {
             index,
             term,
             bytes: self.bytes,
             sha256: hex(&self.whole.finalize()),
-        })
+        };
+        Ok((verified, state.contents.clone()))
     }
 
     fn failure(&mut self, error: &io::Error) -> ArchiveError {
@@ -189,12 +200,17 @@ impl Verifier {
 /// # Errors
 ///
 /// When it is not a whole snapshot, or cannot be read.
-pub fn verify(mut file: impl Read) -> Result<Verified, ArchiveError> {
+pub fn verify(file: impl Read) -> Result<Verified, ArchiveError> {
+    inspect(file).map(|(verified, _)| verified)
+}
+
+/// Like [`verify`], and also returns what the snapshot reveals about its cluster.
+pub(crate) fn inspect(mut file: impl Read) -> Result<(Verified, Contents), ArchiveError> {
     let mut verifier = Verifier::new();
     let mut piece = vec![0; 64 << 10];
     loop {
         match file.read(&mut piece) {
-            Ok(0) => return verifier.finish(),
+            Ok(0) => return verifier.finish_with_contents(),
             Ok(length) => verifier.push(&piece[..length])?,
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
             Err(error) => return Err(ArchiveError::File(error)),
@@ -276,6 +292,7 @@ struct Content {
     digest: String,
     /// Its bytes, unless it is the state.
     text: Vec<u8>,
+    contents: Contents,
 }
 
 /// Takes a tar in pieces of any size.
@@ -308,6 +325,7 @@ struct Entry {
     left: u64,
     digest: Sha256,
     text: Vec<u8>,
+    scan: StateScan,
 }
 
 impl Members {
@@ -421,6 +439,7 @@ impl Members {
             left: size,
             digest: Sha256::new(),
             text: Vec::new(),
+            scan: StateScan::default(),
         }));
         if size == 0 {
             self.end()?;
@@ -444,6 +463,7 @@ impl Members {
                     size: entry.size,
                     digest: hex(&entry.digest.finalize()),
                     text: entry.text,
+                    contents: entry.scan.finish(),
                 };
                 self.done.insert(member, content);
             }
@@ -459,7 +479,9 @@ impl Entry {
         let used = usize::try_from(self.left).map_or(input.len(), |left| left.min(input.len()));
         let taken = &input[..used];
         self.digest.update(taken);
-        if self.member != Some(Member::State) {
+        if self.member == Some(Member::State) {
+            self.scan.push(taken);
+        } else {
             self.text.extend_from_slice(taken);
         }
         self.left -= used as u64;

@@ -95,7 +95,7 @@ impl Call {
         }
     }
 
-    fn request(self, token: Option<&SecretString>) -> Result<Request<Bytes>, PortError> {
+    pub(super) fn request(self, token: Option<&SecretString>) -> Result<Request<Bytes>, PortError> {
         let mut request = Request::builder()
             .method(self.method)
             .uri(self.path)

@@ -124,7 +124,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         }
     }
 
-    async fn seal(&self, pod: &Pod) -> Result<SealBody, PortError> {
+    pub(super) async fn seal(&self, pod: &Pod) -> Result<SealBody, PortError> {
         let call = Call::read("sys/seal-status");
         whole(&self.caller.send(pod, call, None).await?)
     }

@@ -4,15 +4,19 @@ use std::{
     cell::RefCell,
     collections::HashMap,
     future::Future,
+    io,
     pin::Pin,
     rc::Rc,
     task::{Context, Poll},
     time::Duration,
 };
 
-use futures::{FutureExt, future::LocalBoxFuture};
-use http_body_util::Full;
-use hyper::{body::Bytes, client::conn::http1::SendRequest};
+use futures::{FutureExt, channel::mpsc, future::LocalBoxFuture};
+use http_body_util::{Either, Full, StreamBody};
+use hyper::{
+    body::{Bytes, Frame},
+    client::conn::http1::SendRequest,
+};
 use rustls_pki_types::CertificateDer;
 use tokio::{sync::Mutex, task::JoinHandle};
 
@@ -29,10 +33,14 @@ use crate::{
 /// asks every pod.
 const DIAL_PAUSE: Duration = Duration::from_secs(1);
 
+/// The body of a request: in memory, or streamed.
+pub(super) type Outgoing =
+    Either<Full<Bytes>, StreamBody<mpsc::Receiver<io::Result<Frame<Bytes>>>>>;
+
 /// One HTTP/1.1 connection to one incarnation of a pod. Dropping it closes it.
 pub(super) struct Connection {
     /// The end requests go into.
-    pub(super) sender: SendRequest<Full<Bytes>>,
+    pub(super) sender: SendRequest<Outgoing>,
     /// The server's certificate and its intermediates; empty without TLS.
     pub(super) certificates: Vec<CertificateDer<'static>>,
     driver: Driver,
@@ -41,7 +49,7 @@ pub(super) struct Connection {
 impl Connection {
     /// A connection whose protocol is run by `driver`.
     pub(super) fn new(
-        sender: SendRequest<Full<Bytes>>,
+        sender: SendRequest<Outgoing>,
         certificates: Vec<CertificateDer<'static>>,
         driver: JoinHandle<Option<PortError>>,
     ) -> Self {

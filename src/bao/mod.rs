@@ -18,15 +18,18 @@ mod membership_changes;
 mod noop_entry;
 mod peers;
 mod pod_names;
+mod repair;
 mod rights;
 mod security;
 mod snapshot;
+mod state;
 mod tls;
 pub(crate) mod token_scope;
 mod transport;
 mod trust;
 mod wire;
 
+pub(crate) use archive::inspect;
 pub use archive::{ArchiveError, Member, Verified, Verifier, verify};
 pub(crate) use auth::UnrevokedToken;
 pub use auth::{Jwt, TokenSource};

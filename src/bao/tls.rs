@@ -4,14 +4,18 @@
 use std::{error::Error, io, pin::pin, rc::Rc, sync::Arc, time::Duration};
 
 use futures::{
-    StreamExt,
+    SinkExt as _, StreamExt,
+    channel::mpsc,
     future::{Either, select},
     stream,
 };
-use http::{HeaderValue, Method, Request, Response, Uri, header::HOST};
-use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
+use http::{
+    HeaderValue, Method, Request, Response, Uri,
+    header::{CONTENT_LENGTH, HOST},
+};
+use http_body_util::{BodyExt, Full, LengthLimitError, Limited, StreamBody};
 use hyper::{
-    body::{Body, Bytes, Incoming},
+    body::{Body, Bytes, Frame, Incoming},
     client::conn::http1,
 };
 use hyper_util::rt::TokioIo;
@@ -22,7 +26,7 @@ use tokio_rustls::{TlsConnector, client::TlsStream};
 use crate::{
     bao::{
         certificate,
-        connections::{self, Connection, Connections, Dialling},
+        connections::{self, Connection, Connections, Dialling, Outgoing},
         security::{Connector, Security},
         token_scope::{HEALTH_PATH, TokenScope},
         transport::{Chunks, Transport},
@@ -224,8 +228,18 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         pod: &Pod,
         request: Request<Bytes>,
     ) -> Result<(Response<Incoming>, Connection), PortError> {
+        let scope = self.scope_of(pod, &request).await?;
+        self.exchange(pod, request, scope).await
+    }
+
+    /// The scope that each connection must satisfy for this request.
+    async fn scope_of(
+        &self,
+        pod: &Pod,
+        request: &Request<Bytes>,
+    ) -> Result<Option<&TokenScope>, PortError> {
         let scope = self.token_scope.as_deref();
-        let scope = scope.filter(|scope| scope.applies_to(&request));
+        let scope = scope.filter(|scope| scope.applies_to(request));
         if let Some(scope) = scope {
             let health = async {
                 let mut request = Request::new(Bytes::new());
@@ -235,7 +249,73 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
             };
             Box::pin(scope.check_cluster_id(health)).await?;
         }
-        self.exchange(pod, request, scope).await
+        Ok(scope)
+    }
+
+    fn authority(&self, pod: &Pod) -> String {
+        let (name, port) = (self.names.of(&pod.pod.name), self.endpoint(pod).port);
+        format!("{name}:{port}")
+    }
+
+    fn host(&self, pod: &Pod) -> Result<HeaderValue, PortError> {
+        HeaderValue::try_from(self.authority(pod))
+            .map_err(|error| PortError::Invalid(error.to_string()))
+    }
+
+    /// An idle connection, or a new one.
+    async fn any(&self, pod: &Pod) -> Result<Connection, PortError> {
+        match self.kept(&pod.pod).await {
+            Some(connection) => Ok(connection),
+            None => self.connect(pod).await,
+        }
+    }
+
+    /// Sends a request whose body of `size` bytes comes in pieces.
+    pub(super) async fn upload(
+        &self,
+        pod: &Pod,
+        mut request: Request<Bytes>,
+        size: u64,
+        pieces: impl futures::Stream<Item = io::Result<Bytes>>,
+    ) -> Result<Response<Bytes>, PortError> {
+        let scope = self.scope_of(pod, &request).await?;
+        let mut connection = self.any(pod).await?;
+        scope.map_or(Ok(()), |it| it.check_connection(&connection.certificates))?;
+        request.headers_mut().insert(HOST, self.host(pod)?);
+        request.headers_mut().insert(CONTENT_LENGTH, size.into());
+        let (mut sender, receiver) = mpsc::channel(1);
+        let request = request.map(|_| Outgoing::Right(StreamBody::new(receiver)));
+        let feed = async move {
+            let mut pieces = pin!(pieces);
+            while let Some(piece) = pieces.next().await
+                && sender.send(piece.map(Frame::data)).await.is_ok()
+            {}
+        };
+        // A server that refuses the request responds without reading the body.
+        let response = match select(pin!(connection.sender.send_request(request)), pin!(feed)).await
+        {
+            Either::Left((response, _)) => response,
+            Either::Right(((), response)) => response.await,
+        };
+        self.read(pod, response.map_err(|error| lost(&error))?, connection)
+            .await
+    }
+
+    /// How another server can reach and verify this one.
+    pub(super) async fn route_to(&self, pod: &Pod) -> Result<PeerRoute, PortError> {
+        let connection = self.any(pod).await?;
+        let certificate = connection.certificates.first().cloned();
+        self.connections.put(&pod.pod, connection);
+        let scheme = certificate.as_ref().map_or("http", |_| "https");
+        let shared_name = self
+            .connector
+            .as_ref()
+            .and_then(|it| it.server_name.clone());
+        Ok(PeerRoute {
+            address: format!("{scheme}://{}", self.authority(pod)),
+            server_name: shared_name.unwrap_or_else(|| self.names.of(&pod.pod.name)),
+            certificate,
+        })
     }
 
     /// Sends a request and returns the head of the answer. A kept connection
@@ -247,17 +327,18 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         mut request: Request<Bytes>,
         scope: Option<&TokenScope>,
     ) -> Result<(Response<Incoming>, Connection), PortError> {
-        let (name, port) = (self.names.of(&pod.pod.name), self.endpoint(pod).port);
-        let host = HeaderValue::try_from(format!("{name}:{port}"))
-            .map_err(|error| PortError::Invalid(error.to_string()))?;
-        request.headers_mut().insert(HOST, host);
-        let request = request.map(Full::new);
+        request.headers_mut().insert(HOST, self.host(pod)?);
+        let outgoing = |request: Request<Bytes>| request.map(|it| Outgoing::Left(Full::new(it)));
         let check = |connection: &Connection| {
             scope.map_or(Ok(()), |it| it.check_connection(&connection.certificates))
         };
         if let Some(mut connection) = self.kept(&pod.pod).await {
             check(&connection)?;
-            match connection.sender.send_request(request.clone()).await {
+            match connection
+                .sender
+                .send_request(outgoing(request.clone()))
+                .await
+            {
                 Ok(response) => return Ok((response, connection)),
                 Err(error) if request.method() == Method::GET && !error.is_parse() => {
                     tracing::debug!(pod = %pod.pod, "reconnecting: {}", chain(&error));
@@ -267,7 +348,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         }
         let mut connection = self.connect(pod).await?;
         check(&connection)?;
-        match connection.sender.send_request(request).await {
+        match connection.sender.send_request(outgoing(request)).await {
             Ok(response) => Ok((response, connection)),
             Err(error) => Err(connection.into_error().unwrap_or_else(|| lost(&error))),
         }
@@ -364,16 +445,21 @@ impl<D: Dial + 'static, C: Clock> Transport for TlsTransport<D, C> {
         };
         let turn = self.connections.turn(&pod.pod);
         let _asking = turn.lock().await;
-        let connection = match self.kept(&pod.pod).await {
-            Some(connection) => connection,
-            None => self.connect(pod).await?,
-        };
+        let connection = self.any(pod).await?;
         let presented = connection.certificates.first().cloned();
         self.connections.put(&pod.pod, connection);
         presented
             .and_then(|certificate| certificate::read(&certificate, pods, &self.names))
             .ok_or_else(|| PortError::Other("cannot parse the server's certificate".to_owned()))
     }
+}
+
+/// The result of [`TlsTransport::route_to`].
+pub(super) struct PeerRoute {
+    pub(super) address: String,
+    pub(super) server_name: String,
+    /// `None` without TLS.
+    pub(super) certificate: Option<CertificateDer<'static>>,
 }
 
 /// One caller's wait for a connection. Dropped at that caller's deadline, it

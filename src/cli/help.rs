@@ -30,14 +30,17 @@ pub(super) const COMMON_FLAGS: &[&str] = &[
     "list-checks",
     "list-targets",
     "log-lines",
+    "lost",
     "namespace",
     "only",
     "openbao-policy",
     "output",
     "quiet",
     "reason",
+    "reinitialize",
     "replicas",
     "restart",
+    "survivor",
     "scenario",
     "secret",
     "seed",
@@ -184,6 +187,19 @@ pub(super) const SNAPSHOT_EXAMPLES: &str = "\
 Examples:
   baoctl snapshot save prod prod.snap -n vault
   baoctl snapshot verify prod.snap";
+
+pub(super) const RESTORE_EXAMPLES: &str = "\
+Examples:
+  baoctl restore prod prod.snap -n vault --dry-run
+  baoctl restore prod prod.snap -n vault
+  baoctl restore prod prod.snap -n vault --reinitialize";
+
+pub(super) const REPAIR_EXAMPLES: &str = "\
+Examples:
+  baoctl repair member prod prod-2 -n vault
+  baoctl repair quorum prod -n vault
+  baoctl repair quorum prod -n vault --survivor prod-1 --lost prod-0,prod-2
+  baoctl repair cancel prod -n vault";
 
 /// Of `baoctl rbac`.
 pub(super) const RBAC_EXAMPLES: &str = "\

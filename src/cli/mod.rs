@@ -135,7 +135,7 @@ impl Cli {
             RecoveryCli::of(&matches).map_err(|error| error.format(&mut command))?
         {
             cli.target.plugin = plugin;
-            let written = cli.command.save_mut().and_then(|it| it.cluster.as_mut());
+            let written = cli.command.connection_mut().and_then(|(it, _)| it.as_mut());
             let settled = cli.target.settle_cluster(written, typed);
             settled.map_err(|why| command.error(ErrorKind::ValueValidation, why))?;
             return Ok(Parsed::Recovery(cli));

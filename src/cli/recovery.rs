@@ -1,14 +1,22 @@
 //! The commands that the public [`super::Command`] cannot gain.
 
-use std::path::{Path, PathBuf};
+use std::{
+    path::{Path, PathBuf},
+    time::Duration,
+};
 
 use clap::{ArgMatches, Args, FromArgMatches as _, Subcommand};
 
 use super::{
     access::{AccessArgs, Given},
-    help,
+    change::{LockArgs, parse_image},
+    duration, help,
     output::OutputArgs,
     target::TargetArgs,
+};
+use crate::model::{
+    names::PodName,
+    repair::{Goal, Method, SealKey},
 };
 
 /// The counterpart of [`super::Cli`] for these commands.
@@ -24,6 +32,22 @@ pub(crate) enum RecoveryCommand {
     /// Save or verify a snapshot of a cluster's data
     #[command(subcommand, subcommand_required = true, arg_required_else_help = true, display_order = 500, after_help = help::SNAPSHOT_EXAMPLES)]
     Snapshot(SnapshotCommand),
+    /// Replace a cluster's data with a snapshot
+    ///
+    /// CLUSTER is the name of the OpenBaoCluster, or of the Helm chart's StatefulSet.
+    /// baoctl verifies FILE, saves the current data, restores the snapshot, restarts every
+    /// server, and checks that each serves it. If the restore is interrupted, run the same
+    /// command again.
+    #[command(
+        override_usage = "baoctl restore [OPTIONS] [CLUSTER] <FILE>",
+        display_order = 501,
+        after_help = help::RESTORE_EXAMPLES,
+        after_long_help = help::with_exit_codes(help::RESTORE_EXAMPLES)
+    )]
+    Restore(Box<RestoreArgs>),
+    /// Replace a damaged member, or recover from lost quorum
+    #[command(subcommand, subcommand_required = true, arg_required_else_help = true, display_order = 502, after_help = help::REPAIR_EXAMPLES)]
+    Repair(Box<RepairCommand>),
 }
 
 #[derive(Debug, Clone, Subcommand)]
@@ -45,13 +69,94 @@ pub(crate) enum SnapshotCommand {
     },
 }
 
+#[derive(Debug, Clone, Subcommand)]
+pub(crate) enum RepairCommand {
+    /// Set one server's data aside, and let it rejoin with the leader's
+    ///
+    /// CLUSTER is the name of the OpenBaoCluster, or of the Helm chart's StatefulSet.
+    /// Use this for a corrupt, empty or removed server. The other voters need a leader and a
+    /// quorum. If the repair is interrupted, run the same command again.
+    #[command(
+        override_usage = "baoctl repair member [OPTIONS] [CLUSTER] <POD>",
+        mut_arg("cluster", |it| it.value_name("POD")),
+        mut_arg("backup", |it| it.hide(true)),
+        after_help = help::REPAIR_EXAMPLES,
+        after_long_help = help::with_exit_codes(help::REPAIR_EXAMPLES)
+    )]
+    Member {
+        #[command(flatten)]
+        operands: Operands,
+        #[command(flatten)]
+        arguments: RepairArgs,
+    },
+    /// Continue from one surviving server after quorum is lost
+    ///
+    /// Without --survivor, this shows what each server has, and changes nothing. Writes that
+    /// the survivor has not received are lost. If the recovery is interrupted, run the same
+    /// command again.
+    #[command(after_help = help::REPAIR_EXAMPLES, after_long_help = help::with_exit_codes(help::REPAIR_EXAMPLES))]
+    Quorum {
+        /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
+        cluster: Option<String>,
+        /// Pod whose data the cluster continues with
+        #[arg(long, value_name = "POD")]
+        survivor: Option<String>,
+        /// All other voters. Their data is set aside, and they rejoin empty
+        #[arg(
+            long,
+            value_name = "POD,...",
+            value_delimiter = ',',
+            requires = "survivor"
+        )]
+        lost: Vec<String>,
+        #[command(flatten)]
+        arguments: RepairArgs,
+    },
+    /// End an unfinished repair or restore
+    ///
+    /// Data that was set aside is put back, unless the cluster may have continued without it.
+    #[command(
+        mut_args(|it| if PLAN_FLAGS.contains(&it.get_id().as_str()) { it.hide(true) } else { it }),
+        after_help = help::REPAIR_EXAMPLES
+    )]
+    Cancel {
+        /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
+        cluster: Option<String>,
+        #[command(flatten)]
+        arguments: RepairArgs,
+    },
+}
+
+/// The flags that have no effect on a cancellation.
+const PLAN_FLAGS: [&str; 3] = ["backup", "accept_data_loss", "allow_unread_config"];
+
+/// `[CLUSTER] VALUE`. The help would show the cluster as required and the value as optional.
 #[derive(Debug, Clone, Args)]
-pub(crate) struct SaveArgs {
-    // The help would show the cluster as required and the file as optional.
+pub(crate) struct Operands {
     #[arg(index = 1, required = true, hide = true, value_name = "FILE")]
     pub(crate) cluster: Option<String>,
     #[arg(index = 2, hide = true)]
-    file: Option<PathBuf>,
+    value: Option<PathBuf>,
+}
+
+impl Operands {
+    pub(crate) fn value(&self) -> &Path {
+        self.value.as_deref().unwrap_or(Path::new(""))
+    }
+
+    /// clap can skip an optional first value only if no flag is between the values.
+    fn settle(&mut self) -> &mut Option<String> {
+        if self.value.is_none() {
+            self.value = self.cluster.take().map(PathBuf::from);
+        }
+        &mut self.cluster
+    }
+}
+
+#[derive(Debug, Clone, Args)]
+pub(crate) struct SaveArgs {
+    #[command(flatten)]
+    pub(crate) operands: Operands,
     /// Overwrite FILE if it exists
     #[arg(long)]
     pub(crate) force: bool,
@@ -59,16 +164,171 @@ pub(crate) struct SaveArgs {
     pub(crate) access: AccessArgs,
 }
 
-impl SaveArgs {
-    pub(crate) fn file(&self) -> &Path {
-        self.file.as_deref().unwrap_or(Path::new(""))
-    }
+#[derive(Debug, Clone, Args)]
+#[command(mut_arg("accept_data_loss", |it| it.hide(true)))]
+pub(crate) struct RestoreArgs {
+    #[command(flatten)]
+    operands: Operands,
+    /// Stop every server, set its data aside, and restore onto empty volumes
+    ///
+    /// The servers start with the image of the pod template. Use this to return to an older
+    /// version after an irreversible upgrade, or if no server can lead. It needs no token.
+    #[arg(long)]
+    reinitialize: bool,
+    /// Restore a snapshot that has another seal key than the cluster
+    ///
+    /// The cluster then stays sealed until it gets the snapshot's seal or unseal keys.
+    #[arg(long)]
+    different_seal_key: bool,
+    #[command(flatten)]
+    arguments: RepairArgs,
+}
+
+/// The flags of every repair.
+#[derive(Debug, Clone, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
+pub(crate) struct RepairArgs {
+    /// Check the cluster and show the plan, without changing anything
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+    /// Skip the confirmation prompt
+    #[arg(short, long)]
+    pub(crate) yes: bool,
+    /// File for the snapshot of the current data [default: CLUSTER-before-ID.snap]
+    #[arg(long, value_name = "FILE")]
+    pub(crate) backup: Option<String>,
+    /// Maximum time for one step. Waiting for unseal keys extends it by up to 90 minutes
+    #[arg(long, value_name = "DURATION", value_parser = duration::parse, default_value = "12m")]
+    pub(crate) step_timeout: Duration,
+    /// Image with a shell for the pods that move files [default: the servers' image]
+    #[arg(long, value_name = "IMAGE", value_parser = parse_image)]
+    pub(crate) helper_image: Option<String>,
+    /// Continue although a server that is replaced may have data that the others lack. Its
+    /// files are still set aside
+    #[arg(long)]
+    pub(crate) accept_data_loss: bool,
+    /// Continue although part of the servers' configuration is unreadable. Check first that it
+    /// has no initialize stanzas
+    #[arg(long)]
+    pub(crate) allow_unread_config: bool,
+    #[command(flatten)]
+    pub(crate) lock: LockArgs,
+    #[command(flatten)]
+    pub(crate) access: AccessArgs,
+}
+
+/// What a repair command asks for.
+pub(crate) enum Wish<'a> {
+    Goal(Goal),
+    /// The goal needs the digest of the file.
+    Restore {
+        file: &'a Path,
+        method: Method,
+        seal: SealKey,
+    },
+    /// Only to see what each server has.
+    Survivors,
+}
+
+/// A command by what it does.
+pub(crate) enum Task<'a> {
+    Save(&'a SaveArgs),
+    Verify(&'a Path),
+    Repair {
+        cluster: Option<&'a str>,
+        wish: Wish<'a>,
+        arguments: &'a RepairArgs,
+    },
 }
 
 impl RecoveryCommand {
     pub(super) fn definitions() -> Vec<clap::Command> {
         let root = Self::augment_subcommands(clap::Command::default());
         root.get_subcommands().cloned().collect()
+    }
+
+    pub(crate) fn task(&self) -> Task<'_> {
+        let pod = |name: &str| PodName(name.strip_prefix("pod/").unwrap_or(name).to_owned());
+        let (cluster, wish, arguments) = match self {
+            Self::Snapshot(SnapshotCommand::Save(arguments)) => return Task::Save(arguments),
+            Self::Snapshot(SnapshotCommand::Verify { file }) => return Task::Verify(file),
+            Self::Restore(it) => {
+                let method = if it.reinitialize {
+                    Method::Reinitialize
+                } else {
+                    Method::Running
+                };
+                let seal = if it.different_seal_key {
+                    SealKey::Different
+                } else {
+                    SealKey::Same
+                };
+                (
+                    &it.operands.cluster,
+                    Wish::Restore {
+                        file: it.operands.value(),
+                        method,
+                        seal,
+                    },
+                    &it.arguments,
+                )
+            }
+            Self::Repair(command) => match &**command {
+                RepairCommand::Member {
+                    operands,
+                    arguments,
+                } => {
+                    let pod = pod(&operands.value().to_string_lossy());
+                    (
+                        &operands.cluster,
+                        Wish::Goal(Goal::Member { pod }),
+                        arguments,
+                    )
+                }
+                RepairCommand::Quorum {
+                    cluster,
+                    survivor,
+                    lost,
+                    arguments,
+                } => {
+                    let mut lost: Vec<PodName> = lost.iter().map(|name| pod(name)).collect();
+                    lost.sort();
+                    lost.dedup();
+                    let goal = survivor.as_deref().map(|name| Goal::Quorum {
+                        survivor: pod(name),
+                        lost,
+                    });
+                    (cluster, goal.map_or(Wish::Survivors, Wish::Goal), arguments)
+                }
+                RepairCommand::Cancel { cluster, arguments } => {
+                    (cluster, Wish::Goal(Goal::Cancel), arguments)
+                }
+            },
+        };
+        Task::Repair {
+            cluster: cluster.as_deref(),
+            wish,
+            arguments,
+        }
+    }
+
+    /// The cluster's name and the access flags, if the command has a cluster.
+    pub(super) fn connection_mut(&mut self) -> Option<(&mut Option<String>, &mut AccessArgs)> {
+        Some(match self {
+            Self::Snapshot(SnapshotCommand::Save(it)) => (it.operands.settle(), &mut it.access),
+            Self::Snapshot(SnapshotCommand::Verify { .. }) => return None,
+            Self::Restore(it) => (it.operands.settle(), &mut it.arguments.access),
+            Self::Repair(command) => match &mut **command {
+                RepairCommand::Member {
+                    operands,
+                    arguments,
+                } => (operands.settle(), &mut arguments.access),
+                RepairCommand::Quorum {
+                    cluster, arguments, ..
+                }
+                | RepairCommand::Cancel { cluster, arguments } => (cluster, &mut arguments.access),
+            },
+        })
     }
 }
 
@@ -82,26 +342,13 @@ impl RecoveryCli {
             return Ok(None);
         }
         let mut command = RecoveryCommand::from_arg_matches(matches)?;
-        if let Some(arguments) = command.save_mut() {
-            arguments.access.given = Given::of(matches);
-            // clap can skip an optional first value only if no flag is between the values.
-            if arguments.file.is_none() {
-                arguments.file = arguments.cluster.take().map(PathBuf::from);
-            }
+        if let Some((_, access)) = command.connection_mut() {
+            access.given = Given::of(matches);
         }
         Ok(Some(Self {
             target: TargetArgs::from_arg_matches(matches)?,
             output: OutputArgs::from_arg_matches(matches)?,
             command,
         }))
-    }
-}
-
-impl RecoveryCommand {
-    pub(super) fn save_mut(&mut self) -> Option<&mut SaveArgs> {
-        match self {
-            Self::Snapshot(SnapshotCommand::Save(arguments)) => Some(arguments),
-            Self::Snapshot(SnapshotCommand::Verify { .. }) => None,
-        }
     }
 }

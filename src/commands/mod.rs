@@ -13,6 +13,7 @@ mod rbac;
 mod recordings;
 mod rehearse;
 mod released;
+mod repair;
 mod request;
 mod snapshot;
 mod status;
@@ -39,7 +40,7 @@ use crate::{
     cli::{
         Cli, CliSupplement, Command, Parsed,
         output::{Format, OutputArgs},
-        recovery::{RecoveryCli, RecoveryCommand, SnapshotCommand},
+        recovery::{RecoveryCli, Task},
         rehearse::RehearseCommand,
         reports::ReportArgs,
         status::StatusSupplement,
@@ -88,27 +89,28 @@ fn start(output: &OutputArgs) -> (Screen, Result<(), Error>) {
 
 fn run_recovery(cli: &RecoveryCli) -> ExitCode {
     let (screen, opened) = start(&cli.output);
-    let RecoveryCommand::Snapshot(command) = &cli.command;
-    let run = || match command {
-        SnapshotCommand::Save(arguments) => {
-            wait_for(snapshot::save(&cli.target, screen, arguments))
+    let (target, task) = (&cli.target, cli.command.task());
+    let flags = match &task {
+        Task::Save(it) => CarriedFlags::of(target, None, Some(&it.access)),
+        Task::Verify(_) => CarriedFlags::of(target, None, None),
+        Task::Repair { arguments: it, .. } => {
+            CarriedFlags::of(target, Some(&it.lock), Some(&it.access))
         }
-        SnapshotCommand::Verify { file } => snapshot::verify(screen, file),
+    };
+    let run = || match task {
+        Task::Save(arguments) => wait_for(snapshot::save(target, screen, arguments)),
+        Task::Verify(file) => snapshot::verify(screen, file),
+        Task::Repair {
+            cluster,
+            wish,
+            arguments,
+        } => wait_for(Box::pin(repair::run(
+            target, screen, cluster, wish, arguments,
+        ))),
     };
     opened
         .and_then(|()| defect::caught(run))
-        .unwrap_or_else(|error| {
-            let access = match command {
-                SnapshotCommand::Save(arguments) => Some(&arguments.access),
-                SnapshotCommand::Verify { .. } => None,
-            };
-            fail(
-                (&CarriedFlags::of(&cli.target, None, access), Kind::Result),
-                screen,
-                &error,
-                None,
-            )
-        })
+        .unwrap_or_else(|error| fail((&flags, Kind::Result), screen, &error, None))
 }
 
 fn run_with(cli: &Cli, supplement: &CliSupplement) -> ExitCode {

@@ -22,7 +22,7 @@ use crate::{
     error::Error,
     model::{
         command::Command, exit_code::ExitCode, fact::Fact, intent::StepDownVia, node::NodeView,
-        record::SnapshotRecord,
+        record::SnapshotRecord, repair::Snapshot,
     },
     ports::{BaoNodes as _, Clock, Leases as _},
     ui::{
@@ -38,9 +38,15 @@ pub(super) async fn save(
     screen: Screen,
     arguments: &SaveArgs,
 ) -> Result<ExitCode, Error> {
-    check_destination(arguments)?;
+    let file = arguments.operands.value();
+    check_destination(
+        file,
+        arguments.force,
+        "Pass another name, or --force to overwrite it",
+    )?;
     let reads = FirstReads::patient(target.request_timeout);
-    let kubernetes = KubeSession::open(target, arguments.cluster.as_deref(), None, reads).await?;
+    let kubernetes =
+        KubeSession::open(target, arguments.operands.cluster.as_deref(), None, reads).await?;
     let cluster = kubernetes.cluster().await?;
     let access = (&arguments.access, None);
     let session = kubernetes
@@ -54,7 +60,7 @@ pub(super) async fn save(
         session.nodes.allow_overwriting();
     }
     let work = Box::pin(async {
-        let result = Box::pin(download(&session, screen, arguments.file())).await?;
+        let result = Box::pin(download(&session, screen, file)).await?;
         let flags = CarriedFlags::of(target, None, Some(&arguments.access));
         let document = flags
             .on(session.cluster.platform())
@@ -67,8 +73,8 @@ pub(super) async fn save(
 }
 
 /// Reports a wrong path before anything is contacted. The download checks it again.
-fn check_destination(arguments: &SaveArgs) -> Result<(), Error> {
-    let (file, name) = (arguments.file(), arguments.file().display());
+pub(super) fn check_destination(file: &Path, may_exist: bool, hint: &str) -> Result<(), Error> {
+    let name = file.display();
     let directory = file.parent().filter(|it| !it.as_os_str().is_empty());
     let usage = |message| Error::new(ExitCode::Usage, message);
     match file.symlink_metadata() {
@@ -77,8 +83,7 @@ fn check_destination(arguments: &SaveArgs) -> Result<(), Error> {
         )
         .hint("Pass the name of a file")),
         Ok(found) if !found.is_file() => Err(usage(format!("{name} is not a regular file"))),
-        Ok(_) if !arguments.force => Err(usage(format!("{name} already exists"))
-            .hint("Pass another name, or --force to overwrite it")),
+        Ok(_) if !may_exist => Err(usage(format!("{name} already exists")).hint(hint)),
         _ if directory.is_some_and(|it| !it.is_dir()) => {
             Err(usage(format!("the directory of {name} does not exist")))
         }
@@ -140,7 +145,7 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
             "the operator is upgrading the cluster; if it moves the leader now, writes stop until the download ends"
         );
     }
-    let bar = Transfer::new(screen.is_live());
+    let bar = Transfer::new(screen.is_live(), None);
     let progress = |bytes| bar.reached(bytes);
     let transfer = Box::pin(session.nodes.snapshot(leader, file, index, &progress));
     let saved = match select(transfer, Box::pin(next_upgrader(session))).await {
@@ -178,13 +183,27 @@ async fn next_upgrader<T, C: Clock + Clone + 'static>(session: &Session<T, C>) -
 }
 
 pub(super) fn verify(screen: Screen, file: &Path) -> Result<ExitCode, Error> {
+    let Snapshot { record, contents } = open(file)?.1;
+    let mut result = result("verified", record);
+    if let Some((message, version)) = result.message.as_mut().zip(contents.version.as_ref()) {
+        *message = format!("{message}, written by OpenBao {version}");
+    }
+    result.from = contents.version;
+    shown(
+        screen.present(&Document::UpgradeResult(Box::new(result))),
+        ExitCode::Ok,
+    )
+}
+
+/// Verifies a snapshot. The open file stays the same if its name is given to another.
+pub(super) fn open(file: &Path) -> Result<(File, Snapshot), Error> {
     let name = file.display();
     let unreadable = |error: io::Error| {
         Error::new(ExitCode::Usage, format!("cannot read {name}")).because(error)
     };
     let opened = File::open(file).map_err(unreadable)?;
     let modified = opened.metadata().and_then(|it| it.modified()).ok();
-    let verified = bao::verify(opened).map_err(|error| match error {
+    let (verified, contents) = bao::inspect(&opened).map_err(|error| match error {
         ArchiveError::File(error) => unreadable(error),
         error => Error::new(
             ExitCode::PreflightFailed,
@@ -193,7 +212,7 @@ pub(super) fn verify(screen: Screen, file: &Path) -> Result<ExitCode, Error> {
         .because(error)
         .hint("Do not rely on this file. Use another snapshot, or save a new one"),
     })?;
-    let snapshot = SnapshotRecord {
+    let record = SnapshotRecord {
         file: name.to_string(),
         index: verified.index,
         bytes: verified.bytes,
@@ -202,8 +221,7 @@ pub(super) fn verify(screen: Screen, file: &Path) -> Result<ExitCode, Error> {
             .and_then(|it| Timestamp::try_from(it).ok())
             .unwrap_or_default(),
     };
-    let document = Document::UpgradeResult(Box::new(result("verified", snapshot)));
-    shown(screen.present(&document), ExitCode::Ok)
+    Ok((opened, Snapshot { record, contents }))
 }
 
 fn result(done: &str, snapshot: SnapshotRecord) -> UpgradeResult {

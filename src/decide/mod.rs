@@ -11,6 +11,7 @@ pub(crate) mod planning;
 pub mod preflight;
 pub(crate) mod recovery;
 mod released;
+pub(crate) mod repair;
 pub mod run_choice;
 pub(crate) mod safety;
 pub(crate) mod steps;

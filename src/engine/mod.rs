@@ -28,6 +28,7 @@ mod outcome;
 mod pass;
 mod progress;
 mod reconcile;
+pub(crate) mod repair;
 mod run_state;
 mod stop;
 mod stopwatch;

@@ -14,6 +14,7 @@ mod leases;
 mod listing;
 mod names;
 mod operator;
+mod repair;
 mod run_record;
 mod server_config;
 mod support;

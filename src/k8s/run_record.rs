@@ -12,6 +12,7 @@ use crate::{
         pause::PauseRequest,
         record::RunRecord,
         record_supplement::{LastHalt, RecordSupplement, SnapshotSource},
+        repair::Repair,
         sanitize::sanitized,
         waiver::Waiver,
     },
@@ -52,6 +53,9 @@ pub(super) fn parse(text: &str) -> Fact<Option<RunRecord>> {
     struct Format {
         v: u32,
     }
+    if is_repair(text) {
+        return Fact::Unknown(Repair::UNFINISHED.to_owned());
+    }
     // The version is read first, because the fields of a newer format may not parse.
     let cause = match serde_json::from_str(text) {
         Ok(Format { v: 0 }) => "has the invalid format 0".to_owned(),
@@ -65,6 +69,12 @@ pub(super) fn parse(text: &str) -> Fact<Option<RunRecord>> {
         },
     };
     Fact::Unknown(format!("annotation {} {cause}", RunRecord::ANNOTATION))
+}
+
+/// Whether the annotation holds the record of a repair instead of an upgrade.
+pub(super) fn is_repair(text: &str) -> bool {
+    let stored = serde_json::from_str::<Value>(text);
+    stored.is_ok_and(|it| it["v"] == Repair::FORMAT && it["repair"].is_object())
 }
 
 /// The record with nothing in its texts that was not meant to be read. What

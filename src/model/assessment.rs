@@ -21,6 +21,9 @@ pub(crate) struct Assessment {
     /// Leader and quorum, counting only the voters that replicate.
     #[serde(skip)]
     pub(crate) health: ClusterHealth,
+    /// The ID of the cluster that has the original data, if that is known.
+    #[serde(skip)]
+    pub(crate) original_id: Option<String>,
 }
 
 impl Assessment {

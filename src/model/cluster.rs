@@ -11,6 +11,7 @@ use super::{
     pause::PauseRequest,
     platform::{OperatorProfile, Platform},
     record::RunRecord,
+    repair::Repair,
     revision::Revision,
     rights::Reference,
 };
@@ -63,6 +64,10 @@ impl Cluster {
             Some(_) => Platform::Chart,
             None => Platform::Operator(self.operator),
         }
+    }
+
+    pub(crate) fn has_unfinished_repair(&self) -> bool {
+        self.run.unknown() == Some(Repair::UNFINISHED)
     }
 
     /// The tool that writes the pod template of a Helm chart cluster, if it is known.

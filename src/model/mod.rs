@@ -52,6 +52,7 @@ pub mod record;
 pub(crate) mod record_supplement;
 pub(crate) mod redact;
 mod released;
+pub(crate) mod repair;
 pub mod retention;
 pub mod revision;
 pub mod rights;

@@ -25,6 +25,8 @@ pub(crate) struct ConfigDetails {
     pub(crate) seal: BTreeMap<&'static str, SealSetting>,
     /// Whether there is an `initialize` stanza.
     pub(crate) initializes_itself: bool,
+    /// Whether there is a `retry_join` stanza.
+    pub(crate) joins_itself: bool,
     pub(crate) audit_formats: BTreeSet<String>,
 }
 

@@ -53,7 +53,7 @@ pub(crate) struct DataLocation {
     pub(crate) path: String,
     pub(crate) backing: Backing,
     /// The path from the root of the volume.
-    directory: String,
+    pub(crate) directory: String,
 }
 
 impl DataLocation {

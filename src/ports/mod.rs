@@ -7,6 +7,7 @@ mod clock;
 mod error;
 mod mounts;
 mod nodes;
+pub(crate) mod repair;
 mod verify;
 mod within;
 

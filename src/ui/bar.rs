@@ -32,20 +32,28 @@ impl Bar {
     }
 }
 
-/// Shows the bytes of a transfer whose size is unknown. Dropping it clears the line.
+/// Shows the bytes of a transfer. Dropping it clears the line.
 #[derive(Debug)]
 pub(crate) struct Transfer(ProgressBar);
 
 impl Transfer {
-    pub(crate) fn new(is_shown: bool) -> Self {
+    pub(crate) fn new(is_shown: bool, total: Option<u64>) -> Self {
         if !is_shown {
             return Self(ProgressBar::hidden());
         }
-        let style = ProgressStyle::with_template("{spinner} {bytes} received, {bytes_per_sec}")
+        let (bar, template) = match total {
+            Some(total) => (
+                ProgressBar::new(total),
+                "{bar:30} {bytes} of {total_bytes} sent, {bytes_per_sec}",
+            ),
+            None => (
+                ProgressBar::no_length(),
+                "{spinner} {bytes} received, {bytes_per_sec}",
+            ),
+        };
+        let style = ProgressStyle::with_template(template)
             .unwrap_or_else(|_| ProgressStyle::default_spinner());
-        let bar = ProgressBar::no_length()
-            .with_style(style)
-            .with_finish(ProgressFinish::AndClear);
+        let bar = bar.with_style(style).with_finish(ProgressFinish::AndClear);
         bar.tick();
         Self(bar)
     }

@@ -25,6 +25,7 @@ pub mod prompt;
 pub mod rehearsal_table;
 #[doc(hidden)]
 mod released;
+pub(crate) mod repair;
 pub mod report;
 pub(crate) mod run_text;
 #[cfg(test)]

@@ -237,7 +237,7 @@ fn so_far(run: &UpgradeResult) -> Vec<String> {
     lines
 }
 
-fn section(
+pub(super) fn section(
     out: &mut dyn Write,
     look: Look,
     title: &str,

@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use crate::model::{
     assessment::Problem, blue_green_run::Until, cluster_health::ClusterHealth, names::PodName,
-    record::RunRecord, run_kind::RunKind,
+    record::RunRecord, repair::Repair, run_kind::RunKind,
 };
 
 use super::{
@@ -106,6 +106,7 @@ fn facts(look: Look, status: &UpgradeStatus) -> Vec<(&'static str, Tone, String)
         status
             .run_unreadable
             .as_ref()
+            .filter(|why| *why != Repair::UNFINISHED)
             .map(|why| format!("cannot read the run record: {why}")),
     );
     fact(

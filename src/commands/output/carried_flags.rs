@@ -31,19 +31,21 @@ use crate::{
 };
 
 /// Subcommands that take the flags of locked writes.
-const LOCKED: [&str; 3] = ["upgrade", "resume", "preflight"];
+const LOCKED: [&str; 5] = ["upgrade", "resume", "preflight", "repair", "restore"];
 
 /// Subcommands that run an upgrade.
 const RUNS: [&str; 2] = ["upgrade", "resume"];
 
 /// Subcommands that connect to OpenBao.
-const ASKS_SERVERS: [&str; 6] = [
+const ASKS_SERVERS: [&str; 8] = [
     "upgrade",
     "resume",
     "preflight",
     "status",
     "support-bundle",
     "snapshot",
+    "repair",
+    "restore",
 ];
 
 /// Subcommands that take `--version-data`.

@@ -24,7 +24,7 @@ use crate::{
     error::Error,
     model::{
         cluster::Cluster, command::Command, exit_code::ExitCode, fact::Fact, intent::DriverChange,
-        next_step::NextStep, pause::PauseRequest,
+        next_step::NextStep, pause::PauseRequest, repair::Repair,
     },
     ports::{Checkpoints as _, Clock, PortError},
     ui::{
@@ -68,6 +68,12 @@ pub(super) async fn run(
             result.message = Some(format!("the cluster was already paused by {request}"));
             is_own_pause = request.by == by;
             break cluster;
+        }
+        // A repair does not stop on request, and has paused the operator itself.
+        if cluster.has_unfinished_repair() {
+            let status = Command::baoctl("status", &cluster.reference);
+            return Err(Error::new(ExitCode::Locked, Repair::UNFINISHED)
+                .run("To see how to finish or cancel it", status));
         }
         let request = PauseRequest {
             by: by.clone(),

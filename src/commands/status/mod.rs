@@ -31,6 +31,7 @@ use crate::{
         facts::{absence::nobody_answers, image_version, leadership, storage_type, versions},
         operator::{migration, safe_to_unpause::replaced_by_unpausing},
         recovery::{self, Recovery},
+        repair::to_continue,
     },
     engine,
     error::Error,
@@ -47,7 +48,7 @@ use crate::{
         run_kind::RunKind,
         version_data::VersionData,
     },
-    ports::{Checkpoints as _, Clock, Freshness, Leases as _},
+    ports::{Checkpoints as _, Clock, Freshness, Leases as _, repair::RepairKube as _, within},
     ui::{
         Screen,
         document::{Document, SupplementedDocument, UpgradeStatus},
@@ -228,7 +229,19 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
             status.degraded = Box::pin(last_halt(&session.kubernetes, cluster)).await;
         }
     }
-    if let Some(storage) = storage_type::other_than_raft(&observed) {
+    if let Some(cluster) = observed
+        .cluster
+        .known()
+        .filter(|it| it.has_unfinished_repair())
+    {
+        Box::pin(report_repair(
+            &mut status,
+            &session.kubernetes,
+            cluster,
+            live,
+        ))
+        .await;
+    } else if let Some(storage) = storage_type::other_than_raft(&observed) {
         status.without_raft(storage);
     } else if let Some(template) = status.template.as_mut().filter(|_| status.run.is_none()) {
         template.downgrades_from = image_version::downgraded_from(&observed);
@@ -264,6 +277,38 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     }
 }
 
+/// Replaces the advice, which would be about an upgrade.
+async fn report_repair<C: Clock + Clone + 'static>(
+    status: &mut UpgradeStatus,
+    kubernetes: &KubeSession<C>,
+    cluster: &Cluster,
+    is_running: bool,
+) {
+    let recorded = within(
+        &kubernetes.clock,
+        kubernetes.request_timeout,
+        kubernetes.kube.recorded(),
+    );
+    match recorded.await.map(|it| it.repair) {
+        Ok(Some(repair)) => {
+            let step = repair
+                .step()
+                .map_or_else(|| "none".to_owned(), ToString::to_string);
+            let (what, user) = (repair.goal.noun(), &repair.user);
+            status.problems = vec![format!(
+                "the {what} that {user} started is unfinished. Next step: {step}"
+            )];
+            status.advise(if is_running {
+                Vec::new()
+            } else {
+                to_continue(&repair, &cluster.reference)
+            });
+        }
+        Ok(None) => {}
+        Err(error) => status.unknown.push(error.to_string()),
+    }
+}
+
 /// The halt in the run record, in the form in which an OpenBaoCluster reports it.
 async fn last_halt<C: Clock + Clone + 'static>(
     kubernetes: &KubeSession<C>,
@@ -286,7 +331,11 @@ async fn last_halt<C: Clock + Clone + 'static>(
 
 fn runs_upgrade(command: &Command) -> bool {
     let subcommand = command.args.first().map(String::as_str);
-    command.program == Command::BAOCTL && matches!(subcommand, Some("upgrade" | "resume"))
+    command.program == Command::BAOCTL
+        && matches!(
+            subcommand,
+            Some("upgrade" | "resume" | "repair" | "restore")
+        )
 }
 
 /// Reports a failed login, or another reason why the token gave no Raft configuration.

@@ -60,18 +60,10 @@ pub(super) fn split(observed: &Observation, evidence: &Evidence) -> Option<Split
         .copied()
         .cloned()
         .collect();
-    let mut own = observed.clone();
-    for pod in &foreign {
-        let before = own
-            .nodes
-            .insert(pod.clone(), NodeView::unknown("another cluster"));
-        if before.is_some_and(|node| node.is_active()) && Some(id) != recorded {
-            own.membership = Fact::Unknown("the leader belongs to another cluster".to_owned());
-        }
-        // Kubernetes counts them as Ready, which would suggest that only the connection is broken.
-        let pods = own.workloads_mut().flat_map(|set| &mut set.pods);
-        pods.filter(|it| it.pod.name == *pod)
-            .for_each(|it| it.ready = false);
+    let mut own = without(observed, &foreign);
+    let leads = |pod| observed.node(pod).is_some_and(NodeView::is_active);
+    if foreign.iter().any(leads) && Some(id) != recorded {
+        own.membership = Fact::Unknown("the leader belongs to another cluster".to_owned());
     }
     Some(Split {
         own,
@@ -80,6 +72,20 @@ pub(super) fn split(observed: &Observation, evidence: &Evidence) -> Option<Split
         members: groups[id].iter().copied().cloned().collect(),
         evidence: lines.chain(proof).collect(),
     })
+}
+
+/// The observation as if the servers of another cluster did not respond.
+pub(crate) fn without(observed: &Observation, foreign: &[PodName]) -> Observation {
+    let mut own = observed.clone();
+    for pod in foreign {
+        own.nodes
+            .insert(pod.clone(), NodeView::unknown("another cluster"));
+        // Kubernetes counts them as Ready, which would suggest that only the connection is broken.
+        let pods = own.workloads_mut().flat_map(|set| &mut set.pods);
+        pods.filter(|it| it.pod.name == *pod)
+            .for_each(|it| it.ready = false);
+    }
+    own
 }
 
 /// Whether pods have moved from this cluster to each of the others, and none to this one. A

@@ -7,7 +7,11 @@ mod servers;
 mod tests;
 
 use self::servers::Context;
-pub(crate) use self::servers::{lagging, shows_symptom};
+pub(crate) use self::{
+    clusters::without,
+    repair::{has_data_of, has_quorum_without},
+    servers::{lagging, shows_symptom},
+};
 use super::{
     facts::{cluster_ids, storage_type},
     safety::{cluster_health::cluster_health, quorum},
@@ -66,15 +70,17 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         problems.extend(no_leader(&health).into_iter().chain(strangers(own)));
     }
     problems.extend(sealed_namespaces(&evidence.namespaces.found));
+    let is_recorded = |id| cluster_ids::groups(own).contains_key(id);
+    let is_original_known = split.as_ref().is_none_or(|split| split.is_certain)
+        && cluster_ids::recorded(observed).is_none_or(is_recorded);
+    let id = cluster_ids::groups(own).into_keys().next();
     let mut assessment = Assessment {
         servers,
         problems,
         health,
+        original_id: id.filter(|_| is_original_known).map(str::to_owned),
     };
-    let is_recorded = |id| cluster_ids::groups(own).contains_key(id);
-    let is_original_known = split.as_ref().is_none_or(|split| split.is_certain)
-        && cluster_ids::recorded(observed).is_none_or(is_recorded);
-    repair::add_steps(&mut assessment, own, is_original_known);
+    repair::add_steps(&mut assessment, own);
     assessment
         .problems
         .sort_by_key(|problem| (problem.severity, problem.id));
@@ -122,8 +128,7 @@ fn no_leader(health: &ClusterHealth) -> Option<Problem> {
         "no leader has a majority, so writes fail: {up} of {voters} voters are up, and quorum requires {quorum}"
     );
     let step = if up < quorum {
-        "Bring the other voters back. If their data is lost, restore a snapshot, or recover quorum \
-         from a surviving server with raft/peers.json"
+        "Bring the other voters back"
     } else {
         "An election can take 20 seconds. If it takes longer, read the servers' logs before you \
          restart any of them"

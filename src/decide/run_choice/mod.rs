@@ -61,6 +61,10 @@ pub(crate) fn choose_with(
     }
     let stored = match &cluster.run {
         Fact::Known(stored) => stored.as_ref(),
+        Fact::Unknown(why) if cluster.has_unfinished_repair() => {
+            let status = Command::baoctl("status", &cluster.reference);
+            return Err(Refusal::new(why).run("To see how to finish or cancel it", status));
+        }
         Fact::Unknown(why) => {
             return Err(
                 Refusal::new(format!("the run record cannot be read: {why}"))

@@ -24,7 +24,7 @@ pub struct Refusal {
 }
 
 impl Refusal {
-    pub(super) fn new(message: impl Into<String>) -> Self {
+    pub(in crate::decide) fn new(message: impl Into<String>) -> Self {
         Self {
             message: message.into(),
             hints: Vec::new(),
@@ -33,7 +33,7 @@ impl Refusal {
         }
     }
 
-    pub(super) fn usage(message: impl Into<String>) -> Self {
+    pub(in crate::decide) fn usage(message: impl Into<String>) -> Self {
         Self {
             is_usage: true,
             ..Self::new(message)
@@ -41,17 +41,17 @@ impl Refusal {
     }
 
     #[must_use]
-    pub(super) fn hint(self, hint: impl Into<String>) -> Self {
+    pub(in crate::decide) fn hint(self, hint: impl Into<String>) -> Self {
         self.steps([NextStep::note(hint)])
     }
 
     #[must_use]
-    pub(super) fn run(self, description: impl Into<String>, command: Command) -> Self {
+    pub(in crate::decide) fn run(self, description: impl Into<String>, command: Command) -> Self {
         self.steps([NextStep::run(description, command)])
     }
 
     #[must_use]
-    pub(super) fn steps(mut self, steps: impl IntoIterator<Item = NextStep>) -> Self {
+    pub(in crate::decide) fn steps(mut self, steps: impl IntoIterator<Item = NextStep>) -> Self {
         self.next_steps.extend(steps);
         self.hints = next_step::lines(&self.next_steps);
         self

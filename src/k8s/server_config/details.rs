@@ -80,8 +80,9 @@ pub(super) fn merge(file: &Body, details: &mut ConfigDetails, seal: &mut SealVal
     details
         .listeners
         .extend(listeners.filter_map(|(_, body)| api_listener(body)));
-    let joins = labelled(file, "storage").filter_map(|(_, body)| body.get("retry_join"));
-    let authorities = joins
+    let joins = || labelled(file, "storage").filter_map(|(_, body)| body.get("retry_join"));
+    details.joins_itself |= joins().next().is_some();
+    let authorities = joins()
         .flat_map(bodies)
         .filter_map(|it| text_of(it, "leader_ca_cert_file"));
     details.authorities.extend(authorities);

@@ -14,16 +14,13 @@ mod volumes;
 #[cfg(test)]
 mod tests;
 
-use std::time::Duration;
-
 use futures::future::join_all;
 use jiff::Timestamp;
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
-    core::v1::{PersistentVolumeClaimVolumeSource, Pod, Volume},
+    core::v1::{PersistentVolumeClaimVolumeSource, Volume},
 };
-use kube::{ResourceExt, api::AttachParams};
-use tokio::io::AsyncReadExt as _;
+use kube::ResourceExt;
 
 pub(super) use self::launch::Generated;
 pub(crate) use self::syntax::parse as parse_config;
@@ -33,7 +30,7 @@ use self::{
 };
 use super::{adapter::Kube, names::CONTAINER};
 use crate::{
-    k8s::{client::errors::port_error, workload::statefulsets},
+    k8s::workload::statefulsets,
     model::{
         cluster::Cluster,
         names::{PodName, Pool},
@@ -41,13 +38,8 @@ use crate::{
         server_details::ServerDetails,
         workload::{ContainerState, Workload},
     },
-    ports::{Clock, Freshness, Inspection, PortError, within},
+    ports::{Clock, Freshness, Inspection, PortError},
 };
-
-/// The size limit of a ConfigMap, and therefore of a copy of one.
-const MAX_FILE_BYTES: u64 = 1 << 20;
-/// How long reading a file in a container may take.
-const EXEC_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl<C: Clock + 'static> Kube<C> {
     pub(super) async fn read_servers(
@@ -145,28 +137,7 @@ impl<C: Clock + 'static> Kube<C> {
     /// Reads the file that a running server was started with. After `helm upgrade` has
     /// overwritten the ConfigMap, no API reports the server's Raft path.
     async fn read_copy(&self, pod: &str) -> Result<String, String> {
-        let read = async {
-            let params = AttachParams::default().container(CONTAINER).stderr(false);
-            let pods = self.api::<Pod>();
-            let process = pods.exec(pod, ["cat", CHART_COPY], &params).await;
-            let mut process = process.map_err(|error| port_error("exec", error))?;
-            let status = process.take_status();
-            let mut text = String::new();
-            if let Some(output) = process.stdout() {
-                let mut output = output.take(MAX_FILE_BYTES);
-                let read = output.read_to_string(&mut text).await;
-                read.map_err(|error| PortError::Other(error.to_string()))?;
-            }
-            let status = match status {
-                Some(status) => status.await.and_then(|status| status.status),
-                None => None,
-            };
-            match status.as_deref() {
-                Some("Success") => Ok(text),
-                _ => Err(PortError::Other("cat did not succeed".to_owned())),
-            }
-        };
-        let read = within(self.clock.as_ref(), EXEC_TIMEOUT, read).await;
+        let read = self.exec(pod, &["cat", CHART_COPY]).await;
         read.map_err(|error| format!("reading {CHART_COPY} through pods/exec failed: {error}"))
     }
 }

@@ -24,6 +24,7 @@ use crate::model::{
     names::ClusterRef,
     next_step::{self, NextStep},
     plan::Plan,
+    repair::Report,
     version::Version,
 };
 
@@ -91,6 +92,8 @@ pub(crate) struct SupplementedDocument<'a> {
     pub(crate) assessment: Option<&'a Assessment>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) version_data: Option<&'a VersionDataUse>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) repair: Option<&'a Report>,
 }
 
 impl<'a> SupplementedDocument<'a> {
@@ -101,6 +104,7 @@ impl<'a> SupplementedDocument<'a> {
             failures: &[],
             assessment: None,
             version_data: None,
+            repair: None,
         }
     }
 

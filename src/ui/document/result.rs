@@ -24,9 +24,15 @@ use crate::{
 
 use super::{API_VERSION, ErrorBody, Rehearsal};
 
-/// The result of `upgrade`, `resume` or `pause`.
+#[cfg(test)]
+fn with_supplement(schema: &mut schemars::Schema) {
+    let description = "The plan and the progress of `repair` or `restore`.";
+    super::add_to_schema::<crate::model::repair::Report>(schema, "repair", description);
+}
+
+/// The result of `upgrade`, `resume`, `pause`, `snapshot`, `restore` or `repair`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(transform = with_supplement))]
 #[serde(rename_all = "camelCase")]
 pub struct UpgradeResult {
     /// Version of the schema.

@@ -1,0 +1,186 @@
+//! The port `RepairNodes`: joining, initializing and restoring.
+
+use std::{fs::File, os::unix::fs::FileExt as _, sync::Arc, time::Duration};
+
+use base64::{Engine as _, engine::general_purpose::STANDARD};
+use futures::{StreamExt as _, stream};
+use http::StatusCode;
+use hyper::body::Bytes;
+use secrecy::SecretString;
+use serde::Deserialize;
+use serde_json::json;
+
+use super::{
+    auth::Jwt,
+    call::{Call, accepted, refusal, whole},
+    client::BaoClient,
+    tls::TlsTransport,
+    wire::Errors,
+};
+use crate::{
+    model::{
+        repair::{Marker, SealKey},
+        workload::Pod,
+    },
+    ports::{
+        Clock, Dial, PortError,
+        repair::{RepairNodes, TemporaryRoot},
+    },
+};
+
+/// How long a marker proves anything. It is asked to live for an hour longer.
+const MARKER_LIFE: Duration = Duration::from_secs(23 * 3600);
+const MARKER_TTL: &str = "24h";
+/// How much of a snapshot is read at once.
+const PIECE: u64 = 256 << 10;
+
+impl<D: Dial + 'static, J: Jwt, C: Clock> RepairNodes for BaoClient<TlsTransport<D, C>, J, C> {
+    async fn join(
+        &self,
+        pod: &Pod,
+        leader: &Pod,
+        advertised: Option<&str>,
+        is_voter: bool,
+    ) -> Result<(), PortError> {
+        let route = self.caller.transport.route_to(leader).await?;
+        let pem = |der: &[u8]| {
+            let text = STANDARD.encode(der);
+            format!("-----BEGIN CERTIFICATE-----\n{text}\n-----END CERTIFICATE-----\n")
+        };
+        // The new server trusts exactly the certificate that baoctl has verified.
+        let direct = json!({
+            "leader_api_addr": route.address,
+            "leader_ca_cert": route.certificate.as_deref().map(pem).unwrap_or_default(),
+            "leader_tls_servername": route.certificate.map(|_| route.server_name).unwrap_or_default(),
+            "non_voter": !is_voter,
+        });
+        let send = async |body| {
+            let call = Call::put("sys/storage/raft/join").with(&body)?;
+            whole::<serde_json::Value>(&self.caller.send(pod, call, None).await?).map(drop)
+        };
+        match (send(direct).await, advertised) {
+            // The listener that baoctl uses can be on the loopback interface.
+            (Err(error @ PortError::Other(_)), Some(address)) => {
+                let body = json!({ "leader_api_addr": address, "non_voter": !is_voter });
+                send(body).await.map_err(|_| error)
+            }
+            (result, _) => result,
+        }
+    }
+
+    async fn initialize(&self, pod: &Pod) -> Result<TemporaryRoot, PortError> {
+        #[derive(Deserialize)]
+        struct Initialized {
+            #[serde(default)]
+            keys: Option<Vec<String>>,
+            root_token: String,
+        }
+        let is_shamir = self.seal(pod).await?.keys().is_some();
+        let shares = if is_shamir {
+            json!({ "secret_shares": 1, "secret_threshold": 1 })
+        } else {
+            json!({ "recovery_shares": 1, "recovery_threshold": 1 })
+        };
+        let call = Call::put("sys/init").with(&shares)?;
+        let response = self.caller.send(pod, call, None).await?;
+        if response.status() != StatusCode::OK {
+            return Err(refusal(response.status(), response.body()));
+        }
+        // A parser's error could quote the keys.
+        let made: Initialized = serde_json::from_slice(response.body())
+            .map_err(|_| PortError::Other("cannot parse the response of sys/init".to_owned()))?;
+        for key in made.keys.into_iter().flatten().filter(|_| is_shamir) {
+            let call = Call::put("sys/unseal").with(&json!({ "key": key }))?;
+            whole::<serde_json::Value>(&self.caller.send(pod, call, None).await?)?;
+        }
+        Ok(TemporaryRoot {
+            token: SecretString::from(made.root_token),
+            seal: if is_shamir {
+                SealKey::Different
+            } else {
+                SealKey::Same
+            },
+        })
+    }
+
+    async fn create_marker(
+        &self,
+        leader: &Pod,
+        root: Option<&TemporaryRoot>,
+    ) -> Result<Marker, PortError> {
+        #[derive(Deserialize)]
+        struct Wrapped {
+            wrap_info: WrapInfo,
+        }
+        #[derive(Deserialize)]
+        struct WrapInfo {
+            token: String,
+            ttl: u64,
+        }
+        let call = Call::put("sys/wrapping/wrap").wrapped_for(MARKER_TTL);
+        let call = call.with(&json!({}))?;
+        let now = self.tokens.clock().wall();
+        let response = match root {
+            Some(root) => self.caller.send(leader, call, Some(&root.token)).await?,
+            None => self.send(leader, call).await?.0,
+        };
+        let WrapInfo { token, ttl } = whole::<Wrapped>(&response)?.wrap_info;
+        let life = MARKER_LIFE.min(Duration::from_secs(ttl) * 9 / 10);
+        Ok(Marker {
+            token,
+            expires: now.saturating_add(life).unwrap_or(now),
+        })
+    }
+
+    async fn has_marker(&self, pod: &Pod, marker: &Marker) -> Result<bool, PortError> {
+        let body = json!({ "token": marker.token });
+        let call = Call::post("sys/wrapping/lookup", Some(&body))?;
+        let response = self.caller.send(pod, call, None).await?;
+        let errors = serde_json::from_slice::<Errors>(response.body());
+        let is_gone = errors.is_ok_and(|it| it.mentions(&["wrapping token is not valid"]));
+        match response.status() {
+            StatusCode::OK => Ok(true),
+            StatusCode::BAD_REQUEST if is_gone => Ok(false),
+            status => Err(refusal(status, response.body())),
+        }
+    }
+
+    async fn upload(
+        &self,
+        leader: &Pod,
+        file: &File,
+        seal: SealKey,
+        root: Option<&TemporaryRoot>,
+        progress: &dyn Fn(u64),
+    ) -> Result<(), PortError> {
+        let path = match seal {
+            SealKey::Same => "sys/storage/raft/snapshot",
+            SealKey::Different => "sys/storage/raft/snapshot-force",
+        };
+        let request = match root {
+            Some(root) => Call::put(path).request(Some(&root.token))?,
+            None => {
+                let session = self.tokens.session(&self.caller, leader).await?;
+                Call::put(path).request(Some(&session.token))?
+            }
+        };
+        let unreadable = |error| PortError::Other(format!("cannot read the snapshot: {error}"));
+        let size = file.metadata().map_err(unreadable)?.len();
+        let file = Arc::new(file.try_clone().map_err(unreadable)?);
+        let pieces = stream::iter(0..size.div_ceil(PIECE)).then(|number| {
+            let (file, start) = (Arc::clone(&file), number * PIECE);
+            let read = self.tokens.clock().beside(move || {
+                let mut piece = vec![0; PIECE.min(size - start).try_into().unwrap_or_default()];
+                file.read_exact_at(&mut piece, start).map(|()| piece)
+            });
+            async move {
+                progress(start);
+                read.await.flatten().map(Bytes::from)
+            }
+        });
+        let sent = self.caller.transport.upload(leader, request, size, pieces);
+        let response = sent.await?;
+        progress(size);
+        accepted(response.status(), response.body())
+    }
+}

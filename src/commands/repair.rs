@@ -1,0 +1,384 @@
+//! `baoctl repair` and `baoctl restore`.
+
+use std::{fs::File, io, path::Path};
+
+use super::{
+    connect::{
+        Tls,
+        first_reads::FirstReads,
+        session::{AccountJwt, KubeSession, Session},
+    },
+    output::carried_flags::CarriedFlags,
+    process::{clock::SystemClock, run_id, signals},
+    shown, snapshot,
+};
+use crate::{
+    bao::BaoClient,
+    cli::{
+        change::WaiverArgs,
+        recovery::{RepairArgs, Wish},
+        target::TargetArgs,
+    },
+    decide::{
+        repair::{View, after_success, report, survivor_choice, to_continue},
+        run_choice::Refusal,
+    },
+    engine::repair::{Failure, Prepared, Repairer, Settings},
+    error::Error,
+    k8s::Kube,
+    model::{
+        command::Command,
+        exit_code::ExitCode,
+        halt::HaltReason,
+        intent::StepDownVia,
+        next_step::NextStep,
+        repair::{Event, Goal, Repair, Report, Request, Step},
+    },
+    ports::{Clock as _, PortError},
+    ui::{
+        self, Screen,
+        document::{Document, UpgradeResult},
+        prompt::{self, Consent},
+    },
+};
+
+type Engine<'a> = Repairer<
+    'a,
+    Kube<SystemClock>,
+    BaoClient<Tls, AccountJwt<SystemClock>, SystemClock>,
+    SystemClock,
+>;
+
+pub(super) async fn run(
+    target: &TargetArgs,
+    screen: Screen,
+    name: Option<&str>,
+    wish: Wish<'_>,
+    arguments: &RepairArgs,
+) -> Result<ExitCode, Error> {
+    let (mut file, mut snapshot) = (None::<File>, None);
+    let goal = match wish {
+        Wish::Goal(goal) => Some(goal),
+        Wish::Survivors => None,
+        Wish::Restore {
+            file: path,
+            method,
+            seal,
+        } => {
+            // The file is read twice, which a pipe does not allow.
+            if path.exists() && !path.is_file() {
+                return Err(Error::new(
+                    ExitCode::Usage,
+                    format!("{} is not a regular file", path.display()),
+                ));
+            }
+            let (opened, verified) = snapshot::open(path)?;
+            let sha256 = verified.record.sha256.clone();
+            (file, snapshot) = (Some(opened), Some(verified));
+            Some(Goal::Restore {
+                sha256,
+                method,
+                seal,
+            })
+        }
+    };
+    let reads = FirstReads::patient(target.request_timeout);
+    let kubernetes = KubeSession::open(target, name, Some(&arguments.lock), reads).await?;
+    let cluster = kubernetes.cluster_to_change().await?;
+    let request = Request {
+        goal: goal.clone().unwrap_or(Goal::Cancel),
+        id: run_id::nonce(),
+        user: kubernetes.user().await?,
+        at: kubernetes.clock.wall(),
+        snapshot,
+        backup: arguments.backup.clone(),
+        accepts_data_loss: arguments.accept_data_loss,
+        allows_unread_config: arguments.allow_unread_config,
+    };
+    let access = (&arguments.access, Some(&WaiverArgs::default()));
+    let session = kubernetes
+        .open_session(cluster, access, StepDownVia::Direct)
+        .await?;
+    if let Some(error) = session
+        .no_trust
+        .as_ref()
+        .filter(|_| goal != Some(Goal::Cancel))
+    {
+        return Err(error.repeated());
+    }
+    session.announce_credentials(screen);
+    let flags = CarriedFlags::of(target, Some(&arguments.lock), Some(&arguments.access))
+        .running(
+            &session.cluster.reference.namespace,
+            session.kubernetes.operator.as_ref(),
+        )
+        .on(session.cluster.platform());
+    let progress = ui::repair::Progress::new(screen);
+    let on_event = |mut event: Event| {
+        if let Event::Waiting { advice, .. } = &mut event {
+            *advice = flags.steps(advice);
+        }
+        // A repair continues if its output is closed.
+        let _ = progress.show(&event);
+    };
+    let settings = Settings {
+        request: &request,
+        file: file.as_ref(),
+        helper_image: arguments.helper_image.as_deref(),
+        step_timeout: arguments.step_timeout,
+        request_timeout: target.request_timeout,
+        on_event: &on_event,
+    };
+    let kubernetes = &session.kubernetes;
+    let invocation = Invocation {
+        engine: Repairer::new(
+            kubernetes.kube.as_ref(),
+            &session.nodes,
+            &kubernetes.clock,
+            settings,
+        ),
+        session: &session,
+        request: &request,
+        arguments,
+        screen,
+    };
+    let work = Box::pin(invocation.execute(goal.is_some()));
+    let Ending {
+        mut result,
+        report,
+        shows_plan,
+    } = session.leaving_no_token(work).await?;
+    drop(invocation);
+    drop(progress);
+    result.cluster = Some(session.cluster.reference.clone());
+    result.snapshot = request.snapshot.map(|it| it.record);
+    result.seconds = kubernetes.clock.monotonic().as_secs();
+    let code = result.exit_code;
+    let document = flags.document(Document::UpgradeResult(Box::new(result)));
+    shown(
+        ui::repair::present(screen, &document, &report, shows_plan),
+        code,
+    )
+}
+
+struct Invocation<'a> {
+    engine: Engine<'a>,
+    session: &'a Session<Tls, SystemClock>,
+    request: &'a Request,
+    arguments: &'a RepairArgs,
+    screen: Screen,
+}
+
+struct Ending {
+    result: UpgradeResult,
+    report: Report,
+    /// The plan has not been shown yet.
+    shows_plan: bool,
+}
+
+impl Invocation<'_> {
+    async fn execute(&self, has_goal: bool) -> Result<Ending, Error> {
+        let cluster = &self.session.cluster.reference;
+        let Prepared {
+            view,
+            plan,
+            is_resumed,
+        } = Box::pin(self.engine.prepare()).await?;
+        let plan = match (plan, self.engine.unfinished().await) {
+            (_, None) if !has_goal => Err(survivor_choice(&view, cluster).into()),
+            (_, Some(stored)) if !has_goal => Err(Refusal::unfinished(&stored, cluster).into()),
+            (plan, _) => plan,
+        };
+        let plan = match plan {
+            Ok(plan) => plan,
+            Err(failure) => {
+                let result = failed(
+                    &self
+                        .error(failure, &view)
+                        .hint("This command changed nothing"),
+                );
+                return Ok(Ending {
+                    result,
+                    report: report(None, &view),
+                    shows_plan: true,
+                });
+            }
+        };
+        let mut warnings = plan.warnings;
+        warnings.extend(self.backup(&plan.repair, is_resumed)?);
+        let planned = report(Some(&plan.repair), &view);
+        if self.arguments.dry_run {
+            let mut result = UpgradeResult::new(ExitCode::Ok);
+            result.message = Some(
+                "this dry run changed nothing, and did not check the free disk space".to_owned(),
+            );
+            result.advise(vec![NextStep::run(
+                "To perform this plan",
+                self.command(self.request.goal.command(cluster, self.file())),
+            )]);
+            (result.warnings, result.resumed) = (warnings, is_resumed);
+            return Ok(Ending {
+                result,
+                report: planned,
+                shows_plan: true,
+            });
+        }
+        if self.screen.shows_progress() || !self.arguments.yes {
+            ui::repair::plan(&mut io::stderr(), self.screen.err, &planned, &warnings)?;
+        }
+        let verb = if is_resumed && plan.repair.goal != Goal::Cancel {
+            "Continue"
+        } else {
+            "Start"
+        };
+        let question = format!("{verb} this {} on {cluster}?", plan.repair.goal.noun());
+        if prompt::consent(&question, None, self.arguments.yes, self.screen.err)?
+            == Consent::Declined
+        {
+            return Err(Error::new(
+                ExitCode::Declined,
+                "the plan was declined, and nothing was changed",
+            ));
+        }
+        let holder = format!(
+            "baoctl/{}/{}/{}",
+            self.request.user,
+            plan.repair.id,
+            run_id::nonce()
+        );
+        let stop = signals::listen(None)?;
+        let (mut result, record) =
+            match Box::pin(self.engine.run(&plan.repair, holder, &stop)).await {
+                Ok(repair) => {
+                    let (message, steps) =
+                        after_success(&repair, cluster, self.engine.interrupts_run());
+                    let mut result = UpgradeResult::new(ExitCode::Ok);
+                    result.message = Some(message);
+                    result.advise(steps);
+                    (result, Some(repair))
+                }
+                Err(failure) => Box::pin(self.halted(failure, &view)).await,
+            };
+        result.run = record.as_ref().map(|it| it.id.clone());
+        result.started_at = record.as_ref().map(|it| it.started_at);
+        (result.warnings, result.resumed) = (warnings, is_resumed);
+        Ok(Ending {
+            result,
+            report: report(record.as_ref(), &view),
+            shows_plan: false,
+        })
+    }
+
+    fn file(&self) -> &str {
+        self.request
+            .snapshot
+            .as_ref()
+            .map_or("FILE", |it| &it.record.file)
+    }
+
+    /// The command with the flags of this invocation that only repairs take.
+    fn command(&self, command: Command) -> Command {
+        let arguments = self.arguments;
+        command
+            .optional("--helper-image", arguments.helper_image.as_ref())
+            .optional("--backup", arguments.backup.as_ref())
+            .args(arguments.accept_data_loss.then_some("--accept-data-loss"))
+            .args(
+                arguments
+                    .allow_unread_config
+                    .then_some("--allow-unread-config"),
+            )
+    }
+
+    /// Checks the file for the current data, and returns the note that names it.
+    fn backup(&self, repair: &Repair, is_resumed: bool) -> Result<Option<String>, Error> {
+        let mut remaining = repair.steps.iter().skip(repair.done);
+        if !remaining.any(|step| matches!(step, Step::Save | Step::TrySave { .. })) {
+            return Ok(None);
+        }
+        let file = self
+            .request
+            .backup_file(&self.session.cluster.reference, &repair.id);
+        // An interrupted run can have saved the file without recording that.
+        let is_ours = is_resumed
+            && (self.request.backup.is_none() || repair.backup_name.as_ref() == Some(&file));
+        snapshot::check_destination(Path::new(&file), is_ours, "Pass another name with --backup")?;
+        if is_ours {
+            self.session.nodes.allow_overwriting();
+        }
+        let name = self
+            .request
+            .backup
+            .as_deref()
+            .unwrap_or("the current directory");
+        Ok(Some(format!(
+            "The snapshot of the current data is saved to {name}"
+        )))
+    }
+
+    /// The error of a failure before any change.
+    fn error(&self, failure: Failure, view: &View) -> Error {
+        let error = match failure {
+            Failure::Refused(refusal) => Error::from(refusal),
+            Failure::Port(error @ PortError::Denied { .. }) if self.session.cluster.chart.is_none() => {
+                Error::from(error).hint("If this is the operator's admission lock, pass --as-operator or --maintenance-override")
+            }
+            Failure::Port(error @ PortError::Forbidden(_)) => {
+                let rbac = Command::baoctl("rbac", &self.session.cluster.reference).words("--for repair");
+                Error::from(error).run("To print the Kubernetes permissions. Add --openbao-policy for the token's", rbac)
+            }
+            Failure::Port(error) => Error::from(error),
+            Failure::Lease(halt) if halt.reason == HaltReason::LeaseLost => Error::new(ExitCode::Locked, halt.message),
+            Failure::Lease(halt) => Error::new(ExitCode::Unreachable, halt.message),
+            Failure::Stopped(why) => Error::new(why.exit_code(), why.text()),
+        };
+        let missing = self.session.missing_flags.join(" ");
+        if missing.is_empty() || view.leader().is_none() {
+            error
+        } else {
+            error.hint(format!("To use a token, pass {missing}"))
+        }
+    }
+
+    async fn halted(&self, failure: Failure, before: &View) -> (UpgradeResult, Option<Repair>) {
+        let keeps_code = matches!(failure, Failure::Lease(_) | Failure::Stopped(_));
+        let error = self.error(failure, before);
+        let Some(repair) = self.engine.unfinished().await else {
+            return (failed(&error.hint("The cluster's data is unchanged")), None);
+        };
+        let health = Box::pin(self.engine.view(Some(&repair))).await.0.whole;
+        let code = match health.is_at_risk() {
+            _ if keeps_code && error.exit_code() != ExitCode::Unreachable => error.exit_code(),
+            true => ExitCode::HaltedAtRisk,
+            false => ExitCode::Halted,
+        };
+        let mut result = failed(&error.with_exit_code(code));
+        let step = repair
+            .step()
+            .map_or_else(|| "Remove the record".to_owned(), ToString::to_string);
+        result.message = Some(format!(
+            "the {} stopped at step {}: {step}",
+            repair.goal.noun(),
+            repair.done + 1
+        ));
+        let mut steps = to_continue(&repair, &self.session.cluster.reference);
+        if let Some(first) = steps.first_mut() {
+            first.command = Some(
+                self.command(
+                    repair
+                        .goal
+                        .command(&self.session.cluster.reference, self.file()),
+                ),
+            );
+        }
+        result.advise(steps);
+        (result.health, result.recorded) = (Some(health.health), true);
+        (result, Some(repair))
+    }
+}
+
+fn failed(error: &Error) -> UpgradeResult {
+    let mut result = UpgradeResult::new(error.exit_code());
+    result.error = Some(error.body());
+    result
+}

@@ -1,0 +1,176 @@
+//! What a repair tells the user: its progress, where the old data is, and the next commands.
+
+use super::{View, joined};
+use crate::model::{
+    assessment::{ProblemId, Role},
+    command::Command,
+    names::{ClusterRef, PodName},
+    next_step::NextStep,
+    repair::{Goal, Method, Repair, Report, SealKey, ServerRow, SetAside, Step, StepRow},
+};
+
+/// Swaps the current Raft files with those in the subdirectory `$2` of `$1`.
+const SWAP: &str =
+    r#"cd "$1" && mkdir "$2-replaced" && mv vault.db raft "$2-replaced" && mv "$2"/* ."#;
+
+pub(crate) fn to_continue(repair: &Repair, cluster: &ClusterRef) -> Vec<NextStep> {
+    let finish = format!("To finish the {}", repair.goal.noun());
+    let cancel = NextStep::run("To cancel it", Goal::Cancel.command(cluster, ""));
+    let mut steps = vec![NextStep::run(finish, repair.command(cluster))];
+    steps.extend((repair.goal != Goal::Cancel).then_some(cancel));
+    steps
+}
+
+/// The servers whose data these steps set aside.
+pub(super) fn set_aside<'a>(
+    steps: impl Iterator<Item = &'a Step>,
+) -> impl Iterator<Item = &'a PodName> {
+    steps.filter_map(|step| match step {
+        Step::SetAside { pod } => Some(pod),
+        _ => None,
+    })
+}
+
+/// `before` is the view that the plan was made from.
+pub(crate) fn report(repair: Option<&Repair>, before: &View) -> Report {
+    let servers = before.whole.servers.iter().map(|server| ServerRow {
+        pod: server.pod.clone(),
+        condition: match (server.condition, server.role) {
+            (None, Role::Leader) => "leader",
+            (condition, _) => condition.map_or("healthy", ProblemId::name),
+        },
+        cluster_id: server.cluster_id.clone(),
+        index: before.index(&server.pod),
+    });
+    let servers = servers.collect();
+    let Some(repair) = repair else {
+        return Report {
+            servers,
+            ..Report::default()
+        };
+    };
+    let steps = repair
+        .steps
+        .iter()
+        .enumerate()
+        .map(|(number, step)| StepRow {
+            description: step.to_string(),
+            done: number < repair.done,
+        });
+    Report {
+        servers,
+        steps: steps.collect(),
+        set_aside: kept(repair),
+        backup: repair.backup.clone(),
+    }
+}
+
+/// The directories that hold old files now.
+fn kept(repair: &Repair) -> Vec<SetAside> {
+    let is_put_back = |pod: &PodName| {
+        repair
+            .completed()
+            .any(|it| *it == Step::PutBack { pod: pod.clone() })
+    };
+    let mut all = Vec::new();
+    for step in repair.completed() {
+        let (pod, suffix) = match step {
+            Step::SetAside { pod } | Step::Recover { pod, .. } if !is_put_back(pod) => (pod, ""),
+            Step::Discard { pod } => (pod, "-unfinished"),
+            _ => continue,
+        };
+        let volume = repair
+            .volume(pod)
+            .filter(|it| it.has_data || !suffix.is_empty());
+        let found = volume.map(|it| SetAside {
+            pod: pod.clone(),
+            claim: it.claim.clone(),
+            path: format!(
+                "{}/{}{suffix}",
+                it.path.trim_end_matches('/'),
+                repair.directory()
+            ),
+        });
+        all.extend(
+            found
+                .filter(|it| !all.contains(it))
+                .into_iter()
+                .collect::<Vec<_>>(),
+        );
+    }
+    all
+}
+
+/// The message and the next steps of a repair whose steps are all complete.
+pub(crate) fn after_success(
+    repair: &Repair,
+    cluster: &ClusterRef,
+    has_run: bool,
+) -> (String, Vec<NextStep>) {
+    let exec = |pod: &PodName| {
+        Command::kubectl(&cluster.namespace, "exec")
+            .arg(pod)
+            .arg("--")
+    };
+    let kept = kept(repair);
+    let mut steps = Vec::new();
+    let message = match &repair.goal {
+        Goal::Member { pod } => format!("{pod} has rejoined {cluster} with the leader's data"),
+        Goal::Restore { .. } => format!("every server of {cluster} serves the snapshot"),
+        Goal::Quorum { survivor, .. } => {
+            format!("{cluster} has a quorum again, with the data of {survivor}")
+        }
+        Goal::Cancel => format!("the repair of {cluster} is cancelled"),
+    };
+    match (&repair.goal, &repair.backup) {
+        (Goal::Restore { method: Method::Reinitialize, .. }, _) => {
+            for volume in repair.volumes.iter().filter(|it| it.has_data) {
+                let pod = &volume.pod;
+                let swap = exec(pod).words("sh -c").arg(SWAP).arg("sh").arg(&volume.path).arg(repair.directory());
+                steps.push(NextStep::run(format!("Only to return to the old data, swap the files of {pod}"), swap));
+            }
+            steps.push(NextStep::note("After swapping the files of all servers, set the old image again, and delete all pods together"));
+        }
+        (Goal::Restore { seal, .. }, Some(backup)) => {
+            let goal = Goal::Restore { sha256: String::new(), method: Method::Running, seal: *seal };
+            let description = match seal {
+                SealKey::Same => "Only to return to the old data",
+                SealKey::Different => "Only to return to the old data, with its seal key",
+            };
+            steps.push(NextStep::run(description, goal.command(cluster, &backup.file)));
+        }
+        (Goal::Cancel, _) => {
+            let has_joined = |pod: &&PodName| {
+                let mut steps = repair.completed();
+                steps.any(|it| matches!(it, Step::PutBack { pod: it } if it == *pod))
+            };
+            let left: Vec<&PodName> = set_aside(repair.completed()).filter(|pod| !has_joined(pod)).collect();
+            if !left.is_empty() {
+                steps.push(NextStep::note(format!(
+                    "If the server of {} cannot start, it is still blocked. Replace it with `baoctl repair member --accept-data-loss`",
+                    joined(left)
+                )));
+            }
+            steps.push(NextStep::run("To see the state of the cluster", Command::baoctl("status", cluster)));
+        }
+        _ if kept.is_empty() => {}
+        _ => steps.push(NextStep::note(
+            "To read the old data, copy its directory to an isolated server. Do not move it back in this cluster, which has continued without it",
+        )),
+    }
+    let remove = |it: &SetAside| {
+        let description = format!(
+            "When you no longer need the old data of {}, remove it",
+            it.pod
+        );
+        NextStep::run(description, exec(&it.pod).words("rm -r").arg(&it.path))
+    };
+    steps.extend(kept.iter().map(remove));
+    if has_run && !matches!(repair.goal, Goal::Restore { .. }) {
+        steps.insert(
+            0,
+            NextStep::run("To finish the upgrade", Command::baoctl("resume", cluster)),
+        );
+    }
+    (message, steps)
+}

@@ -1,0 +1,338 @@
+//! The conditions that several kinds of repair share.
+
+use super::View;
+use crate::{
+    decide::{
+        facts::{image_version, members, storage_type, versions},
+        operator::migration,
+        run_choice::Refusal,
+    },
+    model::{
+        cluster::Cluster,
+        command::Command,
+        fact::Fact,
+        names::PodName,
+        repair::{
+            ClaimState, Contents, Goal, Method, Repair, Request, SealKey, Step, Usage, Volume,
+        },
+        server_config::{SHAMIR, Server},
+        storage::Backing,
+        survey::Login,
+        version::Version,
+        workload::{Pod, UpdateStrategy, Workload},
+    },
+};
+
+/// An empty server creates two files of 16 MiB, and needs room to receive a snapshot.
+const LEAST_FREE_KIB: u64 = 64 << 10;
+
+/// Refuses a cluster that something else is changing.
+pub(super) fn cluster(cluster: &Cluster, view: &View) -> Result<(), Refusal> {
+    let name = &cluster.reference;
+    let lock = cluster.status.operation_lock.as_ref();
+    if let Some((why, steps)) = migration::obstacle(cluster) {
+        Err(Refusal::new(why).steps(steps))
+    } else if let Some(storage) = storage_type::other_than_raft(&view.observed) {
+        Err(Refusal::new(format!(
+            "{name} uses {storage} storage, and baoctl repairs only Raft"
+        )))
+    } else if cluster.deleting {
+        Err(Refusal::new(format!("{name} is being deleted")))
+    } else if let Fact::Unknown(why) = &cluster.run {
+        Err(Refusal::new(format!(
+            "the run record cannot be read: {why}"
+        )))
+    } else if members::are_changing(&view.observed) {
+        let why = "an unfinished blue/green upgrade adds and removes its own servers";
+        Err(Refusal::new(why).run(
+            "To see how to finish it or roll it back",
+            Command::baoctl("status", name),
+        ))
+    } else if lock.is_some_and(|lock| !lock.may_be_taken_over()) {
+        Err(Refusal::new("the operator is restoring a snapshot")
+            .hint("Wait for that restore, or delete its OpenBaoRestore"))
+    } else if let Fact::Unknown(why) = &view.observed.read_replicas {
+        Err(Refusal::new(format!(
+            "the read replicas are unknown: {why}"
+        )))
+    } else if !view.observed.knows_the_template() {
+        Err(
+            Refusal::new("Kubernetes has not yet observed the latest change to the StatefulSet")
+                .hint("Run this command again"),
+        )
+    } else {
+        Ok(())
+    }
+}
+
+/// Read replicas would keep serving the history that the voters have left.
+pub(super) fn no_read_replicas(view: &View) -> Result<(), Refusal> {
+    match view.observed.read_replicas.known().and_then(Option::as_ref) {
+        Some(set) if set.replicas > 0 => Err(Refusal::new(format!(
+            "the read replicas in {} would keep serving the old data",
+            set.name
+        ))
+        .hint("Scale them to 0 first, and give them new volumes when you scale them up again")),
+        _ => Ok(()),
+    }
+}
+
+fn server<'a>(pod: &PodName, view: &'a View) -> Result<&'a Server, Refusal> {
+    view.server(pod).ok_or_else(|| {
+        let why = view.servers.unknown().unwrap_or("it has none");
+        Refusal::new(format!("cannot read the configuration of {pod}: {why}"))
+    })
+}
+
+/// The volume of a server, if its next pod finds the same files.
+pub(super) fn volume(pod: &PodName, view: &View) -> Result<Volume, Refusal> {
+    let Server { running, next, .. } = server(pod, view)?;
+    let location = next.data_location().ok_or_else(|| {
+        let why = next.gap.as_ref().map(|gap| format!(": {gap}"));
+        Refusal::new(format!(
+            "the Raft path of {pod} is unknown{}",
+            why.unwrap_or_default()
+        ))
+    })?;
+    let now = running.as_ref().and_then(|it| it.data_location());
+    if let Some(now) = now.filter(|now| !now.is_same_as(&location)) {
+        let why = format!("{pod} keeps its data in {now}, but its next pod would use {location}");
+        return Err(Refusal::new(why).hint("Undo that change to the pod template or configuration"));
+    }
+    let log = format!("{}/raft", location.path.trim_end_matches('/'));
+    let is_split = next
+        .mounts
+        .iter()
+        .any(|it| it.path.trim_end_matches('/') == log);
+    match location.backing {
+        Backing::Claim(claim) if !is_split => Ok(Volume {
+            pod: pod.clone(),
+            claim,
+            directory: location.directory,
+            path: location.path,
+            node_id: (view.peer(pod).map(|peer| peer.id.clone()))
+                .or_else(|| running.as_ref().unwrap_or(next).node_id.clone()),
+            has_data: false,
+        }),
+        _ => Err(Refusal::new(format!(
+            "baoctl keeps data only if it is on one PersistentVolumeClaim, but that of {pod} is in {location}"
+        ))),
+    }
+}
+
+/// Refuses to empty a server that would then create a cluster of its own (`docs/facts/openbao.md`
+/// O25). The operator's stanzas are hidden instead.
+pub(super) fn starts_empty(pod: &PodName, view: &View, request: &Request) -> Result<(), Refusal> {
+    if view
+        .details(pod)
+        .is_some_and(|it| it.next.initializes_itself)
+    {
+        return Err(initializes_itself(pod));
+    }
+    if let Fact::Unknown(why) = &view.has_self_init {
+        return Err(Refusal::new(format!(
+            "cannot read the operator's initialize stanzas: {why}"
+        )));
+    }
+    match &server(pod, view)?.next.gap {
+        Some(gap) if !request.allows_unread_config => Err(Refusal::new(format!(
+            "baoctl cannot rule out that {pod} has initialize stanzas, with which it would create a cluster of its own: {gap}"
+        ))
+        .hint("Check the rest of the configuration yourself, then pass --allow-unread-config")),
+        _ => Ok(()),
+    }
+}
+
+pub(super) fn initializes_itself(pod: &PodName) -> Refusal {
+    Refusal::new(format!(
+        "the configuration of {pod} has initialize stanzas, with which an empty server creates a cluster of its own"
+    ))
+    .hint("Remove them from the chart's values and run helm upgrade. Only a cluster's first start uses them, and no pod needs a restart")
+}
+
+/// The image that a pod gets if it is deleted.
+pub(super) fn next_image<'a>(pod: &PodName, set: &'a Workload) -> Option<&'a String> {
+    let current = set.pods.iter().find(|it| it.pod.name == *pod);
+    match (set.strategy, current) {
+        (UpdateStrategy::RollingUpdate { partition, .. }, Some(it)) if it.ordinal < partition => {
+            it.image.as_ref()
+        }
+        _ => set.image.as_ref(),
+    }
+}
+
+/// Refuses to recreate a pod on another image than `reference` runs. If that pod became the leader,
+/// it would upgrade the cluster without checks or consent.
+pub(super) fn keeps_image(pod: &PodName, reference: &Pod, set: &Workload) -> Result<(), Refusal> {
+    let next = next_image(pod, set);
+    if next == reference.image.as_ref() {
+        return Ok(());
+    }
+    let [next, now] =
+        [next, reference.image.as_ref()].map(|it| it.map_or("no image", String::as_str));
+    let name = &reference.pod.name;
+    Err(Refusal::new(format!(
+        "{pod} would restart with {next}, but {name} runs {now}"
+    ))
+    .hint(format!("Set the image of the pod template to {now} first")))
+}
+
+/// Like [`keeps_image`], unless an upgrade to that image has begun.
+pub(super) fn rejoins(
+    pod: &PodName,
+    reference: &Pod,
+    set: &Workload,
+    view: &View,
+) -> Result<(), Refusal> {
+    let next = next_image(pod, set);
+    let is_upgrading = match view.observed.recorded_run() {
+        Some(run) => {
+            let images = [
+                Some(&run.target.image),
+                run.target.admitted_image.as_ref(),
+                run.from_image.as_ref(),
+            ];
+            images.contains(&next) && (run.snapshot_wanted.is_none() || run.snapshot.is_some())
+        }
+        None => {
+            let cluster = view.observed.cluster.known();
+            cluster.is_some_and(|it| it.operator_upgrade().is_some())
+                && set.pods.iter().any(|it| it.image.as_ref() == next)
+        }
+    };
+    if is_upgrading {
+        Ok(())
+    } else {
+        keeps_image(pod, reference, set)
+    }
+}
+
+/// Refuses a snapshot that this version could not lead with (`docs/facts/openbao.md` O28).
+pub(super) fn version_fits(version: &Version, contents: &Contents) -> Result<(), Refusal> {
+    match &contents.version {
+        Some(newest) if versions::is_one_way(version, newest) => Err(Refusal::new(format!(
+            "OpenBao {newest} has written to the data in this snapshot, so {version} cannot use it"
+        ))
+        .hint("Use a snapshot from before the upgrade")),
+        _ => Ok(()),
+    }
+}
+
+/// Refuses a snapshot that the next pod of this server could not use.
+pub(super) fn snapshot_fits(
+    pod: &PodName,
+    set: &Workload,
+    contents: &Contents,
+    view: &View,
+) -> Result<(), Refusal> {
+    let version = set.image.as_deref().and_then(|image| {
+        let reported = image_version::by_server(image, &view.observed).cloned();
+        reported.or_else(|| image_version::by_tag(image, &view.observed))
+    });
+    version.map_or(Ok(()), |version| version_fits(&version, contents))?;
+    // A plugin's seal can be stored under another name than the configuration gives it.
+    match (server(pod, view)?.next_seal(), contents.seal.as_deref()) {
+        (Some(next), Some(stored)) if (next == SHAMIR) != (stored == SHAMIR) => {
+            Err(Refusal::new(format!(
+                "the snapshot needs a {stored} seal, but {pod} would restart with a {next} seal"
+            ))
+            .hint("Configure the snapshot's seal in the pod template first"))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Refuses a restart that would also change the seal's key.
+pub(super) fn keeps_seal(pod: &PodName, view: &View) -> Result<(), Refusal> {
+    let is_read = server(pod, view)?
+        .running
+        .as_ref()
+        .is_some_and(|it| it.gap.is_none());
+    match view.details(pod).map(|it| (&it.running, &it.next)) {
+        Some((Some(running), next)) if is_read && running.seal != next.seal => Err(Refusal::new(
+            format!("{pod} would restart with other settings of its seal"),
+        )
+        .hint(
+            "Undo that change. If the snapshot needs the new settings, pass --different-seal-key",
+        )),
+        _ => Ok(()),
+    }
+}
+
+/// Whether a claim has a volume that a helper pod can mount.
+pub(crate) fn check_claim(volume: &Volume, state: Option<ClaimState>) -> Result<bool, Refusal> {
+    let Volume { pod, claim, .. } = volume;
+    match state {
+        Some(ClaimState::Bound) => Ok(true),
+        None | Some(ClaimState::Pending) => Ok(false),
+        Some(ClaimState::Deleting) => Err(Refusal::new(format!("claim {claim} is being deleted"))
+            .hint(format!("To keep its data, set the reclaim policy of its PersistentVolume to Retain. Then delete pod {pod}"))),
+        Some(ClaimState::Exclusive) => Err(Refusal::new(format!(
+            "claim {claim} is ReadWriteOncePod, so a helper pod cannot mount it beside {pod}"
+        ))
+        .hint("Follow the manual steps in the manual page repair.md")),
+    }
+}
+
+/// Refuses a volume that cannot hold new files beside the old ones. `least_kib` is what is known
+/// of the new data's size.
+pub(crate) fn check_room(volume: &Volume, usage: &Usage, least_kib: u64) -> Result<(), Refusal> {
+    let needed = usage.used_kib.max(least_kib).max(LEAST_FREE_KIB);
+    if usage.free_kib >= needed {
+        return Ok(());
+    }
+    Err(Refusal::new(format!(
+        "claim {} has {} MiB free, and needs {} MiB to keep the old data beside the new",
+        volume.claim,
+        usage.free_kib >> 10,
+        needed.div_ceil(1024),
+    ))
+    .hint(format!(
+        "Expand the volume, or remove the baoctl-* directories of earlier repairs from {}",
+        volume.path
+    )))
+}
+
+/// The paths that the token must be able to use, each with its capability.
+pub(crate) fn token_paths(repair: &Repair) -> Vec<(&'static str, &'static str)> {
+    const SNAPSHOT: &str = "sys/storage/raft/snapshot";
+    let upload = match repair.goal {
+        Goal::Restore {
+            method: Method::Running,
+            seal: SealKey::Different,
+            ..
+        } => "sys/storage/raft/snapshot-force",
+        _ => SNAPSHOT,
+    };
+    let paths = repair.steps.iter().flat_map(|step| match step {
+        Step::RemovePeer { .. } => vec![("sys/storage/raft/remove-peer", "update")],
+        Step::Save => vec![(SNAPSHOT, "read")],
+        Step::Upload => vec![(upload, "update"), ("sys/wrapping/wrap", "update")],
+        _ => Vec::new(),
+    });
+    paths.collect()
+}
+
+/// A path that could not be checked passes, because its request fails before it changes anything.
+pub(crate) fn check_token(login: &Login, needed: &[(&str, &str)]) -> Result<(), Refusal> {
+    let is_denied = |(path, capability): &&(&str, &str)| {
+        let mut found = login.capabilities.iter();
+        found.any(|(it, granted)| it == path && !granted.iter().any(|it| it == capability))
+    };
+    let lacking = needed.iter().filter(is_denied);
+    let lacking: Vec<String> = lacking
+        .map(|(path, it)| format!("{it} on {path}"))
+        .collect();
+    if lacking.is_empty() {
+        return Ok(());
+    }
+    Err(Refusal::new(format!(
+        "the token ({}) lacks {}",
+        login.source,
+        lacking.join(" and ")
+    ))
+    .run(
+        "Pass a token with this policy",
+        Command::new(Command::BAOCTL, "rbac --for repair --openbao-policy"),
+    ))
+}

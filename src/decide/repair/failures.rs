@@ -1,0 +1,61 @@
+//! The messages for failures that arise outside the rules.
+
+use crate::{
+    decide::run_choice::Refusal,
+    model::{
+        command::Command,
+        names::{ClusterRef, PodName},
+        next_step::NextStep,
+        repair::{Repair, Volume},
+    },
+};
+
+impl Refusal {
+    pub(crate) fn unfinished(repair: &Repair, cluster: &ClusterRef) -> Self {
+        let why = format!(
+            "the {} that {} started is unfinished",
+            repair.goal.noun(),
+            repair.user
+        );
+        Self::new(why).steps(super::to_continue(repair, cluster))
+    }
+
+    pub(crate) fn timed_out(why: &str, advice: Vec<NextStep>) -> Self {
+        Self::new(format!("--step-timeout expired while waiting: {why}")).steps(advice)
+    }
+
+    pub(crate) fn outdated_plan() -> Self {
+        Self::new("the cluster changed after the plan was shown").hint("Run this command again")
+    }
+
+    pub(crate) fn cannot_signal(pod: &PodName, error: &str) -> Self {
+        Self::new(format!(
+            "baoctl cannot restart the server in {pod} through pods/exec: {error}"
+        ))
+        .hint("This needs permission on pods/exec, and an image with a shell and pidof")
+    }
+
+    pub(crate) fn upload_failed(error: &str) -> Self {
+        let refusal = Self::new(format!("the upload of the snapshot failed: {error}"));
+        if error.contains("could not verify hash file") {
+            refusal.hint(
+                "The snapshot has another seal key. If you have that key, configure it or have its unseal keys ready, and \
+                 pass --different-seal-key. Without it, the cluster would stay sealed",
+            )
+        } else {
+            refusal.hint("A listener ends an upload after its http_read_timeout, 30 s by default. The server also needs temporary space for the snapshot")
+        }
+    }
+
+    pub(crate) fn unreachable_volume(volume: &Volume, namespace: &str, error: &str) -> Self {
+        let Volume { pod, claim, .. } = volume;
+        Self::new(format!("cannot inspect claim {claim}: {error}"))
+            .hint("If the server's image has no shell, pass one that has with --helper-image")
+            .hint(format!(
+                "If the node or volume of {pod} is gone for good, first make sure that its server is not running, and set the \
+                 reclaim policy of its PersistentVolume to Retain"
+            ))
+            .run("Then give it a new volume", Command::kubectl(namespace, "delete pvc").arg(claim).arg("--wait=false"))
+            .run("And a new pod", Command::kubectl(namespace, "delete pod").arg(pod).arg("--force"))
+    }
+}

@@ -1,0 +1,118 @@
+//! The rules of `repair` and `restore`: whether one may start, its steps, and what each does next.
+
+mod advice;
+mod checks;
+mod failures;
+mod next;
+mod plan;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+
+pub(crate) use self::{
+    advice::{after_success, report, to_continue},
+    checks::{check_claim, check_room, check_token, token_paths},
+    next::{Act, Attempt, Decision, Memory, next},
+    plan::{Plan, kept_cluster, plan, survivor_choice},
+};
+use super::facts::leadership;
+use crate::model::{
+    assessment::{Assessment, ProblemId},
+    fact::Fact,
+    names::PodName,
+    node::{Health, NodeView},
+    observation::Observation,
+    raft::{Membership, Peer},
+    server_config::Server,
+    server_details::ServerDetails,
+    workload::{Pod, Workload},
+};
+
+/// Everything that one pass of a repair observed.
+#[derive(Debug, Clone)]
+pub(crate) struct View {
+    /// The observation, without the responses of the `foreign` servers.
+    pub(crate) observed: Observation,
+    /// The servers that report another cluster ID than the one whose data is kept.
+    pub(crate) foreign: Vec<PodName>,
+    /// The assessment of `observed`.
+    pub(crate) assessment: Assessment,
+    /// The assessment that `status` shows, which includes the foreign servers.
+    pub(crate) whole: Assessment,
+    pub(crate) servers: Fact<Vec<Server>>,
+    pub(crate) details: Vec<ServerDetails>,
+    /// Whether the operator gives its first pod `initialize` stanzas.
+    pub(crate) has_self_init: Fact<bool>,
+    /// The members by the best other source, if the leader gave no list: the leader's log, or
+    /// without a leader a survivor's own list.
+    pub(crate) other_list: Option<Membership>,
+    /// Whether each unsealed server has the repair's marker.
+    pub(crate) markers: BTreeMap<PodName, Fact<bool>>,
+}
+
+impl View {
+    /// The leader. Until the others have joined, no majority of the pods can confirm it.
+    pub(crate) fn leader(&self) -> Option<&Pod> {
+        leadership::sole_claimant(&self.observed)
+    }
+
+    fn health(&self, pod: &PodName) -> Option<&Health> {
+        self.observed.node(pod)?.health.known()
+    }
+
+    fn index(&self, pod: &PodName) -> Option<u64> {
+        self.observed.node(pod)?.applied_index()
+    }
+
+    fn is_unsealed(&self, pod: &PodName) -> bool {
+        self.observed.node(pod).is_some_and(NodeView::is_unsealed)
+    }
+
+    /// Whether a server has data, and cannot read it.
+    fn is_sealed(&self, pod: &PodName) -> bool {
+        self.health(pod)
+            .is_some_and(|it| it.initialized && it.sealed)
+    }
+
+    fn condition(&self, pod: &PodName) -> Option<ProblemId> {
+        let mut servers = self.whole.servers.iter();
+        servers.find(|it| it.pod == *pod)?.condition
+    }
+
+    /// Every pod that the cluster should have, including read replicas.
+    fn all_pods(&self) -> Vec<PodName> {
+        let sets = self.observed.workloads();
+        sets.flat_map(Workload::pod_names).collect()
+    }
+
+    fn server(&self, pod: &PodName) -> Option<&Server> {
+        self.servers.known()?.iter().find(|it| it.pod == *pod)
+    }
+
+    fn details(&self, pod: &PodName) -> Option<&ServerDetails> {
+        self.details.iter().find(|it| it.pod == *pod)
+    }
+
+    fn list(&self) -> Option<&Membership> {
+        let reported = self.observed.membership.known().filter(|it| !it.assumed);
+        reported.or(self.other_list.as_ref())
+    }
+
+    /// The member that is this pod, also if Raft lists it by its IP address.
+    fn peer(&self, pod: &PodName) -> Option<&Peer> {
+        let list = self.list()?;
+        list.peer(pod).or_else(|| {
+            let ip = self.observed.pod(pod)?.ip.as_deref();
+            list.peers.iter().find(|peer| {
+                let host = peer.address.rsplit_once(':').map(|(host, _)| host);
+                host.map(|it| it.trim_matches(['[', ']'])) == ip && ip.is_some()
+            })
+        })
+    }
+}
+
+fn joined<'a>(pods: impl IntoIterator<Item = &'a PodName>) -> String {
+    let names: Vec<&str> = pods.into_iter().map(PodName::as_str).collect();
+    names.join(", ")
+}

@@ -1,0 +1,634 @@
+//! Whether a repair may start, and its steps.
+
+use super::{View, advice, checks, joined};
+use crate::{
+    decide::{
+        assessment::{has_data_of, has_quorum_without},
+        facts::{cluster_ids, leadership, members, versions},
+        run_choice::Refusal,
+    },
+    model::{
+        assessment::{Assessment, ProblemId},
+        cluster::Cluster,
+        command::Command,
+        names::{ClusterRef, PodName},
+        observation::Observation,
+        raft::quorum,
+        repair::{Goal, Method, Repair, Request, SealKey, Step, Volume},
+        workload::{Pod, UpdateStrategy, Workload},
+    },
+};
+
+const ACCEPT: &str =
+    "If the other data is the right one, pass --accept-data-loss. The files are still set aside";
+
+/// A repair that may start or continue.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Plan {
+    pub(crate) repair: Repair,
+    /// What the user should know before confirming.
+    pub(crate) warnings: Vec<String>,
+}
+
+/// The ID of the cluster whose data a new repair keeps.
+pub(crate) fn kept_cluster(
+    request: &Request,
+    observed: &Observation,
+    whole: &Assessment,
+) -> Option<String> {
+    match &request.goal {
+        Goal::Member { pod } => whole.original_id.clone().or_else(|| {
+            let groups = cluster_ids::groups(observed).into_iter();
+            let largest =
+                groups.max_by_key(|(_, pods)| pods.iter().filter(|it| **it != pod).count());
+            Some(largest?.0.to_owned()).filter(|_| request.accepts_data_loss)
+        }),
+        Goal::Quorum { survivor, .. } => {
+            cluster_ids::of(observed.node(survivor)?).map(str::to_owned)
+        }
+        Goal::Restore { .. } | Goal::Cancel => None,
+    }
+}
+
+/// `cluster_id` is the result of [`kept_cluster`].
+pub(crate) fn plan(
+    request: &Request,
+    stored: Option<&Repair>,
+    cluster_id: Option<String>,
+    view: &View,
+) -> Result<Plan, Refusal> {
+    let observed = &view.observed;
+    let unknown = |why: Option<&str>| {
+        Refusal::new(format!(
+            "cannot read the cluster: {}",
+            why.unwrap_or_default()
+        ))
+    };
+    let cluster = observed
+        .cluster
+        .known()
+        .ok_or_else(|| unknown(observed.cluster.unknown()))?;
+    match stored {
+        Some(stored) if stored.goal == request.goal => {
+            return Ok(Plan {
+                repair: stored.clone(),
+                warnings: Vec::new(),
+            });
+        }
+        Some(stored) if request.goal == Goal::Cancel => return Ok(cancellation(stored)),
+        Some(stored) => return Err(Refusal::unfinished(stored, &cluster.reference)),
+        None => {}
+    }
+    let set = observed
+        .voters
+        .known()
+        .ok_or_else(|| unknown(observed.voters.unknown()))?;
+    checks::cluster(cluster, view)?;
+    let mut draft = Draft {
+        request,
+        view,
+        cluster,
+        set,
+        volumes: Vec::new(),
+        warnings: Vec::new(),
+    };
+    let mut steps = match &request.goal {
+        Goal::Member { pod } => draft.member(pod, cluster_id.is_some())?,
+        Goal::Restore {
+            method: Method::Running,
+            seal,
+            ..
+        } => draft.restore(*seal)?,
+        Goal::Restore {
+            method: Method::Reinitialize,
+            ..
+        } => draft.reinitialize()?,
+        Goal::Quorum { survivor, lost } => draft.quorum(survivor, lost)?,
+        Goal::Cancel => {
+            return Err(Refusal::new(
+                "this cluster has no unfinished repair or restore",
+            ));
+        }
+    };
+    let first = Step::Unblock {
+        pod: PodName::of(&set.name, 0),
+    };
+    if view.has_self_init.known() == Some(&true) && steps.contains(&first) {
+        steps.insert(0, Step::HideSelfInit);
+        steps.push(Step::ShowSelfInit);
+    }
+    let repair = Repair {
+        id: request.id.clone(),
+        user: request.user.clone(),
+        started_at: request.at,
+        goal: request.goal.clone(),
+        file: request.snapshot.as_ref().map(|it| it.record.file.clone()),
+        paused_before: cluster.spec.paused,
+        cluster_id,
+        volumes: draft.volumes,
+        steps,
+        done: 0,
+        replacing: None,
+        marker: None,
+        backup_name: request.backup.clone(),
+        backup: None,
+    };
+    Ok(Plan {
+        repair,
+        warnings: draft.warnings,
+    })
+}
+
+/// The answer to `repair quorum` without a survivor. It never starts a recovery.
+pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
+    let status = Command::baoctl("status", cluster);
+    if let Some(leader) = &view.whole.health.leader {
+        return Refusal::new(format!("{leader} is the leader, so quorum is not lost"))
+            .run("To see the problems", status);
+    }
+    let voters: Vec<PodName> = view.observed.possible_voters().collect();
+    let candidates = voters.iter().filter(|pod| {
+        view.index(pod).is_some() && view.condition(pod) != Some(ProblemId::SeveralClusters)
+    });
+    let Some(survivor) = candidates.max_by_key(|pod| view.index(pod)).cloned() else {
+        let restore = Command::baoctl("restore", cluster).words("FILE --reinitialize");
+        return Refusal::new("no server is unsealed, so none can be the survivor")
+            .run(
+                "Unseal the servers that have data. To see the problems",
+                status,
+            )
+            .run("If no server has data, restore a snapshot", restore);
+    };
+    let description = format!(
+        "{survivor} has the highest index. To continue with its data, and set that of the others aside"
+    );
+    let lost = voters.into_iter().filter(|pod| *pod != survivor).collect();
+    Refusal::usage("name the survivor with --survivor, and the other voters with --lost")
+        .hint("Recover only if the other voters cannot return. A former leader can have the highest index and still lack writes")
+        .run(description, Goal::Quorum { survivor, lost }.command(cluster, ""))
+}
+
+struct Draft<'a> {
+    request: &'a Request,
+    view: &'a View,
+    cluster: &'a Cluster,
+    set: &'a Workload,
+    volumes: Vec<Volume>,
+    warnings: Vec<String>,
+}
+
+impl<'a> Draft<'a> {
+    fn known(&self, pod: &PodName) -> Result<(), Refusal> {
+        let voters: Vec<PodName> = self.set.pod_names().collect();
+        if voters.contains(pod) {
+            return Ok(());
+        }
+        Err(Refusal::usage(format!(
+            "{pod} is not one of the voters' pods: {}",
+            joined(&voters)
+        )))
+    }
+
+    fn status(&self, why: String) -> Refusal {
+        Refusal::new(why).run(
+            "To see the problems",
+            Command::baoctl("status", &self.cluster.reference),
+        )
+    }
+
+    /// Refuses a risk, or else warns of it.
+    fn risk(&mut self, why: String, remedy: Option<String>) -> Result<(), Refusal> {
+        if self.request.accepts_data_loss {
+            self.warnings.push(why);
+            return Ok(());
+        }
+        let refusal = remedy.into_iter().fold(Refusal::new(why), Refusal::hint);
+        Err(refusal.hint(ACCEPT))
+    }
+
+    /// Adds a volume that will be emptied.
+    fn empties(&mut self, pod: &PodName) -> Result<(), Refusal> {
+        self.volumes.push(checks::volume(pod, self.view)?);
+        checks::starts_empty(pod, self.view, self.request)
+    }
+
+    /// Starts a blocked server. Its pod is replaced first, which ends its restart backoff.
+    fn rebuilds(&self, pod: &PodName) -> [Step; 3] {
+        [
+            replace(pod),
+            Step::Unblock { pod: pod.clone() },
+            self.join(pod),
+        ]
+    }
+
+    fn join(&self, pod: &PodName) -> Step {
+        let is_voter = !members::is_spare(pod, &self.view.observed);
+        Step::Join {
+            pod: pod.clone(),
+            is_voter,
+        }
+    }
+
+    fn member(&mut self, pod: &PodName, is_original_known: bool) -> Result<Vec<Step>, Refusal> {
+        self.known(pod)?;
+        let view = self.view;
+        if !is_original_known && !cluster_ids::groups(&view.observed).is_empty() {
+            return Err(self
+                .status("it is unknown which servers have the original data".to_owned())
+                .hint(ACCEPT));
+        }
+        let leader = may_remove(pod, view).map_err(|why| self.status(why))?;
+        if view.foreign.contains(pod) {
+            self.warnings.push(format!("{pod} belongs to another cluster. What clients wrote to it is set aside, and not merged"));
+        } else if !has_data_of(&leader.pod.name, pod, view.condition(pod), &view.observed) {
+            let why =
+                format!("the leader does not list {pod}, which may hold data that the others lack");
+            self.risk(
+                why,
+                view.is_sealed(pod)
+                    .then(|| format!("Unseal {pod}, so that baoctl can compare its Raft index")),
+            )?;
+        }
+        if let Some(lower) = self
+            .set
+            .held_up_by(pod)
+            .filter(|it| !view.foreign.contains(&it.pod.name))
+        {
+            let lower = &lower.pod.name;
+            let why =
+                format!("the StatefulSet would not recreate {pod} while {lower} is not Ready");
+            return Err(self.status(why).hint(format!("Repair {lower} first")));
+        }
+        checks::rejoins(pod, leader, self.set, view)?;
+        self.empties(pod)?;
+        let name = || pod.clone();
+        // A stopped server can neither be the leader nor join again while it is removed.
+        Ok(vec![
+            Step::SetAside { pod: name() },
+            replace(pod),
+            Step::RemovePeer { pod: name() },
+            Step::Unblock { pod: name() },
+            self.join(pod),
+        ])
+    }
+
+    /// The checks and the warning that both methods of restoring share.
+    fn restores(&mut self, pods: &[PodName]) -> Result<(), Refusal> {
+        let snapshot = self.request.snapshot.as_ref();
+        let snapshot = snapshot.ok_or_else(|| Refusal::usage("no snapshot was given"))?;
+        if let Some(lock) = &self.cluster.status.operation_lock {
+            return Err(self.status(format!(
+                "{} holds the operation lock for {}",
+                lock.holder, lock.operation
+            )));
+        }
+        if let Some(version) = self.cluster.operator_upgrade() {
+            return Err(self.status(format!("the operator's upgrade to {version} is unfinished")));
+        }
+        for pod in pods {
+            checks::snapshot_fits(pod, self.set, &snapshot.contents, self.view)?;
+        }
+        self.warnings.push(
+            "Everything written since the snapshot is lost. Tokens, policies, unseal keys and recovery keys return to \
+             those of the snapshot, and OpenBao at once revokes its expired leases"
+                .to_owned(),
+        );
+        Ok(())
+    }
+
+    fn restore(&mut self, seal: SealKey) -> Result<Vec<Step>, Refusal> {
+        let (view, pods): (_, Vec<PodName>) = (self.view, self.set.pod_names().collect());
+        if view.observed.recorded_run().is_some() {
+            return Err(self.status("an upgrade is unfinished".to_owned()));
+        }
+        let leader = may_upload(view).map_err(|why| {
+            let hint = "Repair the servers first. To restore onto empty volumes instead, pass --reinitialize";
+            self.status(why).hint(hint)
+        })?;
+        for pod in &pods {
+            checks::volume(pod, view)?;
+            checks::keeps_image(pod, leader, self.set).map_err(|it| {
+                it.hint("To return to an older version, pass --reinitialize instead")
+            })?;
+            if seal == SealKey::Same {
+                checks::keeps_seal(pod, view)?;
+            }
+        }
+        self.restores(&pods)?;
+        let health = view.health(&leader.pod.name);
+        let stored = self
+            .request
+            .snapshot
+            .as_ref()
+            .and_then(|it| it.contents.version.as_ref());
+        if let Some((stored, running)) = stored.zip(health.and_then(|it| it.version.as_ref()))
+            && versions::is_one_way(stored, running)
+        {
+            self.warnings.push(format!(
+                "The snapshot is from {stored}, and {running} upgrades its data. Do not downgrade afterwards"
+            ));
+        }
+        let previous_cluster_id = health
+            .and_then(|it| it.cluster_id.clone())
+            .unwrap_or_default();
+        let replicate = Step::Replicate {
+            index: None,
+            previous_cluster_id,
+        };
+        Ok(vec![
+            Step::Save,
+            Step::Upload,
+            replicate,
+            Step::RollingRestart,
+            Step::Verify,
+        ])
+    }
+
+    fn reinitialize(&mut self) -> Result<Vec<Step>, Refusal> {
+        let (view, pods): (_, Vec<PodName>) = (self.view, self.set.pod_names().collect());
+        let Some((first, others)) = pods.split_first() else {
+            return Err(Refusal::new("the StatefulSet has no replicas"));
+        };
+        if matches!(
+            self.set.strategy,
+            UpdateStrategy::RollingUpdate { partition: 1.., .. }
+        ) {
+            return Err(self.status(
+                "the StatefulSet's partition keeps some pods on another template".to_owned(),
+            ));
+        }
+        if view.observed.recorded_run().is_some() {
+            if self.cluster.chart.is_none() {
+                return Err(self.status("an upgrade is unfinished".to_owned()));
+            }
+            self.warnings
+                .push("The unfinished upgrade is discarded".to_owned());
+        }
+        checks::no_read_replicas(view)?;
+        pods.iter().try_for_each(|pod| self.empties(pod))?;
+        self.restores(&pods)?;
+        let image = self.set.image.as_deref().unwrap_or_default();
+        self.warnings.push(format!(
+            "The cluster is down until {first} serves the snapshot with {image}"
+        ));
+        let name = || first.clone();
+        let save = view.leader().map(|it| Step::TrySave {
+            pod: it.pod.name.clone(),
+        });
+        let mut steps = Vec::from_iter(save);
+        // An empty server would join any leader that still runs, so all stop first.
+        steps.extend(pods.iter().map(|pod| Step::SetAside { pod: pod.clone() }));
+        steps.extend([
+            Step::Replace { pods: pods.clone() },
+            Step::Unblock { pod: name() },
+            Step::Bootstrap { pod: name() },
+            // Until it restarts, the server keeps the Raft TLS key of the temporary cluster.
+            replace(first),
+            Step::Unseal { pod: name() },
+        ]);
+        steps.extend(others.iter().flat_map(|pod| self.rebuilds(pod)));
+        steps.push(Step::Verify);
+        Ok(steps)
+    }
+
+    /// The survivor's pod, if its server is unsealed and has no leader.
+    fn survivor(&self, name: &PodName) -> Result<&'a Pod, Refusal> {
+        let view = self.view;
+        if let Some(leader) = leadership::claimants(&view.observed).next() {
+            return Err(self.status(format!(
+                "{} is the leader, so quorum is not lost",
+                leader.pod.name
+            )));
+        }
+        let Some(pod) = view.observed.pod(name) else {
+            let refusal = self.status(format!("pod {name} does not exist"));
+            return Err(refusal.hint(
+                "If the StatefulSet waits for a lower pod, delete it with --cascade=orphan, and recreate it with podManagementPolicy Parallel",
+            ));
+        };
+        if view.index(name).is_none() || !view.is_unsealed(name) {
+            let why = format!("{name} is not unsealed, so baoctl cannot tell what data it has");
+            return Err(self.status(why));
+        }
+        Ok(pod)
+    }
+
+    fn quorum(&mut self, name: &PodName, lost: &[PodName]) -> Result<Vec<Step>, Refusal> {
+        let view = self.view;
+        lost.iter()
+            .chain([name])
+            .try_for_each(|pod| self.known(pod))?;
+        let others: Vec<PodName> = self.set.pod_names().filter(|pod| pod != name).collect();
+        if lost.contains(name) || others.iter().any(|pod| !lost.contains(pod)) {
+            let why = format!(
+                "--lost must name every other voter, because each is rebuilt from {name}: {}",
+                joined(&others)
+            );
+            return Err(Refusal::usage(why));
+        }
+        let survivor = self.survivor(name)?;
+        checks::no_read_replicas(view)?;
+        self.compare(name, &others)?;
+        self.volumes.push(checks::volume(name, view)?);
+        for pod in &others {
+            checks::rejoins(pod, survivor, self.set, view)?;
+            self.empties(pod)?;
+        }
+        self.warnings.push(format!(
+            "Writes that {name} has not received are lost, and writes in its log that were never committed take effect. \
+             If your last backup is newer, restore that instead"
+        ));
+        let address = raft_address(survivor, view).ok_or_else(|| {
+            Refusal::new(format!("the Raft address of {name} is unknown")).hint(
+                "Pass a token from before the outage that can read sys/storage/raft/configuration",
+            )
+        })?;
+        let mut steps = vec![Step::TrySave { pod: name.clone() }];
+        // Returning members could elect a leader on the old history, and depose the survivor.
+        steps.extend(others.iter().map(|pod| Step::SetAside { pod: pod.clone() }));
+        steps.extend((!others.is_empty()).then(|| Step::Replace {
+            pods: others.clone(),
+        }));
+        steps.push(Step::Recover {
+            pod: name.clone(),
+            address,
+        });
+        steps.push(Step::Lead {
+            pod: name.clone(),
+            restarts: None,
+        });
+        steps.extend(others.iter().flat_map(|pod| self.rebuilds(pod)));
+        steps.push(Step::Verify);
+        Ok(steps)
+    }
+
+    /// Refuses a survivor if another server may have more, or no recovery is needed.
+    fn compare(&mut self, survivor: &PodName, lost: &[PodName]) -> Result<(), Refusal> {
+        let view = self.view;
+        let own = view.health(survivor).and_then(|it| it.cluster_id.as_ref());
+        let is_only_cluster = view.foreign.is_empty() && view.observed.recorded_run().is_none();
+        if !is_only_cluster && view.whole.original_id.as_ref() != own {
+            self.risk(
+                format!("{survivor} is not known to have the data of the original cluster"),
+                None,
+            )?;
+        }
+        let index = view.index(survivor);
+        for pod in lost {
+            if let Some(ahead) = view.index(pod).filter(|it| Some(*it) > index) {
+                let why = format!("{pod} is at Raft index {ahead}, ahead of {survivor}");
+                self.risk(why, Some(format!("Name {pod} as the survivor")))?;
+            } else if view.is_sealed(pod) {
+                let why = format!("{pod} is sealed, so it may be ahead of {survivor}");
+                self.risk(
+                    why,
+                    Some(format!(
+                        "Unseal {pod}, which can also bring the quorum back"
+                    )),
+                )?;
+            } else if view.index(pod).is_none() && view.condition(pod) != Some(ProblemId::Empty) {
+                self.warnings
+                    .push(format!("{pod} may hold writes that {survivor} lacks"));
+            }
+        }
+        let unsealed = 1 + lost.iter().filter(|pod| view.is_unsealed(pod)).count();
+        if unsealed >= quorum(lost.len() + 1) {
+            let why = format!(
+                "{unsealed} of {} voters are unsealed, which is enough for an election",
+                lost.len() + 1
+            );
+            self.risk(
+                why,
+                Some(
+                    "An election can take 20 seconds. If it takes longer, read the servers' logs"
+                        .to_owned(),
+                ),
+            )?;
+        }
+        Ok(())
+    }
+}
+
+fn replace(pod: &PodName) -> Step {
+    Step::Replace {
+        pods: vec![pod.clone()],
+    }
+}
+
+/// The address that a server advertises now. Raft can list an earlier one.
+fn raft_address(pod: &Pod, view: &View) -> Option<String> {
+    let config = view
+        .server(&pod.pod.name)
+        .and_then(|it| it.running.as_ref());
+    let configured = config.and_then(|it| it.cluster_address.as_deref());
+    let configured = configured.map(|it| {
+        it.split_once("://")
+            .map_or(it, |(_, rest)| rest)
+            .trim_end_matches('/')
+    });
+    let listed = view.peer(&pod.pod.name).map(|peer| peer.address.as_str());
+    match configured.filter(|it| it.contains(':') && !it.contains(['$', '{'])) {
+        Some(address) if address.starts_with("POD_IP:") => {
+            Some(address.replacen("POD_IP", pod.ip.as_ref()?, 1))
+        }
+        address => listed.or(address).map(str::to_owned),
+    }
+}
+
+/// The leader, if the cluster keeps a caught-up quorum without this server.
+pub(super) fn may_remove<'a>(pod: &PodName, view: &'a View) -> Result<&'a Pod, String> {
+    let leader = view.leader().ok_or("the cluster has no leader")?;
+    if leader.pod.name == *pod {
+        return Err(format!(
+            "{pod} is the leader; to move the leadership, run `bao operator step-down`"
+        ));
+    }
+    if let Some(why) = view.observed.membership.unknown() {
+        return Err(format!("cannot read the Raft configuration: {why}"));
+    }
+    if !has_quorum_without(pod, &view.assessment, &view.observed) {
+        let quorum = view.assessment.health.quorum;
+        return Err(format!(
+            "fewer than {quorum} voters other than {pod} are healthy and caught up"
+        ));
+    }
+    Ok(leader)
+}
+
+/// The leader, if every server would receive a snapshot from it. One that missed it could return
+/// with the old data, and with a Raft TLS key that the others no longer accept.
+pub(super) fn may_upload(view: &View) -> Result<&Pod, String> {
+    let mut problems = view.whole.problems.iter();
+    match problems.find(|it| !it.pods.is_empty() && it.id != ProblemId::NonVoter) {
+        Some(problem) => Err(problem.message.clone()),
+        None => match view
+            .whole
+            .servers
+            .iter()
+            .find(|it| !view.is_unsealed(&it.pod))
+        {
+            Some(server) => Err(format!("{} does not respond", server.pod)),
+            None => leadership::leader(&view.observed)
+                .map(|it| it.pod)
+                .map_err(|it| it.to_string()),
+        },
+    }
+}
+
+/// Puts the data back unless the cluster has continued without it.
+fn cancellation(stored: &Repair) -> Plan {
+    let is_past = stored
+        .reached()
+        .any(|step| matches!(step, Step::RemovePeer { .. } | Step::Recover { .. }))
+        || stored
+            .completed()
+            .any(|step| matches!(step, Step::Bootstrap { .. }));
+    let blocked: Vec<PodName> = advice::set_aside(stored.reached()).cloned().collect();
+    let (mut steps, mut warnings) = (Vec::new(), Vec::new());
+    if is_past {
+        let has_led = stored
+            .completed()
+            .any(|step| matches!(step, Step::Lead { .. }));
+        steps.extend(stored.reached().find_map(|step| match step {
+            Step::Recover { pod, .. } if !has_led => Some(Step::Withdraw { pod: pod.clone() }),
+            _ => None,
+        }));
+        warnings.push(format!(
+            "The old data of {} stays set aside, because the cluster may have continued without it",
+            joined(&blocked)
+        ));
+    } else if !blocked.is_empty() {
+        for step in stored.reached() {
+            if let Step::Unblock { pod } = step
+                && steps.is_empty()
+            {
+                steps.extend([Step::Discard { pod: pod.clone() }, replace(pod)]);
+            }
+        }
+        steps.extend(blocked.iter().map(|pod| Step::PutBack { pod: pod.clone() }));
+        steps.push(Step::Replace { pods: blocked });
+        if matches!(stored.goal, Goal::Restore { .. }) {
+            warnings.push("The pods restart with the pod template. Set its image back to the version that wrote their data first".to_owned());
+        }
+    } else if stored.marker.is_some() {
+        warnings.push(
+            "The snapshot may have been restored. Standbys then grant access by the old policies until you restart them".to_owned(),
+        );
+    }
+    if stored.steps.contains(&Step::HideSelfInit) {
+        steps.push(Step::ShowSelfInit);
+    }
+    // The old steps stay in the record, because they tell where data remains.
+    let mut kept: Vec<Step> = stored.reached().cloned().collect();
+    let done = kept.len();
+    kept.extend(steps);
+    let repair = Repair {
+        goal: Goal::Cancel,
+        steps: kept,
+        done,
+        replacing: None,
+        marker: None,
+        ..stored.clone()
+    };
+    Plan { repair, warnings }
+}

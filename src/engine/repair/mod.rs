@@ -1,0 +1,394 @@
+//! Runs a repair: it observes, asks `decide::repair` for the current step's next write, and records
+//! each completed step. It can be stopped at any point.
+
+mod act;
+mod prepare;
+mod view;
+
+use std::{
+    cell::{Cell, RefCell},
+    fs::File,
+    pin::pin,
+    time::Duration,
+};
+
+use futures::future::{Either, select};
+
+pub(crate) use self::prepare::Prepared;
+use super::{
+    Events, Kube, Ports, Stop, StopReason, lease::Ownership, lease_state::Fence, stop::unless,
+};
+use crate::{
+    decide::{
+        facts::unseal,
+        repair::{Act, Attempt, Decision, Memory, View, next},
+        run_choice::Refusal,
+    },
+    event::EventKind,
+    model::{
+        fact::Fact,
+        halt::Halt,
+        next_step::NextStep,
+        record::RunRecord,
+        repair::{Event, Goal, Method, Repair, Request, Step},
+    },
+    ports::{
+        BaoNodes, Clock, PortError, of_requests,
+        repair::{RecordWrite, RepairKube, RepairNodes, TemporaryRoot},
+        within,
+    },
+};
+
+const POLL: Duration = Duration::from_millis(500);
+/// The pause after a write that failed.
+const RETRY: Duration = Duration::from_secs(2);
+/// How long the record is written again and again before the repair halts.
+const RECORD_PATIENCE: Duration = Duration::from_secs(60);
+
+/// Why a repair did not finish.
+#[derive(Debug)]
+pub(crate) enum Failure {
+    /// A condition does not hold.
+    Refused(Refusal),
+    Port(PortError),
+    Lease(Halt),
+    Stopped(StopReason),
+}
+
+impl From<Refusal> for Failure {
+    fn from(refusal: Refusal) -> Self {
+        Self::Refused(refusal)
+    }
+}
+
+impl From<PortError> for Failure {
+    fn from(error: PortError) -> Self {
+        Self::Port(error)
+    }
+}
+
+/// The settings of one invocation.
+pub(crate) struct Settings<'a> {
+    pub(crate) request: &'a Request,
+    /// The verified snapshot of a restore.
+    pub(crate) file: Option<&'a File>,
+    pub(crate) helper_image: Option<&'a str>,
+    pub(crate) step_timeout: Duration,
+    pub(crate) request_timeout: Duration,
+    pub(crate) on_event: &'a dyn Fn(Event),
+}
+
+pub(crate) struct Repairer<'a, K, B, C> {
+    kube: &'a K,
+    nodes: &'a B,
+    clock: &'a C,
+    settings: Settings<'a>,
+    /// The record that the cluster holds.
+    stored: RefCell<Option<Repair>>,
+    /// The upgrade that the record interrupts.
+    run: RefCell<Fact<Option<RunRecord>>>,
+    root: RefCell<Option<TemporaryRoot>>,
+    /// A write of the record has had no response yet, so `stored` can be outdated.
+    is_unsure: Cell<bool>,
+}
+
+impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
+    pub(crate) fn new(kube: &'a K, nodes: &'a B, clock: &'a C, settings: Settings<'a>) -> Self {
+        Self {
+            kube,
+            nodes,
+            clock,
+            settings,
+            stored: RefCell::default(),
+            run: RefCell::new(Fact::Known(None)),
+            root: RefCell::default(),
+            is_unsure: Cell::new(false),
+        }
+    }
+
+    /// The record that is left in the cluster.
+    pub(crate) async fn unfinished(&self) -> Option<Repair> {
+        if self.is_unsure.get()
+            && let Ok(recorded) = self.api(self.kube.recorded()).await
+        {
+            return recorded.repair;
+        }
+        self.stored.borrow().clone()
+    }
+
+    pub(crate) fn interrupts_run(&self) -> bool {
+        matches!(*self.run.borrow(), Fact::Known(Some(_)))
+    }
+
+    fn ports(&self) -> Ports<'a, K, B, C> {
+        Ports::new(
+            self.kube,
+            self.nodes,
+            self.clock,
+            self.settings.request_timeout,
+        )
+    }
+
+    fn api<T>(
+        &self,
+        call: impl Future<Output = Result<T, PortError>>,
+    ) -> impl Future<Output = Result<T, PortError>> {
+        within(self.clock, of_requests(self.settings.request_timeout), call)
+    }
+
+    fn tell(&self, event: Event) {
+        (self.settings.on_event)(event);
+    }
+
+    /// Takes the Lease, and performs the plan that the user has confirmed. Returns the last record.
+    pub(crate) async fn run(
+        &self,
+        confirmed: &Repair,
+        holder: String,
+        stop: &Stop,
+    ) -> Result<Repair, Failure> {
+        let kube = self.ports().kube;
+        let lease = match select(Box::pin(self.acquire(holder)), pin!(stop.asked())).await {
+            Either::Left((lease, _)) => lease.map_err(Failure::Lease)?,
+            Either::Right((why, _)) => return Err(Failure::Stopped(why)),
+        };
+        let work = Box::pin(async {
+            let repair = Box::pin(self.begin(confirmed, &lease)).await?;
+            Box::pin(self.perform(repair, &lease)).await
+        });
+        let ended = async {
+            unless(lease.loss(), lease.keep(&kube, self.clock)).await;
+        };
+        let result = match select(pin!(unless(work, ended)), pin!(stop.asked())).await {
+            Either::Left((Some(result), _)) => result,
+            Either::Left((None, _)) => match lease.fenced(self.clock) {
+                Some(Fence::Lost(halt)) => Err(Failure::Lease(halt)),
+                _ => Err(PortError::Other("the Lease was lost".to_owned()).into()),
+            },
+            Either::Right((why, _)) => Err(Failure::Stopped(why)),
+        };
+        lease.release(&kube, self.clock).await;
+        result
+    }
+
+    async fn acquire(&self, holder: String) -> Result<Ownership, Halt> {
+        let (events, mut received) = Events::channel();
+        let kube = self.ports().kube;
+        let acquire = async move { Ownership::acquire(&kube, self.clock, &events, holder).await };
+        let forward = async {
+            while let Some(event) = received.recv().await {
+                if let EventKind::Warning { message } = event.event {
+                    self.tell(Event::Warning(message));
+                }
+            }
+        };
+        futures::join!(acquire, forward).0
+    }
+
+    /// Sends a write only while the Lease is fresh.
+    async fn guarded<T>(
+        &self,
+        lease: &Ownership,
+        write: impl Future<Output = Result<T, PortError>>,
+    ) -> Result<T, PortError> {
+        match lease.fenced(self.clock) {
+            None => lease.while_writing(write).await,
+            Some(_) => Err(PortError::Other(
+                "the Lease could not be renewed".to_owned(),
+            )),
+        }
+    }
+
+    async fn write_record(
+        &self,
+        write: RecordWrite<'_>,
+        lease: &Ownership,
+    ) -> Result<(), PortError> {
+        let (previous, began) = (self.stored.borrow().clone(), self.clock.monotonic());
+        self.is_unsure.set(true);
+        loop {
+            let request = self.api(self.kube.write_repair(previous.as_ref(), write));
+            match self.guarded(lease, request).await {
+                Ok(()) => break,
+                Err(error) if error.is_transient() && self.since(began) < RECORD_PATIENCE => {
+                    self.clock.sleep(POLL).await
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        tracing::debug!("wrote: the record");
+        self.is_unsure.set(false);
+        self.stored.replace(match write {
+            RecordWrite::Store(repair) => Some(repair.clone()),
+            RecordWrite::Finish | RecordWrite::FinishWithRun => None,
+        });
+        Ok(())
+    }
+
+    fn since(&self, moment: Duration) -> Duration {
+        self.clock.monotonic().saturating_sub(moment)
+    }
+
+    async fn perform(&self, mut repair: Repair, lease: &Ownership) -> Result<Repair, Failure> {
+        let mut shown = None;
+        loop {
+            // The first write also pauses the operator again, if it was unpaused in the meantime.
+            self.write_record(RecordWrite::Store(&repair), lease)
+                .await?;
+            let Some(step) = repair.step().cloned() else {
+                break;
+            };
+            let (number, of) = (repair.done + 1, repair.steps.len());
+            let current = Some((number, step.to_string()));
+            if shown != current {
+                shown = current;
+                self.tell(Event::Step {
+                    number,
+                    of,
+                    step: step.clone(),
+                });
+            }
+            repair = Box::pin(self.step(&step, &repair, lease)).await?;
+        }
+        for volume in &repair.volumes {
+            self.guarded(lease, self.api(self.kube.delete_helper(&volume.pod)))
+                .await?;
+        }
+        let write = match repair.goal {
+            Goal::Restore {
+                method: Method::Reinitialize,
+                ..
+            } => RecordWrite::FinishWithRun,
+            _ => RecordWrite::Finish,
+        };
+        self.write_record(write, lease).await?;
+        Ok(repair)
+    }
+
+    /// Works on a step until the record changes.
+    async fn step(
+        &self,
+        step: &Step,
+        repair: &Repair,
+        lease: &Ownership,
+    ) -> Result<Repair, Failure> {
+        let snapshot = self.settings.request.snapshot.as_ref();
+        let contents = snapshot.map(|it| it.contents.clone()).unwrap_or_default();
+        let mut memory = Memory {
+            contents,
+            ..Memory::default()
+        };
+        let mut deadline = self.clock.monotonic() + self.settings.step_timeout;
+        let (mut acted, mut key_deadline) = (Duration::ZERO, None);
+        if !matches!(step, Step::Bootstrap { .. }) {
+            self.root.take();
+        }
+        loop {
+            let view = Box::pin(self.view(Some(repair))).await.0;
+            memory.temporary = self.root.borrow().as_ref().map(|it| it.seal);
+            if let Some(last) = &mut memory.last {
+                last.age = self.since(acted);
+            }
+            let decision = next(step, repair, &view, &memory);
+            memory.committed = view
+                .leader()
+                .and_then(|it| view.observed.node(&it.pod.name)?.applied_index());
+            let is_last = matches!(decision, Decision::Finish(_));
+            let (why, advice) = match decision {
+                Decision::Done => return Ok(repair.advanced()),
+                Decision::Store(repair) => return Ok(*repair),
+                Decision::Fail(refusal) => return Err(refusal.into()),
+                Decision::Wait(why) => (why, Vec::new()),
+                Decision::WaitForKeys(why, advice) => {
+                    // The step gets its whole time again after the keys, up to a limit.
+                    let now = self.clock.monotonic();
+                    let limit = *key_deadline.get_or_insert(now + unseal::TIMEOUT * 3);
+                    deadline = deadline.max(limit.min(now + self.settings.step_timeout));
+                    (why, vec![advice])
+                }
+                Decision::Act(act) | Decision::Finish(act) => {
+                    let result = Box::pin(self.act(&act, repair, &view, lease)).await;
+                    tracing::debug!("wrote: {act:?}, {:?}", result.as_ref().map(drop));
+                    acted = self.clock.monotonic();
+                    let attempt = Attempt {
+                        act: act.clone(),
+                        has_succeeded: result.is_ok(),
+                        age: Duration::ZERO,
+                    };
+                    memory.last = Some(attempt);
+                    match result {
+                        Ok(changed) if is_last => {
+                            return Ok(changed.as_ref().unwrap_or(repair).advanced());
+                        }
+                        Ok(Some(changed)) => return Ok(changed),
+                        Ok(None) => continue,
+                        Err(error) => (
+                            self.after_error(&act, error, (repair, &view), lease)
+                                .await?,
+                            Vec::new(),
+                        ),
+                    }
+                }
+            };
+            self.wait(why, advice, deadline).await?;
+        }
+    }
+
+    async fn wait(
+        &self,
+        why: String,
+        advice: Vec<NextStep>,
+        deadline: Duration,
+    ) -> Result<(), Failure> {
+        if self.clock.monotonic() > deadline {
+            return Err(Refusal::timed_out(&why, advice).into());
+        }
+        self.tell(Event::Waiting { why, advice });
+        self.clock.sleep(POLL).await;
+        Ok(())
+    }
+
+    /// Returns the reason to wait if the write is worth another attempt.
+    async fn after_error(
+        &self,
+        act: &Act,
+        error: PortError,
+        (repair, view): (&Repair, &View),
+        lease: &Ownership,
+    ) -> Result<String, Failure> {
+        let is_refused = matches!(error, PortError::Invalid(_) | PortError::Forbidden(_));
+        let may_retry = match act {
+            // The user can fix the cause, or join the server by hand.
+            Act::Join { .. } | Act::Initialize(_) => true,
+            // A transfer is repeated only if the leader has changed.
+            Act::Save { .. } | Act::Upload => matches!(error, PortError::Conflict { .. }),
+            _ => error.is_transient(),
+        };
+        if may_retry {
+            self.clock.sleep(RETRY).await;
+            return Ok(error.to_string());
+        }
+        // Until a snapshot is accepted, a restore into running servers has changed nothing.
+        let is_unchanged = match repair.step() {
+            Some(Step::Save) => true,
+            Some(Step::Upload) => is_refused && Box::pin(self.still_has_marker(repair, view)).await,
+            _ => false,
+        };
+        if is_unchanged {
+            self.write_record(RecordWrite::Finish, lease).await?;
+        }
+        Err(match act {
+            Act::Upload => Refusal::upload_failed(&error.to_string()).into(),
+            _ => error.into(),
+        })
+    }
+
+    async fn still_has_marker(&self, repair: &Repair, view: &View) -> bool {
+        match (&repair.marker, view.leader()) {
+            (Some(marker), Some(leader)) => {
+                self.api(self.nodes.has_marker(leader, marker)).await == Ok(true)
+            }
+            (marker, _) => marker.is_none(),
+        }
+    }
+}

@@ -1,0 +1,128 @@
+//! One observation for a repair.
+
+use futures::future::join_all;
+
+use super::Repairer;
+use crate::{
+    decide::{
+        assessment::{assess, without},
+        facts::{cluster_ids, leadership},
+        observed::voters_from_logs::{LISTS_MEMBERS, newest},
+        repair::{View, kept_cluster},
+    },
+    engine::{Kube, gather_evidence, observe},
+    model::{
+        fact::Fact,
+        names::PodName,
+        node::NodeView,
+        observation::Observation,
+        raft::Membership,
+        repair::{Goal, Repair, Step},
+        workload::Workload,
+    },
+    ports::{
+        BaoNodes, Clock, Freshness, Inspection, Workloads as _,
+        repair::{RepairKube, RepairNodes},
+        within,
+    },
+};
+
+/// A server that is applying a snapshot does not respond until it has finished.
+const LOOKUP: std::time::Duration = std::time::Duration::from_secs(5);
+
+impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
+    /// Returns the view, and the ID of the cluster whose data is kept.
+    pub(crate) async fn view(&self, repair: Option<&Repair>) -> (View, Option<String>) {
+        let ports = self.ports();
+        let mut all = Box::pin(observe(ports, Freshness::Fresh)).await;
+        if let Fact::Known(cluster) = &mut all.cluster
+            && cluster.has_unfinished_repair()
+        {
+            cluster.run = self.run.borrow().clone();
+        }
+        let evidence = Box::pin(gather_evidence(ports, &all)).await;
+        let whole = assess(&all, &evidence);
+        let id = match repair {
+            Some(repair) => repair.cluster_id.clone(),
+            None => kept_cluster(self.settings.request, &all, &whole),
+        };
+        let groups = cluster_ids::groups(&all).into_iter();
+        let others = groups.filter(|(other, _)| id.as_deref().is_some_and(|id| id != *other));
+        let foreign: Vec<PodName> = others.flat_map(|(_, pods)| pods).cloned().collect();
+        let mut observed = without(&all, &foreign);
+        if !foreign.is_empty() {
+            observed.membership = Fact::Unknown("the cluster has no leader".to_owned());
+        }
+        // Only a leader of the kept cluster gets the token. After a restore, there is no ID to go by.
+        let other_list = if id.is_some() {
+            Box::pin(self.members(&mut observed, repair)).await
+        } else {
+            None
+        };
+        let servers = match (observed.cluster.known(), observed.voters.known()) {
+            (Some(cluster), Some(set)) => ports
+                .kube
+                .servers(cluster, set, Inspection::Objects)
+                .await
+                .into(),
+            _ => Fact::Unknown("the StatefulSet is unknown".to_owned()),
+        };
+        let marker = repair.and_then(|it| it.marker.as_ref());
+        let pods = observed.workloads().flat_map(|set| &set.pods);
+        let unsealed = pods.filter(|it| {
+            observed
+                .node(&it.pod.name)
+                .is_some_and(NodeView::is_unsealed)
+        });
+        let lookups = unsealed.filter_map(|pod| {
+            let lookup = within(self.clock, LOOKUP, self.nodes.has_marker(pod, marker?));
+            Some(async move { (pod.pod.name.clone(), lookup.await.into()) })
+        });
+        let view = View {
+            markers: join_all(lookups).await.into_iter().collect(),
+            has_self_init: self.api(self.kube.has_self_init()).await.into(),
+            assessment: assess(&observed, &evidence),
+            details: self.kube.details(),
+            observed,
+            foreign,
+            whole,
+            servers,
+            other_list,
+        };
+        (view, id)
+    }
+
+    /// Reads the members from a leader that no majority of the pods confirms. Returns a list from
+    /// another source if that fails, as it does if the token is younger than restored data.
+    async fn members(
+        &self,
+        observed: &mut Observation,
+        repair: Option<&Repair>,
+    ) -> Option<Membership> {
+        let ports = self.ports();
+        let names: Vec<PodName> = observed.workloads().flat_map(Workload::pod_names).collect();
+        let Some(leader) = leadership::sole_claimant(observed).cloned() else {
+            let (None, Goal::Quorum { survivor, .. }) = (repair, &self.settings.request.goal)
+            else {
+                return None;
+            };
+            return ports
+                .nodes
+                .own_members(observed.pod(survivor)?, &names)
+                .await
+                .ok();
+        };
+        if observed.membership.known().is_none() {
+            observed.membership = ports.nodes.membership(&leader, &names).await.into();
+        }
+        if let Fact::Known(list) = &mut observed.membership {
+            if list.autopilot.is_none() && list.peers.iter().any(|peer| !peer.voter) {
+                list.autopilot = ports.nodes.autopilot(&leader).await.ok();
+            }
+            return None;
+        }
+        matches!(repair?.step()?, Step::Join { .. }).then_some(())?;
+        let lines = ports.kube.log_lines(&leader, LISTS_MEMBERS).await;
+        Some(newest(lines.iter().map(String::as_str), &names)?.members)
+    }
+}

@@ -1,0 +1,199 @@
+//! The port `RepairKube`.
+
+mod helper_pod;
+mod record;
+
+use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod};
+use kube::ResourceExt;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+
+use super::{
+    adapter::Kube,
+    client::wire::{self, Patch},
+    layout::RunStore,
+    names::{MAINTENANCE, MAINTENANCE_OURS, core_path},
+    operator::locked_objects::LockedObject,
+    workload::config_files::CONFIG,
+};
+use crate::{
+    model::{
+        names::{PodName, PodRef, Pool},
+        repair::{ClaimState, Repair},
+        server_details::ServerDetails,
+    },
+    ports::{
+        Clock, Freshness, PortError, WriteMode,
+        repair::{HelperState, HelperTask, RecordWrite, Recorded, RepairKube, Signal},
+    },
+};
+
+/// The key that holds the hidden `initialize` stanzas. No server loads it.
+const HIDDEN: &str = "config.hcl.baoctl-hidden";
+
+impl<C: Clock + 'static> Kube<C> {
+    async fn core_object<T: DeserializeOwned>(
+        &self,
+        kind: &str,
+        name: &str,
+    ) -> Result<Option<T>, PortError> {
+        let path = core_path(&self.reference.namespace, &format!("{kind}s"), name);
+        wire::get(&self.own, &format!("{kind} {name}"), &path).await
+    }
+
+    fn locked<'a>(&self, kind: &str, object: &'a impl ResourceExt) -> LockedObject<'a> {
+        let (name, has) = (object.name_any(), |key| {
+            object.annotations().contains_key(key)
+        });
+        LockedObject {
+            what: format!("{kind} {name}"),
+            path: core_path(&self.reference.namespace, &format!("{kind}s"), &name),
+            // An annotation that a killed process left is removed by the next write.
+            open: has(MAINTENANCE) && !has(MAINTENANCE_OURS),
+            version: object.meta().resource_version.as_deref(),
+        }
+    }
+
+    /// The ConfigMap with the operator's `initialize` stanzas (`docs/facts/operator.md` P35).
+    async fn self_init(&self) -> Result<Option<ConfigMap>, PortError> {
+        if let RunStore::Lease = self.layout().store {
+            return Ok(None);
+        }
+        let name = format!("{}-config-init", self.reference.name);
+        self.core_object("configmap", &name).await
+    }
+
+    /// Moves the text of one key of that ConfigMap to another, unless it is empty.
+    async fn move_self_init(&self, from: &str, to: &str, rest: Value) -> Result<(), PortError> {
+        let Some(map) = self.self_init().await? else {
+            return Ok(());
+        };
+        let data = match text(&map, from) {
+            Some(text) => json!({ from: rest, to: text }),
+            None if map.annotations().contains_key(MAINTENANCE_OURS) => json!({}),
+            None => return Ok(()),
+        };
+        let (object, body) = (self.locked("configmap", &map), json!({ "data": data }));
+        let write = self.write_locked::<Value>(&object, Patch::Merge, body, WriteMode::Real);
+        write.await.map(drop)
+    }
+
+    async fn helper_pod(&self, server: &PodName) -> Result<Option<Pod>, PortError> {
+        let name = helper_pod::name(server);
+        match self.core_object::<Pod>("pod", &name).await? {
+            Some(pod) if !pod.labels().contains_key(helper_pod::LABEL) => Err(PortError::Invalid(
+                format!("pod {name} exists, and baoctl did not create it"),
+            )),
+            pod => Ok(pod),
+        }
+    }
+}
+
+fn text<'a>(map: &'a ConfigMap, key: &str) -> Option<&'a String> {
+    let text = map.data.as_ref()?.get(key);
+    text.filter(|it| !it.trim().is_empty())
+}
+
+impl<C: Clock + 'static> RepairKube for Kube<C> {
+    async fn recorded(&self) -> Result<Recorded, PortError> {
+        self.read_recorded().await
+    }
+
+    async fn write_repair(
+        &self,
+        previous: Option<&Repair>,
+        write: RecordWrite<'_>,
+    ) -> Result<(), PortError> {
+        self.write_recorded(previous, write).await
+    }
+
+    fn details(&self) -> Vec<ServerDetails> {
+        self.server_details()
+    }
+
+    async fn has_self_init(&self) -> Result<bool, PortError> {
+        let map = self.self_init().await?;
+        Ok(map.is_some_and(|map| text(&map, CONFIG).is_some()))
+    }
+
+    async fn hide_self_init(&self) -> Result<(), PortError> {
+        self.move_self_init(CONFIG, HIDDEN, json!("")).await
+    }
+
+    async fn show_self_init(&self) -> Result<(), PortError> {
+        self.move_self_init(HIDDEN, CONFIG, Value::Null).await
+    }
+
+    async fn claim_state(&self, claim: &str) -> Result<Option<ClaimState>, PortError> {
+        let found = self.core_object::<PersistentVolumeClaim>("persistentvolumeclaim", claim);
+        Ok(found.await?.map(|claim| {
+            let spec = claim.spec.unwrap_or_default();
+            let mut modes = spec.access_modes.iter().flatten();
+            if claim.metadata.deletion_timestamp.is_some() {
+                ClaimState::Deleting
+            } else if modes.any(|mode| mode == "ReadWriteOncePod") {
+                ClaimState::Exclusive
+            } else if spec.volume_name.is_none_or(|name| name.is_empty()) {
+                ClaimState::Pending
+            } else {
+                ClaimState::Bound
+            }
+        }))
+    }
+
+    async fn start_helper(&self, task: &HelperTask<'_>, mode: WriteMode) -> Result<(), PortError> {
+        let set = self.statefulset(task.statefulset, Pool::Voters, Freshness::Fresh);
+        let template = set.await?.and_then(|set| set.spec.clone()?.template.spec);
+        let missing = || PortError::NotFound(format!("statefulset {}", task.statefulset));
+        let template = template.ok_or_else(missing)?;
+        let server = self.core_object::<Pod>("pod", task.volume.pod.as_str());
+        let server = server.await?.and_then(|pod| pod.spec);
+        let body = helper_pod::manifest(task, server.as_ref().unwrap_or(&template), &template);
+        let what = format!("pod {}", helper_pod::name(&task.volume.pod));
+        let path = format!("/api/v1/namespaces/{}/pods", self.reference.namespace);
+        let created = wire::create::<Value>(&self.own, &what, &path, &body, mode);
+        created.await.map(drop)
+    }
+
+    async fn helper(&self, server: &PodName) -> Result<Option<HelperState>, PortError> {
+        Ok(self.helper_pod(server).await?.map(helper_pod::state))
+    }
+
+    async fn delete_helper(&self, server: &PodName) -> Result<(), PortError> {
+        let pod = self.helper_pod(server).await?;
+        let Some(pod) = pod.filter(|it| it.metadata.deletion_timestamp.is_none()) else {
+            return Ok(());
+        };
+        let (LockedObject { what, path, .. }, uid) = (self.locked("pod", &pod), pod.uid());
+        let uid = uid.unwrap_or_default();
+        match wire::delete(&self.own, &what, &path, &uid, WriteMode::Real).await {
+            Err(PortError::NotFound(_)) => Ok(()),
+            result => result,
+        }
+    }
+
+    async fn delete_server(&self, pod: &PodRef, mode: WriteMode) -> Result<(), PortError> {
+        let found = self.core_object::<Pod>("pod", pod.name.as_str()).await?;
+        let Some(found) = found.filter(|it| it.uid().as_ref() == Some(&pod.uid)) else {
+            return Ok(());
+        };
+        // Only the operator's pods are under the lock, but the annotation does no harm.
+        match self
+            .delete_locked(&self.locked("pod", &found), &pod.uid, mode)
+            .await
+        {
+            Err(PortError::NotFound(_)) => Ok(()),
+            result => result,
+        }
+    }
+
+    async fn signal(&self, pod: &PodName, signal: Signal) -> Result<(), PortError> {
+        let script = match signal {
+            Signal::Probe => "kill -0 $(pidof bao)",
+            Signal::Terminate => "kill $(pidof bao)",
+        };
+        self.exec(pod.as_str(), &["/bin/sh", "-c", script])
+            .await
+            .map(drop)
+    }
+}

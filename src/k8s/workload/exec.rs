@@ -1,0 +1,45 @@
+//! Runs a command in a server's container.
+
+use std::time::Duration;
+
+use k8s_openapi::api::core::v1::Pod;
+use kube::api::AttachParams;
+use tokio::io::AsyncReadExt as _;
+
+use crate::{
+    k8s::{adapter::Kube, client::errors::port_error, names::CONTAINER},
+    ports::{Clock, PortError, within},
+};
+
+/// The size limit of a ConfigMap, a copy of which is the largest output that is read.
+const MAX_OUTPUT_BYTES: u64 = 1 << 20;
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+impl<C: Clock + 'static> Kube<C> {
+    /// Returns the standard output of a command that succeeds.
+    pub(crate) async fn exec(&self, pod: &str, command: &[&str]) -> Result<String, PortError> {
+        let run = async {
+            let params = AttachParams::default().container(CONTAINER).stderr(false);
+            let pods = self.api::<Pod>();
+            let process = pods.exec(pod, command.to_vec(), &params).await;
+            let mut process = process.map_err(|error| port_error("exec", error))?;
+            let status = process.take_status();
+            let mut text = String::new();
+            if let Some(output) = process.stdout() {
+                let mut output = output.take(MAX_OUTPUT_BYTES);
+                let read = output.read_to_string(&mut text).await;
+                read.map_err(|error| PortError::Other(error.to_string()))?;
+            }
+            let status = match status {
+                Some(status) => status.await.and_then(|status| status.status),
+                None => None,
+            };
+            if status.as_deref() == Some("Success") {
+                return Ok(text);
+            }
+            let program = command.first().unwrap_or(&"the command");
+            Err(PortError::Other(format!("{program} did not succeed")))
+        };
+        within(self.clock.as_ref(), TIMEOUT, run).await
+    }
+}

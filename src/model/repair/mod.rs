@@ -1,0 +1,296 @@
+//! A repair or a restore: what the user asked for, and the record of its progress.
+
+mod report;
+mod step;
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+pub(crate) use self::{
+    report::{Event, Report, ServerRow, SetAside, StepRow},
+    step::Step,
+};
+use super::{
+    command::Command,
+    names::{ClusterRef, PodName, PodRef, is_name},
+    record::SnapshotRecord,
+    version::Version,
+};
+
+/// What a repair is for. A command continues a recorded repair only if it has the same goal.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "camelCase")]
+pub(crate) enum Goal {
+    /// Replace the data of one server with the leader's.
+    Member { pod: PodName },
+    /// Replace the cluster's data with the snapshot that has this digest.
+    Restore {
+        sha256: String,
+        method: Method,
+        seal: SealKey,
+    },
+    /// Continue from the data of one server.
+    Quorum {
+        survivor: PodName,
+        lost: Vec<PodName>,
+    },
+    /// End the recorded repair, and undo it as far as that is safe.
+    Cancel,
+}
+
+/// How a snapshot is restored.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum Method {
+    /// Into the running servers.
+    Running,
+    /// Onto emptied volumes, with the image of the pod template.
+    Reinitialize,
+}
+
+/// What the user states about the seal key of a snapshot.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum SealKey {
+    Same,
+    Different,
+}
+
+impl Goal {
+    pub(crate) const fn noun(&self) -> &'static str {
+        match self {
+            Self::Member { .. } => "member repair",
+            Self::Restore { .. } => "restore",
+            Self::Quorum { .. } => "quorum recovery",
+            Self::Cancel => "cancellation",
+        }
+    }
+
+    /// The command for this goal. `file` is the snapshot of a restore.
+    pub(crate) fn command(&self, cluster: &ClusterRef, file: &str) -> Command {
+        match self {
+            Self::Member { pod } => Command::baoctl("repair member", cluster).arg(pod),
+            Self::Restore { method, seal, .. } => Command::baoctl("restore", cluster)
+                .arg(operand(file))
+                .args((*method == Method::Reinitialize).then_some("--reinitialize"))
+                .args((*seal == SealKey::Different).then_some("--different-seal-key")),
+            Self::Quorum { survivor, lost } => {
+                let lost: Vec<&str> = lost.iter().map(PodName::as_str).collect();
+                Command::baoctl("repair quorum", cluster)
+                    .flag("--survivor", survivor)
+                    .optional("--lost", (!lost.is_empty()).then(|| lost.join(",")))
+            }
+            Self::Cancel => Command::baoctl("repair cancel", cluster),
+        }
+    }
+}
+
+/// A file name that cannot be mistaken for a flag.
+fn operand(file: &str) -> String {
+    let prefix = if file.starts_with('-') { "./" } else { "" };
+    format!("{prefix}{file}")
+}
+
+/// One invocation of a repair command.
+#[derive(Debug, Clone)]
+pub(crate) struct Request {
+    pub(crate) goal: Goal,
+    /// The ID, user and start time of the repair, unless it continues a recorded one.
+    pub(crate) id: String,
+    pub(crate) user: String,
+    pub(crate) at: Timestamp,
+    /// The snapshot to restore.
+    pub(crate) snapshot: Option<Snapshot>,
+    /// `--backup`.
+    pub(crate) backup: Option<String>,
+    pub(crate) accepts_data_loss: bool,
+    pub(crate) allows_unread_config: bool,
+}
+
+impl Request {
+    /// Where the current data is saved. The record is not trusted with the name of a local file.
+    pub(crate) fn backup_file(&self, cluster: &ClusterRef, id: &str) -> String {
+        let default = || format!("{}-before-{id}.snap", cluster.name);
+        self.backup.clone().unwrap_or_else(default)
+    }
+}
+
+/// A verified snapshot file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Snapshot {
+    pub(crate) record: SnapshotRecord,
+    pub(crate) contents: Contents,
+}
+
+/// What the unencrypted parts of a snapshot reveal.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Contents {
+    /// The newest version that has led the cluster.
+    pub(crate) version: Option<Version>,
+    /// The type of its seal.
+    pub(crate) seal: Option<String>,
+}
+
+/// The record of an unfinished repair. `docs/repair.md` describes how it is stored.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Repair {
+    pub(crate) id: String,
+    pub(crate) user: String,
+    pub(crate) started_at: Timestamp,
+    pub(crate) goal: Goal,
+    /// The snapshot's name, only for the command that continues a restore.
+    pub(crate) file: Option<String>,
+    /// `spec.paused` of the OpenBaoCluster before the repair.
+    pub(crate) paused_before: Option<bool>,
+    /// The cluster whose data is kept. Servers that report another ID are ignored.
+    pub(crate) cluster_id: Option<String>,
+    /// The volumes that the repair changes.
+    pub(crate) volumes: Vec<Volume>,
+    pub(crate) steps: Vec<Step>,
+    /// How many of the steps are complete.
+    pub(crate) done: usize,
+    /// The pods that the current step replaces, once it has begun.
+    pub(crate) replacing: Option<Vec<PodRef>>,
+    pub(crate) marker: Option<Marker>,
+    /// The value of `--backup`. Only this file is overwritten when the repair continues.
+    pub(crate) backup_name: Option<String>,
+    /// The snapshot of the data before the repair.
+    pub(crate) backup: Option<SnapshotRecord>,
+}
+
+impl Repair {
+    /// The format number in the run annotation. Releases that know only upgrades refuse it.
+    pub(crate) const FORMAT: u32 = 3;
+    /// Why a cluster with this record has no readable run record.
+    pub(crate) const UNFINISHED: &'static str = "a repair or restore is unfinished";
+
+    pub(crate) fn step(&self) -> Option<&Step> {
+        self.steps.get(self.done)
+    }
+
+    /// The steps that are complete or may have begun.
+    pub(crate) fn reached(&self) -> impl Iterator<Item = &Step> {
+        self.steps.iter().take(self.done + 1)
+    }
+
+    pub(crate) fn completed(&self) -> impl Iterator<Item = &Step> {
+        self.steps.iter().take(self.done)
+    }
+
+    #[must_use]
+    pub(crate) fn advanced(&self) -> Self {
+        Self {
+            done: self.done + 1,
+            replacing: None,
+            ..self.clone()
+        }
+    }
+
+    /// The record with more steps to do before the current one.
+    #[must_use]
+    pub(crate) fn preceded_by(&self, steps: impl IntoIterator<Item = Step>) -> Self {
+        let mut next = self.clone();
+        next.steps.splice(self.done..self.done, steps);
+        next
+    }
+
+    pub(crate) fn volume(&self, pod: &PodName) -> Option<&Volume> {
+        self.volumes.iter().find(|volume| volume.pod == *pod)
+    }
+
+    /// The subdirectory of the Raft path that receives the old files.
+    pub(crate) fn directory(&self) -> String {
+        format!("baoctl-{}", self.id)
+    }
+
+    /// The command that continues the repair.
+    pub(crate) fn command(&self, cluster: &ClusterRef) -> Command {
+        let file = self.file.as_deref().unwrap_or("FILE");
+        self.goal.command(cluster, file)
+    }
+
+    /// Whether the names that become parts of paths and URLs are safe to use.
+    pub(crate) fn is_valid(&self) -> bool {
+        let is_safe = |volume: &Volume| {
+            is_name(volume.pod.as_str())
+                && is_name(&volume.claim)
+                && volume.directory.split('/').all(|part| part != "..")
+        };
+        !self.id.is_empty()
+            && self.id.bytes().all(|byte| byte.is_ascii_alphanumeric())
+            && self.done <= self.steps.len()
+            && self.volumes.iter().all(is_safe)
+    }
+}
+
+/// Where one server keeps its Raft files.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Volume {
+    pub(crate) pod: PodName,
+    pub(crate) claim: String,
+    /// The Raft path within the volume.
+    pub(crate) directory: String,
+    /// The Raft path within the server's container.
+    pub(crate) path: String,
+    /// The node ID that belongs to the old files.
+    pub(crate) node_id: Option<String>,
+    /// Whether the volume had a database when the repair began.
+    pub(crate) has_data: bool,
+}
+
+/// A wrapping token around an empty value, created just before a restore. No snapshot can contain
+/// it, so its disappearance proves that a server has applied the snapshot. Looking it up needs no
+/// credential, and it grants access to nothing.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Marker {
+    pub(crate) token: String,
+    /// After this time, its absence proves nothing.
+    pub(crate) expires: Timestamp,
+}
+
+impl std::fmt::Debug for Marker {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Marker")
+    }
+}
+
+/// A change to the files on a volume. Each can be repeated.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum FileOperation {
+    /// Reports the sizes and the node ID, and changes nothing.
+    Inspect,
+    /// Moves the files into a subdirectory, and blocks the server from starting.
+    SetAside,
+    /// Like `SetAside`, for files that the repair itself created.
+    Discard,
+    /// Lets the server start without data.
+    Unblock,
+    /// Moves the files back.
+    PutBack,
+    /// Copies the files, and writes this text to `peers.json`.
+    Recover(String),
+    /// Removes a `peers.json` that the server has not read.
+    Withdraw,
+}
+
+/// The result of [`FileOperation::Inspect`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Usage {
+    pub(crate) used_kib: u64,
+    pub(crate) free_kib: u64,
+    pub(crate) node_id: Option<String>,
+}
+
+/// The state of a volume claim that exists.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ClaimState {
+    Bound,
+    /// It has no volume yet.
+    Pending,
+    Deleting,
+    /// It is `ReadWriteOncePod`, so a helper pod cannot mount it.
+    Exclusive,
+}

@@ -1,0 +1,79 @@
+//! What a repair reports while it runs, and in its result.
+
+use serde::Serialize;
+
+use super::Step;
+use crate::model::{names::PodName, next_step::NextStep, record::SnapshotRecord};
+
+/// The progress of a repair.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Event {
+    /// A step has begun. Steps count from 1.
+    Step {
+        number: usize,
+        of: usize,
+        step: Step,
+    },
+    Waiting {
+        why: String,
+        advice: Vec<NextStep>,
+    },
+    /// A snapshot is being sent or received. Only the size of an upload is known.
+    Transfer {
+        bytes: u64,
+        total: Option<u64>,
+    },
+    Warning(String),
+}
+
+/// The plan and the progress of a repair or restore.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Report {
+    /// What each server reported before the repair.
+    pub(crate) servers: Vec<ServerRow>,
+    /// The steps, in order.
+    pub(crate) steps: Vec<StepRow>,
+    /// Where the old Raft files are kept.
+    pub(crate) set_aside: Vec<SetAside>,
+    /// The snapshot of the data before the repair.
+    pub(crate) backup: Option<SnapshotRecord>,
+}
+
+/// What one server reports.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct ServerRow {
+    /// The name of its pod.
+    pub(crate) pod: PodName,
+    /// `leader`, `healthy`, or the id of its problem.
+    pub(crate) condition: &'static str,
+    /// Its cluster ID. A sealed or empty server reports none.
+    pub(crate) cluster_id: Option<String>,
+    /// The last index in its Raft log. Without a leader, that entry may be uncommitted.
+    pub(crate) index: Option<u64>,
+}
+
+/// One step of a repair.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct StepRow {
+    /// What the step does.
+    pub(crate) description: String,
+    /// Whether it is complete.
+    pub(crate) done: bool,
+}
+
+/// The location of one server's old Raft files.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct SetAside {
+    /// The server's pod.
+    pub(crate) pod: PodName,
+    /// The PersistentVolumeClaim that holds the files.
+    pub(crate) claim: String,
+    /// Their directory, as the server's container sees it.
+    pub(crate) path: String,
+}

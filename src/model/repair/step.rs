@@ -1,0 +1,116 @@
+//! The steps of a repair. The record stores them, so their names and fields must not change.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::model::names::PodName;
+
+/// One step. A step that was interrupted is done again, so each must be repeatable.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(
+    tag = "step",
+    rename_all = "camelCase",
+    rename_all_fields = "camelCase"
+)]
+pub(crate) enum Step {
+    /// Hides the operator's `initialize` stanzas, with which an empty server creates a cluster.
+    HideSelfInit,
+    ShowSelfInit,
+    /// Saves a snapshot from the leader. The repair stops if that fails.
+    Save,
+    /// Saves a snapshot from this server, if it can send one.
+    TrySave {
+        pod: PodName,
+    },
+    SetAside {
+        pod: PodName,
+    },
+    /// Sets aside a cluster whose temporary credentials were lost.
+    Discard {
+        pod: PodName,
+    },
+    /// Deletes these pods together, and waits until they are gone.
+    Replace {
+        pods: Vec<PodName>,
+    },
+    RemovePeer {
+        pod: PodName,
+    },
+    Unblock {
+        pod: PodName,
+    },
+    Join {
+        pod: PodName,
+        is_voter: bool,
+    },
+    Upload,
+    /// Waits until every server has the snapshot.
+    Replicate {
+        /// The leader's commit index after the restore.
+        index: Option<u64>,
+        previous_cluster_id: String,
+    },
+    /// Replaces every pod, one at a time, the leader last.
+    RollingRestart,
+    /// Initializes an empty server, and restores the snapshot with its temporary root token.
+    Bootstrap {
+        pod: PodName,
+    },
+    Unseal {
+        pod: PodName,
+    },
+    Recover {
+        pod: PodName,
+        address: String,
+    },
+    /// Restarts the server's container, so that it reads `peers.json`.
+    Lead {
+        pod: PodName,
+        /// The container's restart count when the step began.
+        restarts: Option<u32>,
+    },
+    Verify,
+    PutBack {
+        pod: PodName,
+    },
+    Withdraw {
+        pod: PodName,
+    },
+}
+
+impl fmt::Display for Step {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::HideSelfInit => f.write_str("Hide the operator's initialize stanzas"),
+            Self::ShowSelfInit => f.write_str("Put the operator's initialize stanzas back"),
+            Self::Save => f.write_str("Save a snapshot of the current data"),
+            Self::TrySave { pod } => write!(f, "Save a snapshot from {pod}, if it can send one"),
+            Self::SetAside { pod } => {
+                write!(f, "Set the data of {pod} aside, and block its server")
+            }
+            Self::Discard { pod } => write!(f, "Set the unfinished restore on {pod} aside"),
+            Self::Replace { pods } => {
+                let names: Vec<&str> = pods.iter().map(PodName::as_str).collect();
+                let noun = if pods.len() == 1 { "pod" } else { "pods" };
+                write!(f, "Delete {noun} {}", names.join(", "))
+            }
+            Self::RemovePeer { pod } => write!(f, "Remove {pod} from Raft"),
+            Self::Unblock { pod } => write!(f, "Start {pod} without data"),
+            Self::Join { pod, is_voter } => {
+                let role = if *is_voter { "voter" } else { "non-voter" };
+                write!(f, "Join {pod} as a {role}")
+            }
+            Self::Upload => f.write_str("Restore the snapshot on the leader"),
+            Self::Replicate { .. } => f.write_str("Wait until every server has the snapshot"),
+            Self::RollingRestart => f.write_str("Restart every server, the leader last"),
+            Self::Bootstrap { pod } => write!(f, "Initialize {pod}, and restore the snapshot"),
+            Self::Unseal { pod } => write!(f, "Wait until {pod} is unsealed"),
+            Self::Recover { pod, .. } => write!(f, "Copy the data of {pod}, and write peers.json"),
+            Self::Lead { pod, .. } => write!(f, "Restart the server of {pod} as the only voter"),
+            Self::Verify => f.write_str("Check every server"),
+            Self::PutBack { pod } => write!(f, "Put the data of {pod} back"),
+            Self::Withdraw { pod } => write!(f, "Remove an unread peers.json from {pod}"),
+        }
+    }
+}

@@ -1,0 +1,138 @@
+//! What a repair needs beyond the ports of an upgrade.
+
+use std::fs::File;
+
+use secrecy::SecretString;
+
+use super::{PortError, WriteMode};
+use crate::model::{
+    fact::Fact,
+    names::{PodName, PodRef},
+    record::RunRecord,
+    repair::{ClaimState, FileOperation, Marker, Repair, SealKey, Volume},
+    server_details::ServerDetails,
+    workload::Pod,
+};
+
+/// The content of the run annotation.
+pub(crate) struct Recorded {
+    pub(crate) repair: Option<Repair>,
+    /// The unfinished upgrade, which a repair keeps inside its own record.
+    pub(crate) run: Fact<Option<RunRecord>>,
+}
+
+/// A change to the record of a repair.
+#[derive(Clone, Copy)]
+pub(crate) enum RecordWrite<'a> {
+    /// Stores the record, and pauses the operator.
+    Store(&'a Repair),
+    /// Removes the record, and puts the upgrade's record back.
+    Finish,
+    /// Removes both records.
+    FinishWithRun,
+}
+
+/// One run of a helper pod.
+pub(crate) struct HelperTask<'a> {
+    pub(crate) statefulset: &'a str,
+    pub(crate) volume: &'a Volume,
+    /// The subdirectory for the old files.
+    pub(crate) directory: &'a str,
+    pub(crate) operation: &'a FileOperation,
+    /// `None` selects the image of the pod template.
+    pub(crate) image: Option<&'a str>,
+}
+
+pub(crate) enum HelperState {
+    /// It has not started, for this reason.
+    Pending(String),
+    Running,
+    /// With its output.
+    Succeeded(String),
+    Failed(String),
+}
+
+/// What to do with a server's process.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Signal {
+    /// Only checks that it can be signalled.
+    Probe,
+    Terminate,
+}
+
+pub(crate) trait RepairKube {
+    async fn recorded(&self) -> Result<Recorded, PortError>;
+
+    /// Fails unless the stored repair is `previous`.
+    async fn write_repair(
+        &self,
+        previous: Option<&Repair>,
+        write: RecordWrite<'_>,
+    ) -> Result<(), PortError>;
+
+    /// The details of the servers that were read last.
+    fn details(&self) -> Vec<ServerDetails>;
+
+    /// Whether the operator gives its first pod `initialize` stanzas.
+    async fn has_self_init(&self) -> Result<bool, PortError>;
+
+    async fn hide_self_init(&self) -> Result<(), PortError>;
+
+    async fn show_self_init(&self) -> Result<(), PortError>;
+
+    /// `None` if the claim does not exist.
+    async fn claim_state(&self, claim: &str) -> Result<Option<ClaimState>, PortError>;
+
+    /// Creates the helper pod of a server, on that server's node.
+    async fn start_helper(&self, task: &HelperTask<'_>, mode: WriteMode) -> Result<(), PortError>;
+
+    async fn helper(&self, server: &PodName) -> Result<Option<HelperState>, PortError>;
+
+    async fn delete_helper(&self, server: &PodName) -> Result<(), PortError>;
+
+    /// Deletes a server's pod, through the admission lock.
+    async fn delete_server(&self, pod: &PodRef, mode: WriteMode) -> Result<(), PortError>;
+
+    async fn signal(&self, pod: &PodName, signal: Signal) -> Result<(), PortError>;
+}
+
+/// The root token of a cluster that exists only to receive a snapshot. Not `Debug`.
+#[derive(Clone)]
+pub(crate) struct TemporaryRoot {
+    pub(crate) token: SecretString,
+    /// A new Shamir seal always has another key than the snapshot.
+    pub(crate) seal: SealKey,
+}
+
+/// In these calls, `root` replaces the user's token.
+pub(crate) trait RepairNodes {
+    /// Asks an empty server to join. `advertised` is the leader's `api_addr`.
+    async fn join(
+        &self,
+        pod: &Pod,
+        leader: &Pod,
+        advertised: Option<&str>,
+        is_voter: bool,
+    ) -> Result<(), PortError>;
+
+    /// Initializes and unseals an empty server.
+    async fn initialize(&self, pod: &Pod) -> Result<TemporaryRoot, PortError>;
+
+    async fn create_marker(
+        &self,
+        leader: &Pod,
+        root: Option<&TemporaryRoot>,
+    ) -> Result<Marker, PortError>;
+
+    async fn has_marker(&self, pod: &Pod, marker: &Marker) -> Result<bool, PortError>;
+
+    /// Success means that the leader has accepted the snapshot. It applies it afterwards.
+    async fn upload(
+        &self,
+        leader: &Pod,
+        file: &File,
+        seal: SealKey,
+        root: Option<&TemporaryRoot>,
+        progress: &dyn Fn(u64),
+    ) -> Result<(), PortError>;
+}

@@ -1,0 +1,204 @@
+//! Shows the plan, the progress and the result of a repair.
+
+use std::{
+    cell::RefCell,
+    io::{self, Write},
+};
+
+use super::{
+    Format, Screen,
+    bar::Transfer,
+    document::{Document, SupplementedDocument, UpgradeResult},
+    next_steps::Steps,
+    outcome,
+    style::{Look, Tone},
+    table, wording,
+};
+use crate::model::repair::{Event, Report};
+
+/// Writes what each server has, the steps and the warnings.
+pub(crate) fn plan(
+    out: &mut dyn Write,
+    look: Look,
+    report: &Report,
+    warnings: &[String],
+) -> io::Result<()> {
+    let mut rows = vec![["POD", "STATE", "RAFT INDEX", "CLUSTER ID"].map(str::to_owned)];
+    rows.extend(report.servers.iter().map(|it| {
+        let index = table::or_dash(it.index.map(|index| index.to_string()));
+        [
+            it.pod.to_string(),
+            it.condition.to_owned(),
+            index,
+            table::or_dash(it.cluster_id.clone()),
+        ]
+    }));
+    table::write(out, look, &rows, &[3])?;
+    if !report.steps.is_empty() {
+        writeln!(out, "\n{}", look.paint(Tone::Strong, "Plan"))?;
+    }
+    for (number, step) in (1..).zip(&report.steps) {
+        let (tone, suffix) = if step.done {
+            (Tone::Faint, " (done)")
+        } else {
+            (Tone::Normal, "")
+        };
+        let text = format!("{}{suffix}", step.description);
+        writeln!(out, "{}", look.line(&format!("{number:>4}. "), tone, &text))?;
+    }
+    writeln!(out)?;
+    warnings
+        .iter()
+        .try_for_each(|text| warning(out, look, text))
+}
+
+fn warning(out: &mut dyn Write, look: Look, text: &str) -> io::Result<()> {
+    writeln!(
+        out,
+        "{}",
+        look.line(&look.paint(Tone::Notice, "warning: "), Tone::Normal, text)
+    )
+}
+
+/// Prints events on standard error.
+pub(crate) struct Progress {
+    screen: Screen,
+    bar: RefCell<Option<Transfer>>,
+    /// The reasons to wait that the current step has shown.
+    shown: RefCell<Vec<String>>,
+}
+
+impl Progress {
+    pub(crate) fn new(screen: Screen) -> Self {
+        Self {
+            screen,
+            bar: RefCell::default(),
+            shown: RefCell::default(),
+        }
+    }
+
+    pub(crate) fn show(&self, event: &Event) -> io::Result<()> {
+        let (out, look) = (&mut io::stderr(), self.screen.err);
+        if let Event::Transfer { bytes, total } = event {
+            let mut bar = self.bar.borrow_mut();
+            bar.get_or_insert_with(|| Transfer::new(self.screen.is_live(), *total))
+                .reached(*bytes);
+            return Ok(());
+        }
+        self.bar.take();
+        let mut shown = self.shown.borrow_mut();
+        match event {
+            Event::Warning(text) => warning(out, look, text),
+            Event::Step { number, of, step } => {
+                shown.clear();
+                if !self.screen.shows_progress() {
+                    return Ok(());
+                }
+                writeln!(
+                    out,
+                    "{}",
+                    look.line(
+                        &format!("[{number}/{of}] "),
+                        Tone::Normal,
+                        &step.to_string()
+                    )
+                )
+            }
+            // A wait for people is shown even without progress, because it would never end.
+            Event::Waiting { why, advice }
+                if self.screen.shows_progress() || !advice.is_empty() =>
+            {
+                // Raft indexes in a reason change with every pass.
+                let gist = why.replace(|c: char| advice.is_empty() && c.is_ascii_digit(), "");
+                if shown.contains(&gist) {
+                    return Ok(());
+                }
+                shown.push(gist);
+                writeln!(out, "{}", look.line("    waiting: ", Tone::Faint, why))?;
+                Steps::of(advice, []).write(out, look, "    ", "      ")
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Shows the result. With `has_plan`, people also get the plan, which they have not seen yet.
+pub(crate) fn present(
+    screen: Screen,
+    document: &Document,
+    report: &Report,
+    has_plan: bool,
+) -> io::Result<()> {
+    let Document::UpgradeResult(result) = document else {
+        return screen.present(document);
+    };
+    let is_human = screen.format == Format::Human;
+    if result.error.is_some() {
+        let (err, look) = (&mut io::stderr().lock(), screen.err);
+        if has_plan && is_human {
+            plan(err, look, report, &result.warnings)?;
+        }
+        kept(err, look, report)?;
+        outcome::failure(err, look, document)?;
+    } else if is_human {
+        return success(
+            &mut io::stdout().lock(),
+            screen.out,
+            result,
+            report,
+            has_plan,
+        );
+    }
+    if is_human || (screen.format == Format::Name && result.error.is_some()) {
+        return Ok(());
+    }
+    screen.present_supplemented(&SupplementedDocument {
+        repair: Some(report),
+        ..SupplementedDocument::of(document)
+    })
+}
+
+fn success(
+    out: &mut dyn Write,
+    look: Look,
+    result: &UpgradeResult,
+    report: &Report,
+    has_plan: bool,
+) -> io::Result<()> {
+    if has_plan {
+        plan(out, look, report, &result.warnings)?;
+    }
+    writeln!(
+        out,
+        "{}",
+        look.line(
+            "",
+            Tone::Good,
+            result.message.as_deref().unwrap_or_default()
+        )
+    )?;
+    kept(out, look, report)?;
+    Steps::of(&result.next_steps, []).section(out, look, "Next")
+}
+
+fn kept(out: &mut dyn Write, look: Look, report: &Report) -> io::Result<()> {
+    let backup = report.backup.iter().map(|it| {
+        format!(
+            "{}: a snapshot at Raft index {}, {}",
+            it.file,
+            it.index,
+            wording::bytes(it.bytes)
+        )
+    });
+    let files = report
+        .set_aside
+        .iter()
+        .map(|it| format!("{}: {} on claim {}", it.pod, it.path, it.claim));
+    outcome::section(
+        out,
+        look,
+        "Old data",
+        Tone::Normal,
+        &backup.chain(files).collect::<Vec<_>>(),
+    )
+}
