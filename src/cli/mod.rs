@@ -37,6 +37,8 @@ use clap::{
     error::ErrorKind, parser::ValueSource,
 };
 
+use crate::model::rights::RecoveryPurpose;
+
 use self::{
     fleet::FleetCommand,
     output::OutputArgs,
@@ -93,6 +95,8 @@ pub struct Cli {
 pub(crate) struct CliSupplement {
     pub(crate) status: StatusSupplement,
     pub(crate) version_data: VersionDataArgs,
+    /// `rbac --for`, if it names a recovery command.
+    pub(crate) recovery_purpose: Option<RecoveryPurpose>,
 }
 
 /// A command line of either kind.
@@ -143,6 +147,7 @@ impl Cli {
         let supplement = CliSupplement {
             status: StatusSupplement::of(&matches),
             version_data: VersionDataArgs::of(&matches),
+            recovery_purpose: rbac::recovery_purpose(&matches),
         };
         let mut cli = Self::of_matches(matches).map_err(|error| error.format(&mut command))?;
         cli.target.plugin = plugin;

@@ -1,8 +1,11 @@
 //! `baoctl rbac`.
 
-use clap::{Args, ValueEnum};
+use clap::{
+    ArgMatches, Args, ValueEnum,
+    builder::{PossibleValue, PossibleValuesParser, TypedValueParser},
+};
 
-use crate::model::rights::{Purpose, Subject};
+use crate::model::rights::{Purpose, RecoveryPurpose, Subject};
 
 use super::change::OperatorAccount;
 
@@ -15,7 +18,7 @@ pub struct RbacArgs {
     /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
     pub cluster: Option<String>,
     /// Command to grant permissions for
-    #[arg(long = "for", value_enum, value_name = "COMMAND", default_value_t)]
+    #[arg(long = "for", value_parser = purposes(), value_name = "COMMAND", default_value = "rolling")]
     pub purpose: PurposeArg,
     /// Subject to bind the Role to; can be repeated
     ///
@@ -51,6 +54,43 @@ pub struct RbacArgs {
     /// `bao policy write NAME -`.
     #[arg(long, conflicts_with = "subject")]
     pub openbao_policy: bool,
+}
+
+/// The values of `--for` that [`PurposeArg`] cannot gain.
+const RECOVERY: [(&str, RecoveryPurpose, &str); 3] = [
+    (
+        "snapshot",
+        RecoveryPurpose::Snapshot,
+        "`baoctl snapshot save`",
+    ),
+    (
+        "repair",
+        RecoveryPurpose::Repair,
+        "`baoctl repair` and `baoctl restore`",
+    ),
+    ("restore", RecoveryPurpose::Repair, "The same as repair"),
+];
+
+/// Reads those values as `status`, whose permissions they extend.
+fn purposes() -> impl TypedValueParser<Value = PurposeArg> {
+    let released = PurposeArg::value_variants()
+        .iter()
+        .filter_map(ValueEnum::to_possible_value);
+    let recovery = RECOVERY.map(|(name, _, help)| PossibleValue::new(name).help(help));
+    PossibleValuesParser::new(released.chain(recovery))
+        .map(|name| PurposeArg::from_str(&name, false).unwrap_or(PurposeArg::Status))
+}
+
+/// `matches` are those of the whole command line.
+pub(super) fn recovery_purpose(matches: &ArgMatches) -> Option<RecoveryPurpose> {
+    let given = matches
+        .subcommand_matches("rbac")?
+        .get_raw("purpose")?
+        .next()?;
+    RECOVERY
+        .iter()
+        .find(|(name, ..)| given == *name)
+        .map(|(_, purpose, _)| *purpose)
 }
 
 /// `--for`.

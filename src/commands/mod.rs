@@ -43,7 +43,6 @@ use crate::{
         recovery::{RecoveryCli, Task},
         rehearse::RehearseCommand,
         reports::ReportArgs,
-        status::StatusSupplement,
     },
     error::Error,
     logging,
@@ -128,22 +127,15 @@ fn run_with(cli: &Cli, supplement: &CliSupplement) -> ExitCode {
     if let Err(error) = ready {
         return fail(command, screen, &error, None);
     }
-    defect::caught(|| {
-        dispatch(
-            cli,
-            supplement.status,
-            &version_data::load(data_file)?,
-            screen,
-        )
-    })
-    .unwrap_or_else(|error| fail(command, screen, &error, files))
+    defect::caught(|| dispatch(cli, supplement, &version_data::load(data_file)?, screen))
+        .unwrap_or_else(|error| fail(command, screen, &error, files))
 }
 
 /// Each command's function; those that need a cluster are `async` and go
 /// through [`wait_for`].
 fn dispatch(
     cli: &Cli,
-    supplement: StatusSupplement,
+    supplement: &CliSupplement,
     versions: &VersionData,
     screen: Screen,
 ) -> Result<ExitCode, Error> {
@@ -160,13 +152,22 @@ fn dispatch(
         Command::Version => version::run(screen),
         Command::Replay(arguments) => recordings::replay(screen, arguments),
         Command::Report(arguments) => recordings::report(screen, arguments),
-        Command::Rbac(arguments) => wait_for(rbac::run(target, screen, arguments)),
+        Command::Rbac(arguments) => wait_for(rbac::run(
+            target,
+            screen,
+            arguments,
+            supplement.recovery_purpose,
+        )),
         Command::Preflight(arguments) => {
             wait_for(preflight::run(target, screen, arguments, versions))
         }
-        Command::Status(arguments) => {
-            wait_for(status::run(target, screen, arguments, supplement, versions))
-        }
+        Command::Status(arguments) => wait_for(status::run(
+            target,
+            screen,
+            arguments,
+            supplement.status,
+            versions,
+        )),
         Command::SupportBundle(arguments) => {
             wait_for(support_bundle::run(target, screen, arguments))
         }

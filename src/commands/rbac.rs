@@ -11,7 +11,10 @@ use crate::{
         exit_code::ExitCode,
         names::{ClusterRef, is_name},
         platform::ApiGroup,
-        rights::{ClusterKind, Grants, Purpose, ReferenceKind, Subject},
+        rights::{
+            ClusterKind, Grants, LockAccess, Purpose, RecoveryPurpose, ReferenceKind, Subject,
+            policy_json, policy_needs,
+        },
     },
     ui::{Format, Screen, manifests, policy},
 };
@@ -21,17 +24,22 @@ pub(super) async fn run(
     target: &TargetArgs,
     screen: Screen,
     arguments: &RbacArgs,
+    recovery: Option<RecoveryPurpose>,
 ) -> Result<ExitCode, Error> {
     let purpose = arguments.purpose.into();
     let mut text = Vec::new();
     if arguments.openbao_policy {
+        let needs: Vec<_> = recovery.map_or_else(
+            || policy_needs(purpose).collect(),
+            |it| it.policy_needs().collect(),
+        );
         match screen.format {
             _ if purpose == Purpose::Pause => {
                 return Err(usage("`baoctl pause` does not need an OpenBao policy")
                     .hint("Omit --openbao-policy"));
             }
-            Format::Human => policy::hcl(&mut text, purpose)?,
-            Format::Json => policy::json(&mut text, purpose)?,
+            Format::Human => policy::hcl_of(&mut text, needs.into_iter())?,
+            Format::Json => writeln!(text, "{:#}", policy_json(needs.into_iter()))?,
             _ => {
                 return Err(
                     usage("an OpenBao policy can be printed only as HCL or JSON")
@@ -74,9 +82,10 @@ pub(super) async fn run(
             maintenance: arguments.maintenance_override,
             sets_image: arguments.set_image,
             logs_in_as: arguments.service_account.clone(),
+            recovery,
         };
         let grants = if let Some(live) = &live {
-            if purpose != Purpose::Status {
+            if account.writes(purpose) {
                 announce_secrets(screen, live);
             }
             for_cluster(live, purpose, &account, &arguments.subject)
@@ -126,6 +135,8 @@ pub(super) struct Account {
     pub(super) sets_image: bool,
     /// The ServiceAccount of `--service-account`.
     pub(super) logs_in_as: Option<String>,
+    /// Extends the purpose `status`.
+    pub(super) recovery: Option<RecoveryPurpose>,
 }
 
 /// The Roles for a cluster that could be read.
@@ -142,7 +153,7 @@ pub(super) fn for_cluster(
     };
     let groups = (conventions.api_groups)(cluster);
     let mut grants = account.grants(purpose, (kind, &cluster.reference), &groups, subjects);
-    if cluster.operator.authorizes_references() && purpose != Purpose::Status {
+    if cluster.operator.authorizes_references() && account.writes(purpose) {
         grants.allow_references(
             &cluster.reference,
             cluster.operator.group,
@@ -153,6 +164,10 @@ pub(super) fn for_cluster(
 }
 
 impl Account {
+    fn writes(&self, purpose: Purpose) -> bool {
+        purpose != Purpose::Status || self.recovery == Some(RecoveryPurpose::Repair)
+    }
+
     fn grants(
         &self,
         purpose: Purpose,
@@ -172,7 +187,15 @@ impl Account {
         {
             grants.allow_login_as(name);
         }
-        if self.maintenance && purpose != Purpose::Status {
+        if let Some(recovery) = self.recovery {
+            let lock = match (operator, self.maintenance) {
+                (Some(_), _) => LockAccess::AsOperator,
+                (None, true) => LockAccess::Maintenance,
+                (None, false) => LockAccess::None,
+            };
+            recovery.extend(&mut grants, cluster, groups, lock);
+        }
+        if self.maintenance && self.writes(purpose) {
             grants.allow_maintenance(cluster.1, groups);
         }
         grants

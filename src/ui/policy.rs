@@ -2,14 +2,21 @@
 
 use std::io::{self, Write};
 
-use crate::model::rights::{Purpose, policy_json, policy_needs};
+use crate::model::rights::{PathNeed, Purpose, policy_json, policy_needs};
 
 /// HCL, with what each path is for.
 ///
 /// # Errors
 /// When the output cannot be written to.
 pub fn hcl(out: &mut dyn Write, purpose: Purpose) -> io::Result<()> {
-    for need in policy_needs(purpose) {
+    hcl_of(out, policy_needs(purpose))
+}
+
+pub(crate) fn hcl_of(
+    out: &mut dyn Write,
+    needs: impl Iterator<Item = &'static PathNeed>,
+) -> io::Result<()> {
+    for need in needs {
         writeln!(out, "# {}", need.why)?;
         writeln!(out, "path {:?} {{", need.path)?;
         writeln!(out, "  capabilities = {:?}\n}}", need.capabilities)?;
@@ -22,5 +29,5 @@ pub fn hcl(out: &mut dyn Write, purpose: Purpose) -> io::Result<()> {
 /// # Errors
 /// When the output cannot be written to.
 pub fn json(out: &mut dyn Write, purpose: Purpose) -> io::Result<()> {
-    writeln!(out, "{:#}", policy_json(purpose))
+    writeln!(out, "{:#}", policy_json(policy_needs(purpose)))
 }

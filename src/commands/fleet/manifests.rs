@@ -315,6 +315,7 @@ async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, 
         member.entry.access.as_operator = Some(AsOperator::Named(account));
     }
     let account = Account {
+        recovery: None,
         operator: kubernetes.operator.map(|it| (it.namespace, it.name)),
         maintenance: request.change.lock.maintenance_override,
         sets_image: member.sets_image(),

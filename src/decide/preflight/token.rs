@@ -12,7 +12,7 @@ use crate::{
         login_failure::LoginFailure,
         next_step::NextStep,
         plan::expected_seconds,
-        rights::{CAPABILITIES_SELF, PATHS, PathNeed, Purpose, line, policy_json},
+        rights::{CAPABILITIES_SELF, PATHS, PathNeed, Purpose, line, policy_json, policy_needs},
         survey::Login,
     },
 };
@@ -255,7 +255,7 @@ fn creation(preflight: &Preflight<'_>) -> Vec<NextStep> {
     let command = exec
         .words("-c openbao -- sh -c")
         .arg(CREATE)
-        .arg(policy_json(purpose));
+        .arg(policy_json(policy_needs(purpose)));
     vec![
         NextStep::run(
             "To create the policy `baoctl` and a token for 4 hours, enter an administrator's token at the prompt of",

@@ -109,12 +109,12 @@ pub(crate) fn policy_needs(purpose: Purpose) -> impl Iterator<Item = &'static Pa
 }
 
 /// The policy in JSON, which OpenBao accepts in place of HCL.
-pub(crate) fn policy_json(purpose: Purpose) -> Value {
+pub(crate) fn policy_json(needs: impl Iterator<Item = &'static PathNeed>) -> Value {
     let rule = |need: &PathNeed| {
         (
             need.path.to_owned(),
             json!({ "capabilities": need.capabilities }),
         )
     };
-    json!({ "path": policy_needs(purpose).map(rule).collect::<Map<_, _>>() })
+    json!({ "path": needs.map(rule).collect::<Map<_, _>>() })
 }

@@ -1,0 +1,152 @@
+//! The permissions of the commands that the public [`super::Purpose`] cannot name. Each needs those
+//! of `status`, and more.
+
+use super::{ClusterKind, Grants, PathNeed, Purpose, Rule, policy_needs};
+use crate::model::{names::ClusterRef, platform::ApiGroup};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum RecoveryPurpose {
+    /// `snapshot save`.
+    Snapshot,
+    /// `repair` and `restore`.
+    Repair,
+}
+
+const fn need(
+    path: &'static str,
+    capabilities: &'static [&'static str],
+    why: &'static str,
+) -> PathNeed {
+    PathNeed {
+        path,
+        capabilities,
+        purposes: &[],
+        why,
+    }
+}
+
+const SNAPSHOT: &[PathNeed] = &[need(
+    "sys/storage/raft/snapshot",
+    &["read"],
+    "to save a snapshot",
+)];
+
+#[rustfmt::skip] // One row a line.
+const REPAIR: &[PathNeed] = &[
+    need("sys/storage/raft/configuration", &["read"], "to read the Raft members"),
+    need("sys/storage/raft/remove-peer", &["update"], "to remove the member that is replaced"),
+    need("sys/storage/raft/promote", &["update"], "to promote a member that autopilot does not"),
+    need("sys/storage/raft/snapshot", &["read", "update"], "to save and restore a snapshot"),
+    need("sys/storage/raft/snapshot-force", &["update"], "for --different-seal-key"),
+    need("sys/wrapping/wrap", &["update"], "to create the marker that proves a restore"),
+];
+
+impl RecoveryPurpose {
+    /// Every path of the OpenBao policy.
+    pub(crate) fn policy_needs(self) -> impl Iterator<Item = &'static PathNeed> {
+        let own = match self {
+            Self::Snapshot => SNAPSHOT,
+            Self::Repair => REPAIR,
+        };
+        own.iter().chain(policy_needs(Purpose::Status))
+    }
+
+    /// Turns the Role for `status` into the one for this purpose.
+    pub(crate) fn extend(
+        self,
+        grants: &mut Grants,
+        (kind, cluster): (ClusterKind, &ClusterRef),
+        groups: &[ApiGroup],
+        lock: LockAccess,
+    ) {
+        let (role, name) = (&mut grants.roles[0], &cluster.name);
+        if self == Self::Snapshot {
+            role.name = format!("baoctl-{name}-snapshot");
+            return;
+        }
+        role.name = format!("baoctl-{name}-repair");
+        let mut allow = |group, resource, object: Option<String>, verbs: &[&'static str], why| {
+            let objects = Vec::from_iter(object);
+            role.rules.push(Rule {
+                group,
+                resource,
+                objects,
+                verbs: verbs.to_vec(),
+                why: vec![why],
+            });
+        };
+        allow(
+            "coordination.k8s.io",
+            "leases",
+            None,
+            &["create", "update"],
+            "to allow only one baoctl process at a time",
+        );
+        allow(
+            "",
+            "pods",
+            None,
+            &["create", "delete"],
+            "to run helper pods, and to restart servers",
+        );
+        allow(
+            "",
+            "pods/exec",
+            None,
+            &["get", "create"],
+            "to restart the survivor's server in its pod",
+        );
+        allow(
+            "",
+            "persistentvolumeclaims",
+            None,
+            &["get"],
+            "to check the servers' volumes",
+        );
+        allow(
+            "",
+            "configmaps",
+            None,
+            &["get"],
+            "to read the servers' configuration",
+        );
+        if kind != ClusterKind::OpenBaoCluster {
+            return;
+        }
+        for group in groups {
+            allow(
+                group.name(),
+                "openbaoclusters",
+                Some(name.clone()),
+                &["patch"],
+                "to pause the operator, and to save progress",
+            );
+        }
+        if lock != LockAccess::AsOperator {
+            allow(
+                "",
+                "configmaps",
+                Some(format!("{name}-config-init")),
+                &["patch"],
+                "to hide the initialize stanzas",
+            );
+        }
+        if lock == LockAccess::Maintenance {
+            allow(
+                "",
+                "pods",
+                None,
+                &["patch"],
+                "to annotate a pod for --maintenance-override",
+            );
+        }
+    }
+}
+
+/// How an account passes the operator's admission lock.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum LockAccess {
+    None,
+    AsOperator,
+    Maintenance,
+}
