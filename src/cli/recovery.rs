@@ -120,6 +120,9 @@ pub(crate) enum RepairCommand {
         after_help = help::REPAIR_EXAMPLES
     )]
     Cancel {
+        /// Leave a volume as it is if no helper pod can change it
+        #[arg(long)]
+        skip_unreachable: bool,
         /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
         cluster: Option<String>,
         #[command(flatten)]
@@ -226,6 +229,9 @@ pub(crate) enum Wish<'a> {
         method: Method,
         seal: SealKey,
     },
+    Cancel {
+        skips_unreachable: bool,
+    },
     /// Only to see what each server has.
     Survivors,
 }
@@ -300,9 +306,17 @@ impl RecoveryCommand {
                     });
                     (cluster, goal.map_or(Wish::Survivors, Wish::Goal), arguments)
                 }
-                RepairCommand::Cancel { cluster, arguments } => {
-                    (cluster, Wish::Goal(Goal::Cancel), arguments)
-                }
+                RepairCommand::Cancel {
+                    cluster,
+                    skip_unreachable,
+                    arguments,
+                } => (
+                    cluster,
+                    Wish::Cancel {
+                        skips_unreachable: *skip_unreachable,
+                    },
+                    arguments,
+                ),
             },
         };
         Task::Repair {
@@ -326,7 +340,9 @@ impl RecoveryCommand {
                 RepairCommand::Quorum {
                     cluster, arguments, ..
                 }
-                | RepairCommand::Cancel { cluster, arguments } => (cluster, &mut arguments.access),
+                | RepairCommand::Cancel {
+                    cluster, arguments, ..
+                } => (cluster, &mut arguments.access),
             },
         })
     }

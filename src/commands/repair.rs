@@ -57,7 +57,14 @@ pub(super) async fn run(
     arguments: &RepairArgs,
 ) -> Result<ExitCode, Error> {
     let (mut file, mut snapshot) = (None::<File>, None);
+    let skips_unreachable = matches!(
+        wish,
+        Wish::Cancel {
+            skips_unreachable: true
+        }
+    );
     let goal = match wish {
+        Wish::Cancel { .. } => Some(Goal::Cancel),
         Wish::Goal(goal) => Some(goal),
         Wish::Survivors => None,
         Wish::Restore {
@@ -94,6 +101,7 @@ pub(super) async fn run(
         backup: arguments.backup.clone(),
         accepts_data_loss: arguments.accept_data_loss,
         allows_unread_config: arguments.allow_unread_config,
+        skips_unreachable,
     };
     let access = (&arguments.access, Some(&WaiverArgs::default()));
     let session = kubernetes
@@ -293,15 +301,15 @@ impl Invocation<'_> {
     /// Checks the file for the current data, and returns the note that names it.
     fn backup(&self, repair: &Repair, is_resumed: bool) -> Result<Option<String>, Error> {
         let mut remaining = repair.steps.iter().skip(repair.done);
-        if !remaining.any(|step| matches!(step, Step::Save | Step::TrySave { .. })) {
+        if !remaining.any(|step| matches!(step, Step::Save | Step::TrySave { .. } | Step::Upload)) {
             return Ok(None);
         }
         let file = self
             .request
-            .backup_file(&self.session.cluster.reference, &repair.id);
+            .backup_file(&self.session.cluster.reference, repair);
         // An interrupted run can have saved the file without recording that.
         let is_ours = is_resumed
-            && (self.request.backup.is_none() || repair.backup_name.as_ref() == Some(&file));
+            && (self.request.backup.is_none() || repair.backup_name == self.request.backup);
         snapshot::check_destination(Path::new(&file), is_ours, "Pass another name with --backup")?;
         if is_ours {
             self.session.nodes.allow_overwriting();
@@ -309,8 +317,8 @@ impl Invocation<'_> {
         let name = self
             .request
             .backup
-            .as_deref()
-            .unwrap_or("the current directory");
+            .as_ref()
+            .map_or("the current directory", |_| &file);
         Ok(Some(format!(
             "The snapshot of the current data is saved to {name}"
         )))
@@ -370,6 +378,13 @@ impl Invocation<'_> {
                         .command(&self.session.cluster.reference, self.file()),
                 ),
             );
+        }
+        if repair.goal == Goal::Cancel {
+            let command = Goal::Cancel.command(&self.session.cluster.reference, "");
+            steps.push(NextStep::run(
+                "If a node or volume is gone",
+                command.arg("--skip-unreachable"),
+            ));
         }
         result.advise(steps);
         (result.health, result.recorded) = (Some(health.health), true);

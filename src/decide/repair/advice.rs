@@ -1,6 +1,6 @@
 //! What a repair tells the user: its progress, where the old data is, and the next commands.
 
-use super::{View, joined};
+use super::View;
 use crate::model::{
     assessment::{ProblemId, Role},
     command::Command,
@@ -19,16 +19,6 @@ pub(crate) fn to_continue(repair: &Repair, cluster: &ClusterRef) -> Vec<NextStep
     let mut steps = vec![NextStep::run(finish, repair.command(cluster))];
     steps.extend((repair.goal != Goal::Cancel).then_some(cancel));
     steps
-}
-
-/// The servers whose data these steps set aside.
-pub(super) fn set_aside<'a>(
-    steps: impl Iterator<Item = &'a Step>,
-) -> impl Iterator<Item = &'a PodName> {
-    steps.filter_map(|step| match step {
-        Step::SetAside { pod } => Some(pod),
-        _ => None,
-    })
 }
 
 /// `before` is the view that the plan was made from.
@@ -140,18 +130,11 @@ pub(crate) fn after_success(
             steps.push(NextStep::run(description, goal.command(cluster, &backup.file)));
         }
         (Goal::Cancel, _) => {
-            let has_joined = |pod: &&PodName| {
-                let mut steps = repair.completed();
-                steps.any(|it| matches!(it, Step::PutBack { pod: it } if it == *pod))
-            };
-            let left: Vec<&PodName> = set_aside(repair.completed()).filter(|pod| !has_joined(pod)).collect();
-            if !left.is_empty() {
-                steps.push(NextStep::note(format!(
-                    "If the server of {} cannot start, it is still blocked. Replace it with `baoctl repair member --accept-data-loss`",
-                    joined(left)
-                )));
-            }
+            let blocked = "A server whose log says that vault.db is a directory is still blocked. Start another repair for it, with --accept-data-loss";
+            steps.extend((!kept.is_empty()).then(|| NextStep::note(blocked)));
             steps.push(NextStep::run("To see the state of the cluster", Command::baoctl("status", cluster)));
+            // What is set aside can be the only copy, so its removal is not suggested.
+            return (message, steps);
         }
         _ if kept.is_empty() => {}
         _ => steps.push(NextStep::note(

@@ -218,6 +218,27 @@ pub(super) fn version_fits(version: &Version, contents: &Contents) -> Result<(),
     }
 }
 
+/// The version of the pod template's image, if that is known.
+pub(super) fn next_version(set: &Workload, view: &View) -> Option<Version> {
+    let image = set.image.as_deref()?;
+    let reported = image_version::by_server(image, &view.observed).cloned();
+    reported.or_else(|| image_version::by_tag(image, &view.observed))
+}
+
+/// Refuses a server that the others could not reach after its pod is recreated.
+pub(super) fn keeps_address(pod: &PodName, view: &View) -> Result<(), Refusal> {
+    let next = server(pod, view)?.next.cluster_address.as_deref();
+    let listed = view
+        .observed
+        .pod(pod)
+        .and_then(|it| members::address_by_ip(it, &view.observed));
+    match listed.or(next.filter(|it| it.contains("POD_IP"))) {
+        Some(address) => Err(Refusal::new(format!("the Raft address of {pod} is {address}, and its restart would give it another IP"))
+            .hint("Set cluster_addr to the pod's DNS name, and replace each member with `baoctl repair member` first")),
+        None => Ok(()),
+    }
+}
+
 /// Refuses a snapshot that the next pod of this server could not use.
 pub(super) fn snapshot_fits(
     pod: &PodName,
@@ -225,10 +246,7 @@ pub(super) fn snapshot_fits(
     contents: &Contents,
     view: &View,
 ) -> Result<(), Refusal> {
-    let version = set.image.as_deref().and_then(|image| {
-        let reported = image_version::by_server(image, &view.observed).cloned();
-        reported.or_else(|| image_version::by_tag(image, &view.observed))
-    });
+    let version = next_version(set, view);
     version.map_or(Ok(()), |version| version_fits(&version, contents))?;
     // A plugin's seal can be stored under another name than the configuration gives it.
     match (server(pod, view)?.next_seal(), contents.seal.as_deref()) {
@@ -270,7 +288,7 @@ pub(crate) fn check_claim(volume: &Volume, state: Option<ClaimState>) -> Result<
         Some(ClaimState::Exclusive) => Err(Refusal::new(format!(
             "claim {claim} is ReadWriteOncePod, so a helper pod cannot mount it beside {pod}"
         ))
-        .hint("Follow the manual steps in the manual page repair.md")),
+        .hint("Follow the steps in docs/repair.md under \"If a volume cannot be reached\"")),
     }
 }
 

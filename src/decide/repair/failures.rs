@@ -3,7 +3,6 @@
 use crate::{
     decide::run_choice::Refusal,
     model::{
-        command::Command,
         names::{ClusterRef, PodName},
         next_step::NextStep,
         repair::{Repair, Volume},
@@ -47,15 +46,10 @@ impl Refusal {
         }
     }
 
-    pub(crate) fn unreachable_volume(volume: &Volume, namespace: &str, error: &str) -> Self {
-        let Volume { pod, claim, .. } = volume;
-        Self::new(format!("cannot inspect claim {claim}: {error}"))
-            .hint("If the server's image has no shell, pass one that has with --helper-image")
-            .hint(format!(
-                "If the node or volume of {pod} is gone for good, first make sure that its server is not running, and set the \
-                 reclaim policy of its PersistentVolume to Retain"
-            ))
-            .run("Then give it a new volume", Command::kubectl(namespace, "delete pvc").arg(claim).arg("--wait=false"))
-            .run("And a new pod", Command::kubectl(namespace, "delete pod").arg(pod).arg("--force"))
+    /// No command is suggested, because the volume can hold the only copy of the data.
+    pub(crate) fn unreachable_volume(volume: &Volume, error: &str) -> Self {
+        Self::new(format!("cannot inspect claim {}: {error}", volume.claim))
+            .hint("If the servers' image has no shell, pass one that has with --helper-image")
+            .hint("If the node or volume is gone for good, see docs/repair.md under \"If a volume cannot be reached\"")
     }
 }

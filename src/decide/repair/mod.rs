@@ -1,6 +1,7 @@
 //! The rules of `repair` and `restore`: whether one may start, its steps, and what each does next.
 
 mod advice;
+mod cancel;
 mod checks;
 mod failures;
 mod next;

@@ -15,8 +15,8 @@ use crate::{
         names::{PodName, PodRef},
         next_step::NextStep,
         raft::quorum,
-        repair::{Contents, FileOperation, Goal, Repair, SealKey, Step},
-        workload::Pod,
+        repair::{Contents, FileOperation, Goal, Repair, Restart, SealKey, Step},
+        workload::{ContainerState, Pod},
     },
 };
 
@@ -74,6 +74,10 @@ pub(crate) struct Memory {
     /// The leader's commit index in the previous pass.
     pub(crate) committed: Option<u64>,
     pub(crate) contents: Contents,
+    /// It has saved the current data itself.
+    pub(crate) has_saved: bool,
+    /// `--skip-unreachable`.
+    pub(crate) skips_unreachable: bool,
 }
 
 impl Memory {
@@ -110,6 +114,12 @@ pub(crate) fn next(step: &Step, repair: &Repair, view: &View, memory: &Memory) -
         memory,
     };
     let files = |pod: &PodName, operation| Decision::Finish(Act::Files(pod.clone(), operation));
+    let has_failed = |it: &Attempt| matches!(it.act, Act::Files(..)) && !it.has_succeeded;
+    if memory.skips_unreachable && memory.last.as_ref().is_some_and(has_failed) {
+        let mut repair = repair.clone();
+        repair.steps.remove(repair.done);
+        return store(repair);
+    }
     match step {
         Step::HideSelfInit => Decision::Finish(Act::HideSelfInit),
         Step::ShowSelfInit => Decision::Finish(Act::ShowSelfInit),
@@ -131,6 +141,11 @@ pub(crate) fn next(step: &Step, repair: &Repair, view: &View, memory: &Memory) -
         Step::PutBack { pod } => files(pod, FileOperation::PutBack),
         Step::Withdraw { pod } => files(pod, FileOperation::Withdraw),
         Step::Replace { pods } => pass.replace(pods),
+        Step::Revive { pods } => {
+            let pods = pods.iter().filter_map(|name| observed.pod(name));
+            let stopped = pods.filter(|it| !matches!(it.container, ContainerState::Running { .. }));
+            Decision::Finish(Act::Delete(stopped.map(|it| it.pod.clone()).collect()))
+        }
         Step::RemovePeer { pod } => pass.remove_peer(pod),
         Step::Unblock { pod } => pass.unblock(pod),
         Step::Join { pod, is_voter } => pass.join(pod, *is_voter),
@@ -149,7 +164,7 @@ pub(crate) fn next(step: &Step, repair: &Repair, view: &View, memory: &Memory) -
             None => pass.wait_for(pod),
         },
         Step::Recover { pod, address } => pass.recover(pod, address),
-        Step::Lead { pod, restarts } => pass.lead(pod, *restarts),
+        Step::Lead { pod, restart } => pass.lead(pod, *restart),
         Step::Verify => pass.verify(),
     }
 }
@@ -267,14 +282,20 @@ impl<'a> Pass<'a> {
             .filter(|it| !it.terminating)
             .map(|it| it.pod.clone())
             .collect();
-        match (old.first(), running.first(), &self.repair.goal) {
-            (None, ..) => Decision::Done,
-            (Some(pod), None, _) => Decision::Wait(format!("{} is terminating", pod.pod.name)),
-            // A healthy member still counts towards the quorum until it is deleted.
-            (_, Some(pod), Goal::Member { .. }) => self
-                .may_disturb(&pod.name)
-                .unwrap_or(Decision::Act(Act::Delete(running))),
-            _ => Decision::Act(Act::Delete(running)),
+        let is_recovered = self
+            .repair
+            .completed()
+            .any(|it| matches!(it, Step::Recover { .. }));
+        match (old.first(), running.first()) {
+            (Some(pod), None) if !self.memory.skips_unreachable => {
+                Decision::Wait(format!("{} is terminating", pod.pod.name))
+            }
+            (_, None) => Decision::Done,
+            // A running server keeps its open files, and still counts until it is deleted.
+            (_, Some(pod)) => {
+                let obstacle = self.may_disturb(&pod.name).filter(|_| !is_recovered);
+                obstacle.unwrap_or(Decision::Act(Act::Delete(running)))
+            }
         }
     }
 
@@ -484,6 +505,11 @@ impl<'a> Pass<'a> {
             plan::may_upload(self.view),
         ) {
             (Decision::Act(_), Err(why)) => Decision::Wait(why),
+            // The cluster has accepted writes since an earlier process saved its data.
+            (Decision::Act(_), _) if !self.memory.has_saved => store(Repair {
+                marker: None,
+                ..self.repair.preceded_by([Step::Save])
+            }),
             (decision, _) => decision,
         }
     }
@@ -631,10 +657,6 @@ impl<'a> Pass<'a> {
     }
 
     fn recover(self, pod: &PodName, address: &str) -> Decision {
-        // The survivor already leads if it has read the file that an interrupted attempt wrote.
-        if self.view.leader().is_some_and(|it| it.pod.name == *pod) {
-            return Decision::Done;
-        }
         match self.repair.volume(pod).and_then(|it| it.node_id.as_ref()) {
             Some(id) => {
                 let peers = json!([{ "id": id, "address": address, "non_voter": false }]);
@@ -647,26 +669,30 @@ impl<'a> Pass<'a> {
         }
     }
 
-    fn lead(self, name: &PodName, restarts: Option<u32>) -> Decision {
+    fn lead(self, name: &PodName, restart: Restart) -> Decision {
         let view = self.view;
-        if view.leader().is_some_and(|it| it.pod.name == *name) {
-            return Decision::Done;
-        }
-        // A sealed server reads the file when it is unsealed.
-        let Some(pod) = view.observed.pod(name).filter(|_| view.is_unsealed(name)) else {
-            return self.wait_for(name);
+        let decided = |restart| {
+            self.with_step(Step::Lead {
+                pod: name.clone(),
+                restart,
+            })
         };
         let waiting = format!("{name} is not the leader yet");
-        match restarts {
-            None => self.with_step(Step::Lead {
-                pod: name.clone(),
-                restarts: Some(pod.restarts),
-            }),
+        match (
+            restart,
+            view.observed.pod(name).filter(|_| view.is_unsealed(name)),
+        ) {
+            (Restart::Undecided, _) if view.health(name).is_some_and(|it| it.keys.is_some()) => {
+                decided(Restart::NotNeeded)
+            }
+            (_, None) => self.wait_for(name),
+            (Restart::Undecided, Some(pod)) => decided(Restart::After(pod.restarts)),
             // A deleted pod would not be recreated while a lower one is not Ready.
-            Some(before) if before == pod.restarts => {
+            (Restart::After(before), Some(pod)) if before == pod.restarts => {
                 self.request(Act::Terminate(name.clone()), waiting)
             }
-            Some(_) => Decision::Wait(waiting),
+            _ if view.leader().is_some_and(|it| it.pod.name == *name) => Decision::Done,
+            _ => Decision::Wait(waiting),
         }
     }
 

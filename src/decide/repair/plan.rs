@@ -1,6 +1,6 @@
 //! Whether a repair may start, and its steps.
 
-use super::{View, advice, checks, joined};
+use super::{View, cancel::cancellation, checks, joined};
 use crate::{
     decide::{
         assessment::{has_data_of, has_quorum_without},
@@ -14,7 +14,7 @@ use crate::{
         names::{ClusterRef, PodName},
         observation::Observation,
         raft::quorum,
-        repair::{Goal, Method, Repair, Request, SealKey, Step, Volume},
+        repair::{Goal, Method, Repair, Request, Restart, SealKey, Step, Volume},
         workload::{Pod, UpdateStrategy, Workload},
     },
 };
@@ -69,13 +69,17 @@ pub(crate) fn plan(
         .known()
         .ok_or_else(|| unknown(observed.cluster.unknown()))?;
     match stored {
-        Some(stored) if stored.goal == request.goal => {
+        Some(stored) if continues(stored, &request.goal) => {
+            let repair = Repair {
+                goal: request.goal.clone(),
+                ..stored.clone()
+            };
             return Ok(Plan {
-                repair: stored.clone(),
+                repair,
                 warnings: Vec::new(),
             });
         }
-        Some(stored) if request.goal == Goal::Cancel => return Ok(cancellation(stored)),
+        Some(stored) if request.goal == Goal::Cancel => return cancellation(stored, view),
         Some(stored) => return Err(Refusal::unfinished(stored, &cluster.reference)),
         None => {}
     }
@@ -125,6 +129,7 @@ pub(crate) fn plan(
         file: request.snapshot.as_ref().map(|it| it.record.file.clone()),
         paused_before: cluster.spec.paused,
         cluster_id,
+        image: view.leader().and_then(|it| it.image.clone()),
         volumes: draft.volumes,
         steps,
         done: 0,
@@ -137,6 +142,24 @@ pub(crate) fn plan(
         repair,
         warnings: draft.warnings,
     })
+}
+
+/// What the user states about the seal key can change until the snapshot is restored.
+fn continues(stored: &Repair, goal: &Goal) -> bool {
+    let is_restored = stored
+        .completed()
+        .any(|it| matches!(it, Step::Upload | Step::Bootstrap { .. }));
+    match (&stored.goal, goal) {
+        (Goal::Restore { sha256, method, .. }, Goal::Restore { seal, .. }) if !is_restored => {
+            *goal
+                == Goal::Restore {
+                    sha256: sha256.clone(),
+                    method: *method,
+                    seal: *seal,
+                }
+        }
+        (stored, _) => stored == goal,
+    }
 }
 
 /// The answer to `repair quorum` without a survivor. It never starts a recovery.
@@ -287,6 +310,23 @@ impl<'a> Draft<'a> {
         }
         for pod in pods {
             checks::snapshot_fits(pod, self.set, &snapshot.contents, self.view)?;
+            checks::keeps_address(pod, self.view)?;
+        }
+        let next = checks::next_version(self.set, self.view);
+        if let Some((stored, next)) = snapshot.contents.version.as_ref().zip(next)
+            && versions::is_one_way(stored, &next)
+        {
+            let why = format!(
+                "the snapshot is from {stored}, and the pod template has {next}, which upgrades its data irreversibly"
+            );
+            if self.view.observed.recorded_run().is_some() {
+                return Err(Refusal::new(why).hint(format!(
+                    "To undo the unfinished upgrade, set the template's image to {stored} first"
+                )));
+            }
+            self.warnings.push(format!(
+                "{why}. To return to {stored}, set that image first, and pass --reinitialize"
+            ));
         }
         self.warnings.push(
             "Everything written since the snapshot is lost. Tokens, policies, unseal keys and recovery keys return to \
@@ -316,18 +356,6 @@ impl<'a> Draft<'a> {
         }
         self.restores(&pods)?;
         let health = view.health(&leader.pod.name);
-        let stored = self
-            .request
-            .snapshot
-            .as_ref()
-            .and_then(|it| it.contents.version.as_ref());
-        if let Some((stored, running)) = stored.zip(health.and_then(|it| it.version.as_ref()))
-            && versions::is_one_way(stored, running)
-        {
-            self.warnings.push(format!(
-                "The snapshot is from {stored}, and {running} upgrades its data. Do not downgrade afterwards"
-            ));
-        }
         let previous_cluster_id = health
             .and_then(|it| it.cluster_id.clone())
             .unwrap_or_default();
@@ -455,7 +483,7 @@ impl<'a> Draft<'a> {
         });
         steps.push(Step::Lead {
             pod: name.clone(),
-            restarts: None,
+            restart: Restart::Undecided,
         });
         steps.extend(others.iter().flat_map(|pod| self.rebuilds(pod)));
         steps.push(Step::Verify);
@@ -573,62 +601,4 @@ pub(super) fn may_upload(view: &View) -> Result<&Pod, String> {
                 .map_err(|it| it.to_string()),
         },
     }
-}
-
-/// Puts the data back unless the cluster has continued without it.
-fn cancellation(stored: &Repair) -> Plan {
-    let is_past = stored
-        .reached()
-        .any(|step| matches!(step, Step::RemovePeer { .. } | Step::Recover { .. }))
-        || stored
-            .completed()
-            .any(|step| matches!(step, Step::Bootstrap { .. }));
-    let blocked: Vec<PodName> = advice::set_aside(stored.reached()).cloned().collect();
-    let (mut steps, mut warnings) = (Vec::new(), Vec::new());
-    if is_past {
-        let has_led = stored
-            .completed()
-            .any(|step| matches!(step, Step::Lead { .. }));
-        steps.extend(stored.reached().find_map(|step| match step {
-            Step::Recover { pod, .. } if !has_led => Some(Step::Withdraw { pod: pod.clone() }),
-            _ => None,
-        }));
-        warnings.push(format!(
-            "The old data of {} stays set aside, because the cluster may have continued without it",
-            joined(&blocked)
-        ));
-    } else if !blocked.is_empty() {
-        for step in stored.reached() {
-            if let Step::Unblock { pod } = step
-                && steps.is_empty()
-            {
-                steps.extend([Step::Discard { pod: pod.clone() }, replace(pod)]);
-            }
-        }
-        steps.extend(blocked.iter().map(|pod| Step::PutBack { pod: pod.clone() }));
-        steps.push(Step::Replace { pods: blocked });
-        if matches!(stored.goal, Goal::Restore { .. }) {
-            warnings.push("The pods restart with the pod template. Set its image back to the version that wrote their data first".to_owned());
-        }
-    } else if stored.marker.is_some() {
-        warnings.push(
-            "The snapshot may have been restored. Standbys then grant access by the old policies until you restart them".to_owned(),
-        );
-    }
-    if stored.steps.contains(&Step::HideSelfInit) {
-        steps.push(Step::ShowSelfInit);
-    }
-    // The old steps stay in the record, because they tell where data remains.
-    let mut kept: Vec<Step> = stored.reached().cloned().collect();
-    let done = kept.len();
-    kept.extend(steps);
-    let repair = Repair {
-        goal: Goal::Cancel,
-        steps: kept,
-        done,
-        replacing: None,
-        marker: None,
-        ..stored.clone()
-    };
-    Plan { repair, warnings }
 }

@@ -133,7 +133,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let file = self
             .settings
             .request
-            .backup_file(&cluster.reference, &repair.id);
+            .backup_file(&cluster.reference, repair);
         // Without a leader, the end of the log is not applied, so no snapshot has it.
         let node = view
             .observed
@@ -146,6 +146,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                 .snapshot(from, Path::new(&file), index, &progress)
                 .await?,
         );
+        self.has_saved.set(true);
         Ok(Repair {
             backup,
             ..repair.clone()

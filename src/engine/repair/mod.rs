@@ -30,7 +30,7 @@ use crate::{
         halt::Halt,
         next_step::NextStep,
         record::RunRecord,
-        repair::{Event, Goal, Method, Repair, Request, Step},
+        repair::{Event, Repair, Request, Step},
     },
     ports::{
         BaoNodes, Clock, PortError, of_requests,
@@ -90,6 +90,7 @@ pub(crate) struct Repairer<'a, K, B, C> {
     root: RefCell<Option<TemporaryRoot>>,
     /// A write of the record has had no response yet, so `stored` can be outdated.
     is_unsure: Cell<bool>,
+    has_saved: Cell<bool>,
 }
 
 impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
@@ -103,6 +104,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             run: RefCell::new(Fact::Known(None)),
             root: RefCell::default(),
             is_unsure: Cell::new(false),
+            has_saved: Cell::new(false),
         }
     }
 
@@ -254,12 +256,10 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             self.guarded(lease, self.api(self.kube.delete_helper(&volume.pod)))
                 .await?;
         }
-        let write = match repair.goal {
-            Goal::Restore {
-                method: Method::Reinitialize,
-                ..
-            } => RecordWrite::FinishWithRun,
-            _ => RecordWrite::Finish,
+        let write = if repair.has_reinitialized() {
+            RecordWrite::FinishWithRun
+        } else {
+            RecordWrite::Finish
         };
         self.write_record(write, lease).await?;
         Ok(repair)
@@ -276,6 +276,8 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         let contents = snapshot.map(|it| it.contents.clone()).unwrap_or_default();
         let mut memory = Memory {
             contents,
+            has_saved: self.has_saved.get(),
+            skips_unreachable: self.settings.request.skips_unreachable,
             ..Memory::default()
         };
         let mut deadline = self.clock.monotonic() + self.settings.step_timeout;
@@ -307,6 +309,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
                     (why, vec![advice])
                 }
                 Decision::Act(act) | Decision::Finish(act) => {
+                    tracing::debug!("starting: {act:?}");
                     let result = Box::pin(self.act(&act, repair, &view, lease)).await;
                     tracing::debug!("wrote: {act:?}, {:?}", result.as_ref().map(drop));
                     acted = self.clock.monotonic();
@@ -360,6 +363,10 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         let may_retry = match act {
             // The user can fix the cause, or join the server by hand.
             Act::Join { .. } | Act::Initialize(_) => true,
+            Act::Files(..) if self.settings.request.skips_unreachable => {
+                self.tell(Event::Warning(format!("this step is skipped: {error}")));
+                true
+            }
             // A transfer is repeated only if the leader has changed.
             Act::Save { .. } | Act::Upload => matches!(error, PortError::Conflict { .. }),
             _ => error.is_transient(),
@@ -370,7 +377,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         }
         // Until a snapshot is accepted, a restore into running servers has changed nothing.
         let is_unchanged = match repair.step() {
-            Some(Step::Save) => true,
+            Some(Step::Save) => repair.done == 0,
             Some(Step::Upload) => is_refused && Box::pin(self.still_has_marker(repair, view)).await,
             _ => false,
         };

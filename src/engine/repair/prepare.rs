@@ -136,14 +136,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             Err(error) => {
                 // Nothing records this pod, so nothing else would delete it.
                 let _ = self.api(self.kube.delete_helper(&volume.pod)).await;
-                let namespace = view
-                    .observed
-                    .cluster
-                    .known()
-                    .map_or("", |it| &it.reference.namespace);
-                return Err(
-                    Refusal::unreachable_volume(volume, namespace, &error.to_string()).into(),
-                );
+                return Err(Refusal::unreachable_volume(volume, &error.to_string()).into());
             }
         };
         let unexpected =

@@ -58,13 +58,16 @@ unblock)
 	fi
 	;;
 put-back)
-	if [ -d vault.db ]; then
-		keep raft
-		for name in raft node-id; do
-			[ ! -e "$aside/$name" ] || mv "$aside/$name" .
-		done
-		rmdir vault.db
-		[ ! -e "$aside/vault.db" ] || mv "$aside/vault.db" .
+	# Without a database to put back, the server stays blocked.
+	if [ -f "$aside/vault.db" ] && [ ! -f vault.db ]; then
+		if [ -d vault.db ]; then
+			keep raft
+			for name in raft node-id; do
+				[ ! -e "$aside/$name" ] || mv "$aside/$name" .
+			done
+			rmdir vault.db
+		fi
+		mv "$aside/vault.db" .
 		rmdir "$aside" 2>/dev/null || true
 	fi
 	;;

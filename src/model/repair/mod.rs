@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use self::{
     report::{Event, Report, ServerRow, SetAside, StepRow},
-    step::Step,
+    step::{Restart, Step},
 };
 use super::{
     command::Command,
@@ -105,13 +105,19 @@ pub(crate) struct Request {
     pub(crate) backup: Option<String>,
     pub(crate) accepts_data_loss: bool,
     pub(crate) allows_unread_config: bool,
+    /// A cancellation may leave a volume as it is, if no helper pod can change it.
+    pub(crate) skips_unreachable: bool,
 }
 
 impl Request {
     /// Where the current data is saved. The record is not trusted with the name of a local file.
-    pub(crate) fn backup_file(&self, cluster: &ClusterRef, id: &str) -> String {
-        let default = || format!("{}-before-{id}.snap", cluster.name);
-        self.backup.clone().unwrap_or_else(default)
+    pub(crate) fn backup_file(&self, cluster: &ClusterRef, repair: &Repair) -> String {
+        let default = || format!("{}-before-{}.snap", cluster.name, repair.id);
+        let name = self.backup.clone().unwrap_or_else(default);
+        match repair.completed().filter(|it| **it == Step::Save).count() {
+            0 => name,
+            earlier => format!("{name}.{}", earlier + 1),
+        }
     }
 }
 
@@ -145,6 +151,8 @@ pub(crate) struct Repair {
     pub(crate) paused_before: Option<bool>,
     /// The cluster whose data is kept. Servers that report another ID are ignored.
     pub(crate) cluster_id: Option<String>,
+    /// The image of the leader before the repair.
+    pub(crate) image: Option<String>,
     /// The volumes that the repair changes.
     pub(crate) volumes: Vec<Volume>,
     pub(crate) steps: Vec<Step>,
@@ -197,6 +205,11 @@ impl Repair {
 
     pub(crate) fn volume(&self, pod: &PodName) -> Option<&Volume> {
         self.volumes.iter().find(|volume| volume.pod == *pod)
+    }
+
+    /// Whether a server has served a snapshot from an emptied volume.
+    pub(crate) fn has_reinitialized(&self) -> bool {
+        self.completed().any(|it| matches!(it, Step::Unseal { .. }))
     }
 
     /// The subdirectory of the Raft path that receives the old files.

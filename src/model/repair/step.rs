@@ -67,16 +67,30 @@ pub(crate) enum Step {
     /// Restarts the server's container, so that it reads `peers.json`.
     Lead {
         pod: PodName,
-        /// The container's restart count when the step began.
-        restarts: Option<u32>,
+        restart: Restart,
     },
     Verify,
     PutBack {
         pod: PodName,
     },
+    /// Deletes those of these pods whose container is not running, which ends their backoff.
+    Revive {
+        pods: Vec<PodName>,
+    },
     Withdraw {
         pod: PodName,
     },
+}
+
+/// Whether a survivor must restart to read `peers.json`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum Restart {
+    Undecided,
+    /// It must, as long as its container has this restart count.
+    After(u32),
+    /// It was sealed, and reads the file when it is unsealed.
+    NotNeeded,
 }
 
 impl fmt::Display for Step {
@@ -110,6 +124,7 @@ impl fmt::Display for Step {
             Self::Lead { pod, .. } => write!(f, "Restart the server of {pod} as the only voter"),
             Self::Verify => f.write_str("Check every server"),
             Self::PutBack { pod } => write!(f, "Put the data of {pod} back"),
+            Self::Revive { .. } => f.write_str("Delete the pods whose server is not running"),
             Self::Withdraw { pod } => write!(f, "Remove an unread peers.json from {pod}"),
         }
     }
