@@ -138,6 +138,10 @@ def kubelet(state, logs, certificates, config):
         "imageGCHighThresholdPercent": 100,
         "imageGCLowThresholdPercent": 99,
     }
+    # Without pod cgroups, 1.34 panics in its resize code if a pod with limits is deleted as it starts.
+    # Later versions do not let the gate be turned off.
+    if " v1.34." in subprocess.run(["kubelet", "--version"], capture_output=True, text=True, check=True).stdout:
+        settings["featureGates"] = {"InPlacePodVerticalScaling": False}
     path = state / "kubelet.json"
     path.write_text(json.dumps(settings, indent=1))
     arguments = [
