@@ -1,4 +1,4 @@
-//! The steps that return to an older version by restoring a snapshot into another cluster.
+//! The steps that return to an older version by restoring a snapshot.
 
 use std::fmt::Display;
 
@@ -48,25 +48,29 @@ pub(crate) fn next_steps(
     } else {
         file.to_owned()
     };
-    let for_operator = |text: &str| {
-        if has_operator {
-            format!(". {text}")
-        } else {
-            String::new()
-        }
-    };
-    let key = for_operator(&format!(
-        "With the operator's default seal, first create the Secret NEW-unseal-key with only the \
+    // The operator's admission policy forbids a lower version, so only the chart can return in place.
+    if !has_operator {
+        return vec![
+            NextStep::note(format!(
+                "To return to {older}, restore a snapshot from before the upgrade ({source}). \
+                 Everything written since that snapshot is lost"
+            )),
+            NextStep::run(
+                format!("Set the chart's image to {older} with helm, and restart no pod. Then run"),
+                Command::baoctl("restore", cluster)
+                    .arg(file)
+                    .arg("--reinitialize"),
+            ),
+        ];
+    }
+    let key = format!(
+        ". With the operator's default seal, first create the Secret NEW-unseal-key with only the \
          data of {}-unseal-key",
         cluster.name
-    ));
-    let lock = for_operator(
-        "If the admission lock denies that, use --as with the operator's ServiceAccount",
     );
-    let roles = for_operator(
-        "The restored roles in auth/jwt-operator name the old cluster's ServiceAccounts, so correct \
-         their bound_subject",
-    );
+    let lock = ". If the admission lock denies that, use --as with the operator's ServiceAccount";
+    let roles = ". The restored roles in auth/jwt-operator name the old cluster's ServiceAccounts, \
+                 so correct their bound_subject";
     vec![
         NextStep::note(format!(
             "To return to {older}, restore a snapshot from before the upgrade into a new cluster \
@@ -134,7 +138,8 @@ mod tests {
         };
         for has_operator in [true, false] {
             let text = format!("{:?}", next_steps(&"2.6.2", None, &cluster, has_operator));
-            assert!(text.contains("restart all servers") && text.contains("revokes leases"));
+            assert_eq!(text.contains("revokes leases"), has_operator);
+            assert_eq!(text.contains("--reinitialize"), !has_operator);
             assert_eq!(text.contains("prod-unseal-key"), has_operator);
             assert_eq!(text.contains("bound_subject"), has_operator);
         }

@@ -248,13 +248,16 @@ fn a_cluster_with_a_permanent_non_voter_upgrades_on_both_platforms() {
 
 #[test]
 fn a_rollback_after_the_end_prints_how_to_restore() {
-    for mut cluster in [chart("2.7.2"), Cluster::new("name: x\nto: 2.7.2")] {
+    for (mut cluster, command) in [
+        (chart("2.7.2"), "--reinitialize"),
+        (Cluster::new("name: x\nto: 2.7.2"), "snapshot restore"),
+    ] {
         assert_eq!(cluster.start(Purpose::Upgrade), DONE);
         assert_eq!(
             cluster.paste("baoctl upgrade rollback prod -n vault"),
             REFUSED
         );
         let report = cluster.report();
-        assert!(report.contains("snapshot restore"), "{report}");
+        assert!(report.contains(command), "{report}");
     }
 }
