@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from fixture import build
+from fixture import build, names
 from fixture.cluster import OpenBaoCluster
 from fixture.node import Node
+from fixture.operated import build_operated
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
@@ -31,7 +32,7 @@ def _serves(node: Node, allowed: str, denied: str) -> bool:
     return bool(secret.status == 200 and secret.data["data"] == _SECRET and refusal.status == 403)
 
 
-def _restore(older: OpenBaoCluster, file: Path, allowed: str, denied: str) -> None:
+def _restore(older: OpenBaoCluster, file: Path, allowed: str, denied: str, as_user: tuple[str, ...] = ()) -> None:
     # The standbys cache this policy, which the snapshot replaces with one that denies the read.
     earlier = _reader(older, "read")
     older.wait()
@@ -40,7 +41,8 @@ def _restore(older: OpenBaoCluster, file: Path, allowed: str, denied: str) -> No
 
     older.admin("POST", "sys/storage/raft/snapshot", file.read_bytes())
     until(lambda: any(it.leads() and _serves(it, allowed, denied) for it in older.nodes()), 120, "the leader serves")
-    before = {older.delete_pod(ordinal) for ordinal in range(3)}
+    before = {node.uid for node in older.nodes()}
+    older.stack.kubectl("delete", "pod", "-n", older.namespace, *older.shape.pods(), "--wait=false", *as_user)
 
     def all_serve() -> bool:
         nodes = [node for node in older.nodes() if node.uid not in before]
@@ -73,6 +75,32 @@ def restored(ctx: Context) -> Entry:
     return entry(FROM, TO, [run, back, saved], beside)
 
 
+def beside_operator(ctx: Context) -> Entry:
+    """The real operator accepts a repair of its first pod, and the new cluster of the printed steps."""
+    cluster, _ = built(ctx, FROM, make=build_operated, namespace="vault-restored")
+    if cluster.leader_ordinal() == 0:
+        cluster.step_down()
+    cluster.admin("POST", "kv/data/kept", {"data": _SECRET})
+    allowed, denied = cluster.token(), _reader(cluster, "deny")
+    file, on_cluster = ctx.workdir / "before.snap", (cluster.name, "-n", cluster.namespace)
+    commands = (
+        ("snapshot", "save", *on_cluster, file),
+        ("repair", "member", *on_cluster, "prod-0", "--as-operator", "--yes"),
+        ("restore", *on_cluster, file, "--as-operator", "--yes"),
+    )
+    runs = [Baoctl(ctx, *words, environment=token(cluster), output="json").finish() for words in commands]
+    cluster.wait(seconds=10)
+    check(all(_serves(node, allowed, denied) for node in cluster.nodes()), "a server lacks the data")
+    until(lambda: cluster.status()["phase"] == "Running", 90, "the operator reports a running cluster")
+
+    older = build_operated(ctx.stack, "older", "vault-older", FROM, seal=cluster)
+    try:
+        _restore(older, file, allowed, denied, ("--as", names.OPERATOR_USER))
+    finally:
+        older.delete()
+    return entry(FROM, FROM, runs)
+
+
 def saved(ctx: Context) -> Entry:
     """A chart cluster's snapshot is saved and verified, but not without consent to HTTP or during a run."""
     cluster = pending(ctx)
@@ -103,5 +131,8 @@ def saved(ctx: Context) -> Entry:
 
 SCENARIOS = [
     Scenario("restored", 1, "the printed restore steps, after an irreversible upgrade", restored),
+    Scenario(
+        "operator-restore", 8, "repairs and those steps beside the operator", beside_operator, needs_operator=True
+    ),
     Scenario("snapshot-save", GROUP, "snapshot save and verify on a chart cluster", saved),
 ]

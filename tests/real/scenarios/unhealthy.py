@@ -10,7 +10,7 @@ from fixture.waiting import until
 from stack.scenarios_run import Context
 
 from .base import Baoctl, Scenario, check, entry, image_of
-from .chart import run_on
+from .chart import run_on, token
 from .chart_case import FROM, GROUP, TO, Entry, check_secret, installed, refused
 
 _DATA = "/openbao/data"
@@ -85,13 +85,8 @@ def _commands(report: dict[str, Any]) -> list[list[str]]:
 def follow(ctx: Context, cluster: ChartCluster, report: dict[str, Any]) -> None:
     """Run the printed commands that repair the cluster, and wait until status finds no problem."""
     for program, *arguments in _commands(report):
-        if program == "bao":
-            server = cluster.shape.pods()[0] if arguments[-1] == "NODE_ID" else arguments[-1]
-            leader = next(node for node in reversed(cluster.nodes()) if node.leads())
-            answer = leader.ask("POST", "sys/storage/raft/remove-peer", {"server_id": server}, cluster.token())
-            check(answer.status < 300, f"remove-peer responded with {answer.status}")
-        elif "join" in arguments:
-            until(lambda words=arguments: ctx.stack.kubectl(*words), 90, "the new server joins", every=2)
+        if program == "baoctl" and arguments[0] == "repair":
+            Baoctl(ctx, *arguments, "--yes", environment=token(cluster), output="json").finish()
         elif program == "kubectl":
             ctx.stack.kubectl(*arguments)
 

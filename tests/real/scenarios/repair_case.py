@@ -1,0 +1,198 @@
+"""Steps shared by the scenarios of `baoctl repair` and `baoctl restore`."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import subprocess
+from collections import Counter
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from fixture.chart import ChartCluster
+from fixture.cluster import OpenBaoCluster
+from fixture.node import Node
+from fixture.waiting import until
+from stack.scenarios_run import Context
+
+from .base import NAMESPACE, ON, PLAIN_ADMIN, Baoctl, check
+from .chart import access
+from .rest import lease_holder
+from .secrecy import leaks
+
+_RUN = "baoctl.openbao.org/run"
+_SECRET_PATH = "kv/data/kept"
+_STEP = re.compile(r"\[\d+/\d+\] (.*)")
+_WRITE = re.compile(r"wrote: (the record|the helper pod|\w+)")
+
+
+@dataclass
+class Case:
+    """A cluster, and how baoctl reaches it."""
+
+    ctx: Context
+    cluster: OpenBaoCluster
+    flags: tuple[object, ...] = ()
+    kubeconfig: Path | None = None
+    # A token with the printed policy. `renew_token` replaces it.
+    token: str = ""
+    runs: list[Baoctl] = field(default_factory=list)
+    kills: int = 0
+
+    def __post_init__(self) -> None:
+        if isinstance(self.cluster, ChartCluster):
+            self.flags += access(self.ctx, self.cluster)
+        policy = Baoctl(self.ctx, "rbac", "--for", "repair", "--openbao-policy", output="human").finish().stdout
+        self.cluster.admin("PUT", "sys/policies/acl/repair", {"policy": policy})
+        self.renew_token()
+
+    def renew_token(self) -> None:
+        """Use a new token, which no earlier snapshot contains."""
+        request = {"policies": ["repair"], "no_default_policy": True}
+        self.token = self.cluster.admin("POST", "auth/token/create", request).body["auth"]["client_token"]
+
+    def start(self, *words: object, output: str = "json") -> Baoctl:
+        """Start a complete command line."""
+        environment = {"BAO_TOKEN": self.token}
+        self.runs.append(Baoctl(self.ctx, *words, output=output, environment=environment, kubeconfig=self.kubeconfig))
+        return self.runs[-1]
+
+    def words(self, command: str, *arguments: object) -> list[str]:
+        """Return the command line for this cluster."""
+        return [*command.split(), *ON, *map(str, (*arguments, *self.flags)), "--yes"]
+
+    def run(self, command: str, *arguments: object, expect: int | tuple[int, ...] = 0) -> dict[str, Any]:
+        """Run a command to its end, and return its result."""
+        result: dict[str, Any] = self.start(*self.words(command, *arguments)).finish(expect).result
+        return result
+
+    def refused(self, command: str, *arguments: object, saying: str, expect: int = 3) -> dict[str, Any]:
+        """Check that a command is refused for this reason, and leaves no record."""
+        error: dict[str, Any] = self.run(command, *arguments, expect=expect)["error"]
+        check(saying in json.dumps(error), f"the refusal does not mention {saying}: {error}")
+        check(self.record() is None, "a refused command left a record")
+        return error
+
+    def run_killed(self, command: str, *arguments: object) -> dict[str, Any]:
+        """Kill the command after each write that it has not made before, until it finishes."""
+        seen: set[tuple[str, str, int]] = set()
+        words = self.words(command, *arguments)
+        while (result := self._until_new_write(words, seen)) is None:
+            self.kills += 1
+            self._expire_lease()
+            if self.record() is None and any(step for step, _, _ in seen):
+                # The last write removed the record. Another run would start a new repair.
+                return {}
+        check(result["exitCode"] == 0, f"after {self.kills} kills, it ended with {result}")
+        return result
+
+    def _until_new_write(self, words: list[str], seen: set[tuple[str, str, int]]) -> dict[str, Any] | None:
+        kubeconfig = self.kubeconfig or self.ctx.stack.kubeconfig_for(PLAIN_ADMIN, ())
+        environment = {"PATH": os.environ["PATH"], "KUBECONFIG": str(kubeconfig), "BAO_TOKEN": self.token}
+        step, counts = "", Counter[str]()
+        with (
+            (self.ctx.workdir / "killed.stderr").open("a") as log,
+            subprocess.Popen(
+                [str(self.ctx.baoctl), *words, "-vv", "-o", "json", "--step-timeout", "3m"],
+                cwd=self.ctx.workdir,
+                env=environment,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.PIPE,
+                text=True,
+            ) as process,
+        ):
+            for line in process.stderr or ():
+                if found := _STEP.match(line):
+                    step, counts = found[1], Counter[str]()
+                elif found := _WRITE.search(line):
+                    counts[found[1]] += 1
+                    if (write := (step, found[1], counts[found[1]])) not in seen:
+                        process.kill()
+                        seen.add(write)
+                        log.write(f"{line}killed after {write}\n")
+                        return None
+                log.write(line)
+            result: dict[str, Any] = json.loads(process.communicate()[0])
+            return result
+
+    def _lease_path(self) -> str:
+        return f"/apis/coordination.k8s.io/v1/namespaces/{NAMESPACE}/leases/baoctl-{self.cluster.name}"
+
+    def _expire_lease(self) -> None:
+        """Save the next run the 15 s for which it would watch the Lease. The first one does wait."""
+        if self.kills > 1 or self.record() is None:
+            self.cluster.api.merge(self._lease_path(), {"spec": {"holderIdentity": None}})
+
+    def record(self) -> dict[str, Any] | None:
+        """Return the content of the run annotation."""
+        is_chart = isinstance(self.cluster, ChartCluster)
+        holder = self.cluster.api.get(self._lease_path()) if is_chart else self.cluster.resource()
+        text = (holder or {}).get("metadata", {}).get("annotations", {}).get(_RUN)
+        return json.loads(text) if text else None
+
+    def shell(self, ordinal: int, script: str) -> str:
+        """Run a script in the Raft path of a server."""
+        path = "/openbao/data" if isinstance(self.cluster, ChartCluster) else "/bao/data"
+        command = ("sh", "-ec", f"cd {path}; {script}")
+        pod = f"{self.cluster.name}-{ordinal}"
+        return str(self.ctx.stack.kubectl("exec", "-n", NAMESPACE, pod, "--", *command).stdout)
+
+    def corrupt(self, *ordinals: int) -> None:
+        """Damage the database of these servers, and restart their containers."""
+        for ordinal in ordinals:
+            # The running server keeps the intact file open.
+            self.shell(ordinal, "cp vault.db copy; dd if=/dev/zero of=copy count=32 conv=notrunc; mv copy vault.db")
+        for ordinal in ordinals:
+            self.shell(ordinal, "kill $(pidof bao)")
+        nodes = [self.cluster.node(ordinal) for ordinal in ordinals]
+        until(lambda: not any(node.health() for node in nodes), 60, "the damaged servers exit")
+
+    def store(self, text: str, capability: str = "read") -> str:
+        """Write the secret, and return a token whose policy has this capability on it."""
+        self.cluster.admin("POST", _SECRET_PATH, {"data": {"text": text}})
+        policy = f'path "{_SECRET_PATH}" {{ capabilities = ["{capability}"] }}'
+        self.cluster.admin("PUT", "sys/policies/acl/reader", {"policy": policy})
+        token = self.cluster.admin("POST", "auth/token/create", {"policies": ["reader"]}).body["auth"]["client_token"]
+        self.cluster.wait()
+        # Each standby caches the policy.
+        for node in self.cluster.nodes():
+            node.ask("GET", _SECRET_PATH, token=token)
+        return str(token)
+
+    def save(self, name: str) -> Path:
+        """Save a snapshot."""
+        file = self.ctx.workdir / name
+        flags = [flag for flag in self.flags if flag not in ("--as-operator", "--maintenance-override")]
+        self.start("snapshot", "save", *ON, file, *flags).finish()
+        return Path(file)
+
+    def check_whole(self, text: str, denied: str | None = None) -> None:
+        """Check, without waiting for a repair, that three voters serve the secret and nothing is left."""
+
+        def serves(node: Node) -> bool:
+            answer = node.ask("GET", _SECRET_PATH, token=self.cluster.token())
+            is_denied = denied is None or node.ask("GET", _SECRET_PATH, token=denied).status == 403
+            return bool(answer.status == 200 and answer.data["data"] == {"text": text} and is_denied)
+
+        self.cluster.wait(seconds=5)
+        wrong = [node.name for node in self.cluster.nodes() if not serves(node)]
+        check(not wrong, f"{wrong} do not serve {text!r}")
+        check(self.record() is None and lease_holder(self.cluster) is None, "the record or the Lease is left")
+        pods = self.cluster.api.get(self.cluster.shape.path("pods"), labelSelector="baoctl.openbao.org/helper")
+        left = [it["metadata"]["name"] for it in pods["items"] if "deletionTimestamp" not in it["metadata"]]
+        check(not left, f"helper pods are left: {left}")
+        # The audit log has the bodies of requests, and with them the marker of a restore.
+        found = [it for it in leaks(self.ctx, self.cluster, [self.token]) if "audit log: a text like" not in it]
+        check(not found, f"secrets were exposed: {found}")
+
+    def paste(self, steps: list[dict[str, Any]], containing: str) -> int:
+        """Run the printed commands that contain a word, and return their number."""
+        commands = [step["command"] for step in steps if containing in step.get("command", {}).get("args", ())]
+        for command in commands:
+            if command["program"] == "baoctl":
+                self.start(*command["args"], "--yes").finish()
+            else:
+                self.ctx.stack.kubectl(*command["args"])
+        return len(commands)

@@ -1,0 +1,214 @@
+"""`baoctl restore`."""
+
+from __future__ import annotations
+
+import base64
+import os
+import subprocess
+import time
+from datetime import datetime
+from functools import partial
+from pathlib import Path
+
+from fixture import build, build_chart
+from fixture.key_holder import KeyHolder
+from fixture.waiting import until
+from stack import images
+from stack.scenarios_run import Context
+
+from .base import ON, Scenario, built, check, entry, image_of
+from .chart import run_on
+from .chart_case import GROUP, Entry, installed
+from .printed_role import printed_role
+from .repair_case import Case
+
+OLD, NEW = "2.6.2", "2.7.2"
+_TEXT, _LATER = "in the snapshot", "written later"
+# Snapshots of other clusters, with other static keys.
+_FOREIGN = Path(__file__).parents[2] / "it/fixtures/openbao"
+
+
+def _foreign(version: str) -> Path:
+    return _FOREIGN / version / "snapshot-leader.snap"
+
+
+def _diverge(case: Case) -> None:
+    """Change the secret, allow the token that the snapshot denies, and use a token that it lacks."""
+    case.store(_LATER)
+    case.renew_token()
+
+
+def running(ctx: Context) -> Entry:
+    """A restore, the printed way back, and a restore that is killed after each write."""
+    case = Case(ctx, installed(ctx, OLD, tls=True))
+    denied = case.store(_TEXT, "deny")
+    file = case.save("before.snap")
+    _diverge(case)
+    case.refused("restore", _foreign(NEW), saying="2.6.2 cannot use it")
+    case.refused("restore", _foreign(OLD), saying="--different-seal-key")
+    case.check_whole(_LATER)
+    with printed_role(ctx, "--for", "restore") as case.kubeconfig:
+        result = case.run("restore", file)
+    case.kubeconfig = None
+    case.check_whole(_TEXT, denied)
+    case.renew_token()
+    check(case.paste(result["nextSteps"], "restore") == 1, "no way back was printed")
+    case.check_whole(_LATER)
+    case.renew_token()
+    case.run_killed("restore", file)
+    case.check_whole(_TEXT, denied)
+    return entry(OLD, OLD, case.runs, kills=case.kills)
+
+
+def shamir(ctx: Context) -> Entry:
+    """With a Shamir seal: the cluster's own snapshot, onto empty volumes, and one with other keys."""
+    source = build_chart(ctx.stack, namespace="vault-source", version=OLD, replicas=1, shamir=True, tls=False)
+    try:
+        other = Case(ctx, source)
+        other.store("of another cluster")
+        other_file = ctx.workdir / "other.snap"
+        other.start("snapshot", "save", "prod", "-n", source.namespace, other_file, *other.flags).finish()
+        other_token = source.token()
+    finally:
+        source.delete()
+    cluster = installed(ctx, OLD, shamir=True)
+    case = Case(ctx, cluster)
+    denied = case.store(_TEXT, "deny")
+    file = case.save("before.snap")
+    with KeyHolder(cluster, after=2):
+        for flags in ((), ("--reinitialize",)):
+            _diverge(case)
+            case.run("restore", file, *flags)
+            case.check_whole(_TEXT, denied)
+        case.renew_token()
+        case.refused("restore", other_file, saying="--different-seal-key")
+        cluster.keys = source.keys
+        case.run("restore", other_file, "--different-seal-key")
+    cluster.use_token(other_token)
+    case.check_whole("of another cluster")
+    return entry(OLD, OLD, case.runs)
+
+
+def another_cluster(ctx: Context) -> Entry:
+    """The snapshot of another operator cluster with the same seal key, and then onto empty volumes."""
+    cluster, _ = built(ctx, OLD)
+    source = build(ctx.stack, name="prod", namespace="vault-source", version=OLD, replicas=1, seal=cluster)
+    try:
+        other = Case(ctx, source)
+        denied = other.store(_TEXT, "deny")
+        file = ctx.workdir / "other.snap"
+        other.start("snapshot", "save", "prod", "-n", source.namespace, file).finish()
+        other_token = source.token()
+    finally:
+        source.delete()
+    case = Case(ctx, cluster)
+    case.run("restore", file)
+    cluster.use_token(other_token)
+    case.check_whole(_TEXT, denied)
+    case.store(_LATER)
+    case.run("restore", file, "--reinitialize")
+    case.check_whole(_TEXT, denied)
+    return entry(OLD, OLD, case.runs)
+
+
+def downgrade(ctx: Context, is_killed: bool) -> Entry:
+    """After an irreversible upgrade, a chart cluster returns to the old version in place."""
+    cluster = installed(ctx, OLD, to=NEW, tls=True)
+    case = Case(ctx, cluster)
+    denied = case.store(_TEXT, "deny")
+    file = ctx.workdir / "before.snap"
+    cluster.helm_upgrade(image_of(NEW))
+    run_on(ctx, cluster, "upgrade", "rolling", "--yes", "--accept-one-way", "--snapshot", file).finish()
+    _diverge(case)
+    cluster.helm_upgrade(image_of(OLD))
+    case.refused("restore", file, saying="pass --reinitialize")
+    if is_killed:
+        case.run_killed("restore", file, "--reinitialize")
+    else:
+        result = case.run("restore", file, "--reinitialize")
+    case.check_whole(_TEXT, denied)
+    check(set(cluster.versions().values()) == {OLD}, f"the servers run {cluster.versions()}")
+    if not is_killed:
+        check(case.paste(result["nextSteps"], "sh") == 3, "no way back was printed")
+        cluster.helm_upgrade(image_of(NEW))
+        for ordinal in range(3):
+            cluster.delete_pod(ordinal)
+        until(lambda: set(cluster.versions().values()) == {NEW}, 120, "the new version runs again")
+        cluster.wait()
+        case.check_whole(_LATER)
+    return entry(OLD, OLD, case.runs, kills=case.kills)
+
+
+def cancelled(ctx: Context) -> Entry:
+    """A snapshot with another key stops the restore while the cluster is down. Cancelling brings the data back."""
+    cluster = installed(ctx, OLD)
+    case = Case(ctx, cluster)
+    case.store(_TEXT)
+    run = case.start(*case.words("restore", _foreign(OLD), "--reinitialize"), output="human").finish(expect=6)
+    ctx.say(run.stderr)
+    for command in ("upgrade rolling --restart", "resume", "repair member"):
+        error = case.run(command, *(["prod-1"] if "member" in command else []), expect=3)["error"]
+        check("unfinished" in error["message"] and "annotate" not in str(error), f"{command}: {error}")
+    status = case.start("status", *ON, *case.flags).finish(expect=(0, 10)).result
+    check(any("cancel" in step["command"]["args"] for step in status["nextSteps"]), f"status says {status}")
+    case.run_killed("repair cancel")
+    cluster.wait()
+    case.check_whole(_TEXT)
+    return entry(OLD, OLD, case.runs, kills=case.kills)
+
+
+def _between(log: str, first: str, last: str) -> float:
+    """Return the seconds between the first log lines that contain these texts."""
+    stamps = [next(line for line in log.splitlines() if text in line).split()[0] for text in (first, last)]
+    begin, end = (datetime.fromisoformat(stamp.replace("Z", "+00:00")) for stamp in stamps)
+    return round((end - begin).total_seconds(), 2)
+
+
+def transfers(ctx: Context) -> Entry:
+    """Compare the time of each transfer with that of `bao`, over the same direct connection."""
+    cluster = installed(ctx, OLD, replicas=1)
+    case = Case(ctx, cluster, flags=("--connect", "direct"))
+    images.extract_bao(OLD, ctx.workdir / "bao")
+    figures, written = {}, 0
+
+    def bao(*words: object) -> float:
+        environment = {"BAO_ADDR": f"http://{cluster.node(0).address}:8200", "BAO_TOKEN": cluster.token()}
+        began = time.monotonic()
+        command = [ctx.workdir / "bao", "operator", "raft", "snapshot", *words]
+        subprocess.run([*map(str, command)], env=environment, check=True)
+        return round(time.monotonic() - began, 2)
+
+    for megabytes in (20, 200):
+        for number in range(written, megabytes * 2):
+            text = base64.b64encode(os.urandom(375_000)).decode()
+            cluster.admin("POST", f"kv/data/filling/{number}", {"data": {"text": text}})
+        written = megabytes * 2
+        by_bao = {"save": bao("save", ctx.workdir / "bao.snap")}
+        file = case.save(f"{megabytes}.snap")
+        save = case.runs[-1]
+        restore = case.start(*case.words("restore", file, "-vv")).finish()
+        by_bao["restore"] = bao("restore", file)
+        until(lambda: cluster.admin("GET", "sys/mounts"), 120, "the server has applied the snapshot")
+        cluster.wait()
+        figures[f"{megabytes} MB"] = {
+            "bytes": file.stat().st_size,
+            "bao": by_bao,
+            "baoctl": {"save": save.seconds, "restore": _between(restore.stderr, "starting: Upload", "wrote: Upload")},
+            "whole restore": restore.seconds,
+            "peak KiB": {"save": save.peak_rss_kib, "restore": restore.peak_rss_kib},
+        }
+    ctx.say(f"  transfers: {figures}")
+    return entry(OLD, OLD, case.runs, replicas=1, transfers=figures)
+
+
+SCENARIOS = [
+    Scenario("restore-running", GROUP, "a restore into running servers, also killed after each write", running),
+    Scenario("restore-shamir", GROUP, "restores with a Shamir seal", shamir),
+    Scenario("restore-another-cluster", 1, "the snapshot of another cluster with the same key", another_cluster),
+    Scenario("restore-downgrade", GROUP, "from 2.7 back to 2.6 in place", partial(downgrade, is_killed=False)),
+    Scenario(
+        "restore-downgrade-killed", GROUP, "the same, killed after each write", partial(downgrade, is_killed=True)
+    ),
+    Scenario("restore-cancelled", GROUP, "a restore onto empty volumes fails, and is cancelled", cancelled),
+    Scenario("restore-transfers", GROUP, "the time and memory of transfers of 20 and 200 MB", transfers, alone=True),
+]
