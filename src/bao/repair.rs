@@ -157,12 +157,11 @@ impl<D: Dial + 'static, J: Jwt, C: Clock> RepairNodes for BaoClient<TlsTransport
             SealKey::Same => "sys/storage/raft/snapshot",
             SealKey::Different => "sys/storage/raft/snapshot-force",
         };
-        let request = match root {
-            Some(root) => Call::put(path).request(Some(&root.token))?,
-            None => {
-                let session = self.tokens.session(&self.caller, leader).await?;
-                Call::put(path).request(Some(&session.token))?
-            }
+        let request = if let Some(root) = root {
+            Call::put(path).request(Some(&root.token))?
+        } else {
+            let session = self.tokens.session(&self.caller, leader).await?;
+            Call::put(path).request(Some(&session.token))?
         };
         let unreadable = |error| PortError::Other(format!("cannot read the snapshot: {error}"));
         let size = file.metadata().map_err(unreadable)?.len();

@@ -16,7 +16,7 @@ use super::{
 };
 use crate::model::{
     names::PodName,
-    repair::{Goal, Method, SealKey},
+    repair::{Goal, Method, Options, SealKey},
 };
 
 /// The counterpart of [`super::Cli`] for these commands.
@@ -79,13 +79,16 @@ pub(crate) enum RepairCommand {
     #[command(
         override_usage = "baoctl repair member [OPTIONS] [CLUSTER] <POD>",
         mut_arg("cluster", |it| it.value_name("POD")),
-        mut_arg("backup", |it| it.hide(true)),
         after_help = help::REPAIR_EXAMPLES,
         after_long_help = help::with_exit_codes(help::REPAIR_EXAMPLES)
     )]
     Member {
         #[command(flatten)]
         operands: Operands,
+        #[command(flatten)]
+        loss: LossArg,
+        #[command(flatten)]
+        config: ConfigArg,
         #[command(flatten)]
         arguments: RepairArgs,
     },
@@ -110,15 +113,18 @@ pub(crate) enum RepairCommand {
         )]
         lost: Vec<String>,
         #[command(flatten)]
+        backup: BackupArg,
+        #[command(flatten)]
+        loss: LossArg,
+        #[command(flatten)]
+        config: ConfigArg,
+        #[command(flatten)]
         arguments: RepairArgs,
     },
     /// End an unfinished repair or restore
     ///
     /// Data that was set aside is put back, unless the cluster may have continued without it.
-    #[command(
-        mut_args(|it| if PLAN_FLAGS.contains(&it.get_id().as_str()) { it.hide(true) } else { it }),
-        after_help = help::REPAIR_EXAMPLES
-    )]
+    #[command(after_help = help::REPAIR_EXAMPLES)]
     Cancel {
         /// Leave a volume as it is if no helper pod can change it
         #[arg(long)]
@@ -129,9 +135,6 @@ pub(crate) enum RepairCommand {
         arguments: RepairArgs,
     },
 }
-
-/// The flags that have no effect on a cancellation.
-const PLAN_FLAGS: [&str; 3] = ["backup", "accept_data_loss", "allow_unread_config"];
 
 /// `[CLUSTER] VALUE`. The help would show the cluster as required and the value as optional.
 #[derive(Debug, Clone, Args)]
@@ -168,7 +171,6 @@ pub(crate) struct SaveArgs {
 }
 
 #[derive(Debug, Clone, Args)]
-#[command(mut_arg("accept_data_loss", |it| it.hide(true)))]
 pub(crate) struct RestoreArgs {
     #[command(flatten)]
     operands: Operands,
@@ -184,12 +186,15 @@ pub(crate) struct RestoreArgs {
     #[arg(long)]
     different_seal_key: bool,
     #[command(flatten)]
+    backup: BackupArg,
+    #[command(flatten)]
+    config: ConfigArg,
+    #[command(flatten)]
     arguments: RepairArgs,
 }
 
 /// The flags of every repair.
 #[derive(Debug, Clone, Args)]
-#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub(crate) struct RepairArgs {
     /// Check the cluster and show the plan, without changing anything
     #[arg(long)]
@@ -197,27 +202,39 @@ pub(crate) struct RepairArgs {
     /// Skip the confirmation prompt
     #[arg(short, long)]
     pub(crate) yes: bool,
-    /// File for the snapshot of the current data [default: CLUSTER-before-ID.snap]
-    #[arg(long, value_name = "FILE")]
-    pub(crate) backup: Option<String>,
     /// Maximum time for one step. Waiting for unseal keys extends it by up to 90 minutes
     #[arg(long, value_name = "DURATION", value_parser = duration::parse, default_value = "12m")]
     pub(crate) step_timeout: Duration,
     /// Image with a shell for the pods that move files [default: the servers' image]
     #[arg(long, value_name = "IMAGE", value_parser = parse_image)]
     pub(crate) helper_image: Option<String>,
-    /// Continue although a server that is replaced may have data that the others lack. Its
-    /// files are still set aside
-    #[arg(long)]
-    pub(crate) accept_data_loss: bool,
-    /// Continue although part of the servers' configuration is unreadable. Check first that it
-    /// has no initialize stanzas
-    #[arg(long)]
-    pub(crate) allow_unread_config: bool,
     #[command(flatten)]
     pub(crate) lock: LockArgs,
     #[command(flatten)]
     pub(crate) access: AccessArgs,
+}
+
+#[derive(Debug, Clone, Args)]
+pub(crate) struct BackupArg {
+    /// File for the snapshot of the current data [default: CLUSTER-before-ID.snap]
+    #[arg(long, value_name = "FILE")]
+    backup: Option<String>,
+}
+
+#[derive(Debug, Clone, Args)]
+pub(crate) struct LossArg {
+    /// Continue although a server that is replaced may have data that the others lack. Its
+    /// files are still set aside
+    #[arg(long)]
+    accept_data_loss: bool,
+}
+
+#[derive(Debug, Clone, Args)]
+pub(crate) struct ConfigArg {
+    /// Continue although part of the servers' configuration is unreadable. Check first that it
+    /// has no initialize stanzas
+    #[arg(long)]
+    allow_unread_config: bool,
 }
 
 /// What a repair command asks for.
@@ -228,9 +245,6 @@ pub(crate) enum Wish<'a> {
         file: &'a Path,
         method: Method,
         seal: SealKey,
-    },
-    Cancel {
-        skips_unreachable: bool,
     },
     /// Only to see what each server has.
     Survivors,
@@ -243,6 +257,7 @@ pub(crate) enum Task<'a> {
     Repair {
         cluster: Option<&'a str>,
         wish: Wish<'a>,
+        options: Options,
         arguments: &'a RepairArgs,
     },
 }
@@ -255,10 +270,13 @@ impl RecoveryCommand {
 
     pub(crate) fn task(&self) -> Task<'_> {
         let pod = |name: &str| PodName(name.strip_prefix("pod/").unwrap_or(name).to_owned());
+        let mut options = Options::default();
         let (cluster, wish, arguments) = match self {
             Self::Snapshot(SnapshotCommand::Save(arguments)) => return Task::Save(arguments),
             Self::Snapshot(SnapshotCommand::Verify { file }) => return Task::Verify(file),
             Self::Restore(it) => {
+                options.backup.clone_from(&it.backup.backup);
+                options.allows_unread_config = it.config.allow_unread_config;
                 let method = if it.reinitialize {
                     Method::Reinitialize
                 } else {
@@ -282,8 +300,12 @@ impl RecoveryCommand {
             Self::Repair(command) => match &**command {
                 RepairCommand::Member {
                     operands,
+                    loss,
+                    config,
                     arguments,
                 } => {
+                    options.accepts_data_loss = loss.accept_data_loss;
+                    options.allows_unread_config = config.allow_unread_config;
                     let pod = pod(&operands.value().to_string_lossy());
                     (
                         &operands.cluster,
@@ -295,8 +317,14 @@ impl RecoveryCommand {
                     cluster,
                     survivor,
                     lost,
+                    backup,
+                    loss,
+                    config,
                     arguments,
                 } => {
+                    options.backup.clone_from(&backup.backup);
+                    options.accepts_data_loss = loss.accept_data_loss;
+                    options.allows_unread_config = config.allow_unread_config;
                     let mut lost: Vec<PodName> = lost.iter().map(|name| pod(name)).collect();
                     lost.sort();
                     lost.dedup();
@@ -310,18 +338,16 @@ impl RecoveryCommand {
                     cluster,
                     skip_unreachable,
                     arguments,
-                } => (
-                    cluster,
-                    Wish::Cancel {
-                        skips_unreachable: *skip_unreachable,
-                    },
-                    arguments,
-                ),
+                } => {
+                    options.skips_unreachable = *skip_unreachable;
+                    (cluster, Wish::Goal(Goal::Cancel), arguments)
+                }
             },
         };
         Task::Repair {
             cluster: cluster.as_deref(),
             wish,
+            options,
             arguments,
         }
     }
@@ -336,6 +362,7 @@ impl RecoveryCommand {
                 RepairCommand::Member {
                     operands,
                     arguments,
+                    ..
                 } => (operands.settle(), &mut arguments.access),
                 RepairCommand::Quorum {
                     cluster, arguments, ..

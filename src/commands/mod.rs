@@ -102,9 +102,10 @@ fn run_recovery(cli: &RecoveryCli) -> ExitCode {
         Task::Repair {
             cluster,
             wish,
+            options,
             arguments,
         } => wait_for(Box::pin(repair::run(
-            target, screen, cluster, wish, arguments,
+            target, screen, cluster, wish, options, arguments,
         ))),
     };
     opened

@@ -32,7 +32,7 @@ use crate::{
         halt::HaltReason,
         intent::StepDownVia,
         next_step::NextStep,
-        repair::{Event, Goal, Repair, Report, Request, Step},
+        repair::{Event, Goal, Options, Repair, Report, Request, Snapshot, Step},
     },
     ports::{Clock as _, PortError},
     ui::{
@@ -42,6 +42,7 @@ use crate::{
     },
 };
 
+type OpenSnapshot = (File, Snapshot);
 type Engine<'a> = Repairer<
     'a,
     Kube<SystemClock>,
@@ -54,41 +55,11 @@ pub(super) async fn run(
     screen: Screen,
     name: Option<&str>,
     wish: Wish<'_>,
+    options: Options,
     arguments: &RepairArgs,
 ) -> Result<ExitCode, Error> {
-    let (mut file, mut snapshot) = (None::<File>, None);
-    let skips_unreachable = matches!(
-        wish,
-        Wish::Cancel {
-            skips_unreachable: true
-        }
-    );
-    let goal = match wish {
-        Wish::Cancel { .. } => Some(Goal::Cancel),
-        Wish::Goal(goal) => Some(goal),
-        Wish::Survivors => None,
-        Wish::Restore {
-            file: path,
-            method,
-            seal,
-        } => {
-            // The file is read twice, which a pipe does not allow.
-            if path.exists() && !path.is_file() {
-                return Err(Error::new(
-                    ExitCode::Usage,
-                    format!("{} is not a regular file", path.display()),
-                ));
-            }
-            let (opened, verified) = snapshot::open(path)?;
-            let sha256 = verified.record.sha256.clone();
-            (file, snapshot) = (Some(opened), Some(verified));
-            Some(Goal::Restore {
-                sha256,
-                method,
-                seal,
-            })
-        }
-    };
+    let (goal, opened) = goal_of(wish)?;
+    let (file, snapshot) = opened.unzip();
     let reads = FirstReads::patient(target.request_timeout);
     let kubernetes = KubeSession::open(target, name, Some(&arguments.lock), reads).await?;
     let cluster = kubernetes.cluster_to_change().await?;
@@ -98,10 +69,7 @@ pub(super) async fn run(
         user: kubernetes.user().await?,
         at: kubernetes.clock.wall(),
         snapshot,
-        backup: arguments.backup.clone(),
-        accepts_data_loss: arguments.accept_data_loss,
-        allows_unread_config: arguments.allow_unread_config,
-        skips_unreachable,
+        options,
     };
     let access = (&arguments.access, Some(&WaiverArgs::default()));
     let session = kubernetes
@@ -159,7 +127,11 @@ pub(super) async fn run(
     drop(invocation);
     drop(progress);
     result.cluster = Some(session.cluster.reference.clone());
-    result.snapshot = request.snapshot.map(|it| it.record);
+    // The report of a failure would describe this snapshot as one that was saved.
+    result.snapshot = request
+        .snapshot
+        .map(|it| it.record)
+        .filter(|_| result.error.is_none());
     result.seconds = kubernetes.clock.monotonic().as_secs();
     let code = result.exit_code;
     let document = flags.document(Document::UpgradeResult(Box::new(result)));
@@ -167,6 +139,32 @@ pub(super) async fn run(
         ui::repair::present(screen, &document, &report, shows_plan),
         code,
     )
+}
+
+/// The goal, if the user has named one, and the verified snapshot of a restore.
+fn goal_of(wish: Wish<'_>) -> Result<(Option<Goal>, Option<OpenSnapshot>), Error> {
+    let (path, method, seal) = match wish {
+        Wish::Goal(goal) => return Ok((Some(goal), None)),
+        Wish::Survivors => return Ok((None, None)),
+        Wish::Restore { file, method, seal } => (file, method, seal),
+    };
+    // The file is read twice, which a pipe does not allow.
+    if path.exists() && !path.is_file() {
+        return Err(Error::new(
+            ExitCode::Usage,
+            format!("{} is not a regular file", path.display()),
+        ));
+    }
+    let opened = snapshot::open(path)?;
+    let sha256 = opened.1.record.sha256.clone();
+    Ok((
+        Some(Goal::Restore {
+            sha256,
+            method,
+            seal,
+        }),
+        Some(opened),
+    ))
 }
 
 struct Invocation<'a> {
@@ -259,7 +257,7 @@ impl Invocation<'_> {
             match Box::pin(self.engine.run(&plan.repair, holder, &stop)).await {
                 Ok(repair) => {
                     let (message, steps) =
-                        after_success(&repair, cluster, self.engine.interrupts_run());
+                        after_success(&repair, cluster, self.engine.interrupted_run().as_ref());
                     let mut result = UpgradeResult::new(ExitCode::Ok);
                     result.message = Some(message);
                     result.advise(steps);
@@ -286,14 +284,14 @@ impl Invocation<'_> {
 
     /// The command with the flags of this invocation that only repairs take.
     fn command(&self, command: Command) -> Command {
-        let arguments = self.arguments;
+        let options = &self.request.options;
         command
-            .optional("--helper-image", arguments.helper_image.as_ref())
-            .optional("--backup", arguments.backup.as_ref())
-            .args(arguments.accept_data_loss.then_some("--accept-data-loss"))
+            .optional("--helper-image", self.arguments.helper_image.as_ref())
+            .optional("--backup", options.backup.as_ref())
+            .args(options.accepts_data_loss.then_some("--accept-data-loss"))
             .args(
-                arguments
-                    .allow_unread_config
+                options
+                    .allows_unread_config
                     .then_some("--allow-unread-config"),
             )
     }
@@ -309,13 +307,15 @@ impl Invocation<'_> {
             .backup_file(&self.session.cluster.reference, repair);
         // An interrupted run can have saved the file without recording that.
         let is_ours = is_resumed
-            && (self.request.backup.is_none() || repair.backup_name == self.request.backup);
+            && (self.request.options.backup.is_none()
+                || repair.backup_name == self.request.options.backup);
         snapshot::check_destination(Path::new(&file), is_ours, "Pass another name with --backup")?;
         if is_ours {
             self.session.nodes.allow_overwriting();
         }
         let name = self
             .request
+            .options
             .backup
             .as_ref()
             .map_or("the current directory", |_| &file);

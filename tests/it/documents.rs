@@ -45,7 +45,11 @@ fn manuals() -> Vec<PathBuf> {
 fn refused(words: &[String]) -> Option<String> {
     let words: Vec<OsString> = words.iter().map(OsString::from).collect();
     // The public type cannot hold these commands.
-    let parsed = if words.get(1).is_some_and(|it| it == "snapshot") {
+    let parsed = if words.get(1).is_some_and(|it| {
+        ["snapshot", "restore", "repair"]
+            .iter()
+            .any(|name| it == name)
+    }) {
         Cli::command().try_get_matches_from(&words).map(drop)
     } else {
         Cli::of(&words).map(drop)

@@ -174,6 +174,9 @@ const WRITERS: &[&str] = &[
     "src/engine/execute.rs",
     "src/engine/execute_blue_green.rs",
     "src/engine/lease.rs",
+    "src/engine/repair/act.rs",
+    // Only dry runs.
+    "src/engine/repair/prepare.rs",
     "src/engine/survey.rs",
     "src/commands/pause/mod.rs",
 ];

@@ -9,7 +9,7 @@ mod tests;
 use self::servers::Context;
 pub(crate) use self::{
     clusters::without,
-    repair::{has_data_of, has_quorum_without},
+    repair::has_data_of,
     servers::{lagging, shows_symptom},
 };
 use super::{

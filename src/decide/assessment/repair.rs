@@ -86,11 +86,7 @@ pub(crate) fn has_data_of(
 }
 
 /// Whether the other voters without any problem include the leader and form a quorum.
-pub(crate) fn has_quorum_without(
-    pod: &PodName,
-    assessment: &Assessment,
-    observed: &Observation,
-) -> bool {
+fn has_quorum_without(pod: &PodName, assessment: &Assessment, observed: &Observation) -> bool {
     let is_healthy_voter = |server: &&Server| {
         server.pod != *pod
             && server.condition.is_none()

@@ -160,7 +160,7 @@ fn the_last_copy_of_the_data_is_named_and_nothing_is_to_be_deleted() {
     case.expect(
         &["several-clusters", "no-leader"],
         &said,
-        &["kubectl", "remove-peer"],
+        &["kubectl", "repair member"],
     );
     let health = case.assessed().health;
     assert_eq!((health.leader, health.serving, health.voters), (None, 1, 3));
@@ -178,7 +178,7 @@ fn a_longer_log_alone_does_not_make_a_cluster_the_original() {
         let (ids, text) = case.problems();
         assert_eq!(ids[0], "several-clusters");
         assert!(
-            text.contains("it is unknown whether") && !text.contains("kubectl"),
+            text.contains("it is unknown whether") && !text.contains("repair member"),
             "{text}"
         );
     }
@@ -201,8 +201,8 @@ fn a_server_that_initialized_itself_is_replaced_if_the_original_has_a_quorum() {
         .retain(|line| !line.contains("prod-1"));
     case.expect(
         &["several-clusters"],
-        &["on prod-1, prod-2", "delete pvc data-prod-0"],
-        &["data-prod-1"],
+        &["on prod-1, prod-2", "repair member prod -n vault prod-0"],
+        &["vault prod-1"],
     );
     let health = case.assessed().health;
     assert_eq!((health.leader, health.serving), (Some(pod(2)), 2));
@@ -214,13 +214,16 @@ fn corrupt_data_is_quoted_and_replaced_only_while_a_quorum_has_the_data() {
     case.crashes(2, recorded("corrupt"));
     let said = [
         "panic: assertion failed",
-        "remove-peer prod-2",
-        "delete pvc data-prod-2",
+        "repair member prod -n vault prod-2",
     ];
     case.expect(&["corrupt-data"], &said, &["image"]);
     case.crashes(1, recorded("corrupt"));
     let ids = ["no-leader", "corrupt-data", "corrupt-data"];
-    case.expect(&ids, &["Do not delete its volume"], &["delete pvc"]);
+    case.expect(
+        &ids,
+        &["Do not delete its volume", "repair quorum"],
+        &["repair member"],
+    );
 }
 
 #[test]
@@ -228,11 +231,11 @@ fn a_volume_is_kept_unless_the_leader_is_known_to_have_its_data() {
     // The two others are a new cluster, which never listed it.
     let mut survivor = two_volumes_lost();
     survivor.crashes(2, recorded("corrupt"));
-    survivor.expect(&["corrupt-data"], &["Do not delete"], &["delete pvc"]);
+    survivor.expect(&["corrupt-data"], &["Do not delete"], &["repair member"]);
     let mut ahead = Case::healthy();
     ahead.peers().pop();
     ahead.raft(2).applied_index = Some(500);
-    ahead.expect(&["removed"], &["Do not delete"], &["delete pvc"]);
+    ahead.expect(&["removed"], &["Do not delete"], &["repair member"]);
 }
 
 #[test]
@@ -261,7 +264,7 @@ fn another_panic_is_not_taken_for_corrupt_data() {
     case.expect(
         &["start-failing"],
         &["panicked", "panic: "],
-        &["delete pvc"],
+        &["repair member"],
     );
 }
 
@@ -314,7 +317,7 @@ fn a_standby_is_up_only_if_it_advances() {
     case.evidence.applied_later.insert(pod(2), 91);
     case.expect(&[], &[], &[]);
     case.evidence.applied_later.insert(pod(2), 90);
-    case.expect(&["not-replicating"], &["logs prod-0"], &["delete"]);
+    case.expect(&["not-replicating"], &["logs prod-0"], &["repair member"]);
     assert_eq!(case.assessed().health.serving, 2);
 }
 
@@ -322,11 +325,11 @@ fn a_standby_is_up_only_if_it_advances() {
 fn a_removed_server_is_told_from_a_non_voter() {
     let mut case = Case::healthy();
     case.peers()[2].voter = false;
-    case.expect(&["non-voter"], &["promote"], &["delete"]);
+    case.expect(&["non-voter"], &["promote"], &["repair member"]);
     case.peers().pop();
     case.expect(
         &["removed"],
-        &["delete pvc data-prod-2"],
+        &["repair member prod -n vault prod-2"],
         &["remove-peer", "promote"],
     );
     // The member that matches no pod could be that server.
@@ -336,7 +339,7 @@ fn a_removed_server_is_told_from_a_non_voter() {
         ..case.peers()[1].clone()
     };
     case.peers().push(stranger);
-    case.expect(&["voter-without-pod"], &[], &["delete"]);
+    case.expect(&["voter-without-pod"], &[], &["repair member"]);
 }
 
 #[test]
@@ -412,7 +415,7 @@ fn a_static_seal_without_its_key_needs_no_unseal_keys() {
         given: 0,
         needed: 3,
     });
-    case.expect(&["sealed"], &["operator unseal"], &["delete"]);
+    case.expect(&["sealed"], &["operator unseal"], &["repair member"]);
 }
 
 #[test]
@@ -451,6 +454,6 @@ fn a_server_that_was_removed_while_it_was_sealed_keeps_its_volume() {
     case.expect(
         &["removed"],
         &["was removed from Raft", "operator unseal"],
-        &["delete pvc"],
+        &["repair member"],
     );
 }

@@ -6,12 +6,12 @@ use crate::model::{
     command::Command,
     names::{ClusterRef, PodName},
     next_step::NextStep,
+    record::RunRecord,
     repair::{Goal, Method, Repair, Report, SealKey, ServerRow, SetAside, Step, StepRow},
 };
 
 /// Swaps the current Raft files with those in the subdirectory `$2` of `$1`.
-const SWAP: &str =
-    r#"cd "$1" && mkdir "$2-replaced" && mv vault.db raft "$2-replaced" && mv "$2"/* ."#;
+const SWAP: &str = r#"cd "$1" && mkdir "$2-replaced" && mv vault.db raft $(ls node-id 2>/dev/null) "$2-replaced" && mv "$2"/* ."#;
 
 pub(crate) fn to_continue(repair: &Repair, cluster: &ClusterRef) -> Vec<NextStep> {
     let finish = format!("To finish the {}", repair.goal.noun());
@@ -95,7 +95,7 @@ fn kept(repair: &Repair) -> Vec<SetAside> {
 pub(crate) fn after_success(
     repair: &Repair,
     cluster: &ClusterRef,
-    has_run: bool,
+    run: Option<&RunRecord>,
 ) -> (String, Vec<NextStep>) {
     let exec = |pod: &PodName| {
         Command::kubectl(&cluster.namespace, "exec")
@@ -149,10 +149,10 @@ pub(crate) fn after_success(
         NextStep::run(description, exec(&it.pod).words("rm -r").arg(&it.path))
     };
     steps.extend(kept.iter().map(remove));
-    if has_run && !matches!(repair.goal, Goal::Restore { .. }) {
+    if let Some(run) = run.filter(|_| !repair.has_reinitialized()) {
         steps.insert(
             0,
-            NextStep::run("To finish the upgrade", Command::baoctl("resume", cluster)),
+            NextStep::run("To finish the upgrade", run.resume_command(cluster)),
         );
     }
     (message, steps)

@@ -94,7 +94,9 @@ pub(super) fn volume(pod: &PodName, view: &View) -> Result<Volume, Refusal> {
             why.unwrap_or_default()
         ))
     })?;
-    let now = running.as_ref().and_then(|it| it.data_location());
+    let now = running
+        .as_ref()
+        .and_then(crate::model::server_config::ServerConfig::data_location);
     if let Some(now) = now.filter(|now| !now.is_same_as(&location)) {
         let why = format!("{pod} keeps its data in {now}, but its next pod would use {location}");
         return Err(Refusal::new(why).hint("Undo that change to the pod template or configuration"));
@@ -135,7 +137,7 @@ pub(super) fn starts_empty(pod: &PodName, view: &View, request: &Request) -> Res
         )));
     }
     match &server(pod, view)?.next.gap {
-        Some(gap) if !request.allows_unread_config => Err(Refusal::new(format!(
+        Some(gap) if !request.options.allows_unread_config => Err(Refusal::new(format!(
             "baoctl cannot rule out that {pod} has initialize stanzas, with which it would create a cluster of its own: {gap}"
         ))
         .hint("Check the rest of the configuration yourself, then pass --allow-unread-config")),
@@ -152,13 +154,18 @@ pub(super) fn initializes_itself(pod: &PodName) -> Refusal {
 
 /// The image that a pod gets if it is deleted.
 pub(super) fn next_image<'a>(pod: &PodName, set: &'a Workload) -> Option<&'a String> {
-    let current = set.pods.iter().find(|it| it.pod.name == *pod);
-    match (set.strategy, current) {
-        (UpdateStrategy::RollingUpdate { partition, .. }, Some(it)) if it.ordinal < partition => {
-            it.image.as_ref()
-        }
-        _ => set.image.as_ref(),
-    }
+    let UpdateStrategy::RollingUpdate { partition, .. } = set.strategy else {
+        return set.image.as_ref();
+    };
+    let is_held = set
+        .pod_names()
+        .take(partition as usize)
+        .any(|it| it == *pod);
+    let held = set
+        .pods
+        .iter()
+        .find(|it| is_held && it.revision == set.current_revision);
+    held.map_or(set.image.as_ref(), |it| it.image.as_ref())
 }
 
 /// Refuses to recreate a pod on another image than `reference` runs. If that pod became the leader,
@@ -185,20 +192,17 @@ pub(super) fn rejoins(
     view: &View,
 ) -> Result<(), Refusal> {
     let next = next_image(pod, set);
-    let is_upgrading = match view.observed.recorded_run() {
-        Some(run) => {
-            let images = [
-                Some(&run.target.image),
-                run.target.admitted_image.as_ref(),
-                run.from_image.as_ref(),
-            ];
-            images.contains(&next) && (run.snapshot_wanted.is_none() || run.snapshot.is_some())
-        }
-        None => {
-            let cluster = view.observed.cluster.known();
-            cluster.is_some_and(|it| it.operator_upgrade().is_some())
-                && set.pods.iter().any(|it| it.image.as_ref() == next)
-        }
+    let is_upgrading = if let Some(run) = view.observed.recorded_run() {
+        let images = [
+            Some(&run.target.image),
+            run.target.admitted_image.as_ref(),
+            run.from_image.as_ref(),
+        ];
+        images.contains(&next) && (run.snapshot_wanted.is_none() || run.snapshot.is_some())
+    } else {
+        let cluster = view.observed.cluster.known();
+        cluster.is_some_and(|it| it.operator_upgrade().is_some())
+            && set.pods.iter().any(|it| it.image.as_ref() == next)
     };
     if is_upgrading {
         Ok(())
@@ -207,7 +211,7 @@ pub(super) fn rejoins(
     }
 }
 
-/// Refuses a snapshot that this version could not lead with (`docs/facts/openbao.md` O28).
+/// Refuses a snapshot that this version could not lead with (`docs/facts/openbao.md` O1).
 pub(super) fn version_fits(version: &Version, contents: &Contents) -> Result<(), Refusal> {
     match &contents.version {
         Some(newest) if versions::is_one_way(version, newest) => Err(Refusal::new(format!(

@@ -7,7 +7,7 @@ use serde_json::json;
 use super::{View, checks, plan};
 use crate::{
     decide::{
-        facts::{cluster_ids, leadership, unseal},
+        facts::{cluster_ids, leadership, unseal, versions},
         run_choice::Refusal,
     },
     model::{
@@ -260,15 +260,14 @@ impl<'a> Pass<'a> {
     /// The pods of the current step that still exist, once the record lists them.
     fn old_pods(self, names: &[PodName]) -> Result<Vec<&'a Pod>, Decision> {
         let pods = names.iter().filter_map(|name| self.view.observed.pod(name));
-        match &self.repair.replacing {
-            Some(old) => Ok(pods.filter(|it| old.contains(&it.pod)).collect()),
-            None => {
-                let replacing = Some(pods.map(|it| it.pod.clone()).collect());
-                Err(store(Repair {
-                    replacing,
-                    ..self.repair.clone()
-                }))
-            }
+        if let Some(old) = &self.repair.replacing {
+            Ok(pods.filter(|it| old.contains(&it.pod)).collect())
+        } else {
+            let replacing = Some(pods.map(|it| it.pod.clone()).collect());
+            Err(store(Repair {
+                replacing,
+                ..self.repair.clone()
+            }))
         }
     }
 
@@ -363,11 +362,17 @@ impl<'a> Pass<'a> {
     /// Whether a server is Ready, has no problem, and has what the leader had in the previous pass.
     fn is_healthy(self, pod: &PodName) -> bool {
         let view = self.view;
+        // The unfinished upgrade replaces a pod that is too old to lead.
+        let version = |pod: &PodName| view.health(pod)?.version.as_ref();
+        let pair = version(pod).zip(view.leader().and_then(|it| version(&it.pod.name)));
+        let awaits_upgrade = pair.is_some_and(|(own, leader)| versions::is_one_way(own, leader));
+        let is_expected =
+            |id| id == ProblemId::NonVoter || id == ProblemId::CannotLead && awaits_upgrade;
         let has_problem = view
             .assessment
             .problems
             .iter()
-            .any(|it| it.pods.contains(pod) && it.id != ProblemId::NonVoter);
+            .any(|it| it.pods.contains(pod) && !is_expected(it.id));
         view.observed
             .pod(pod)
             .is_some_and(|it| it.ready && !it.terminating)

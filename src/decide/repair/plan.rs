@@ -3,17 +3,18 @@
 use super::{View, cancel::cancellation, checks, joined};
 use crate::{
     decide::{
-        assessment::{has_data_of, has_quorum_without},
-        facts::{cluster_ids, leadership, members, versions},
+        assessment::has_data_of,
+        facts::{cluster_ids, image_version, leadership, members, versions},
         run_choice::Refusal,
+        safety::irreversible,
     },
     model::{
-        assessment::{Assessment, ProblemId},
+        assessment::{Assessment, ProblemId, Server},
         cluster::Cluster,
         command::Command,
         names::{ClusterRef, PodName},
         observation::Observation,
-        raft::quorum,
+        raft::{Membership, quorum},
         repair::{Goal, Method, Repair, Request, Restart, SealKey, Step, Volume},
         workload::{Pod, UpdateStrategy, Workload},
     },
@@ -41,7 +42,7 @@ pub(crate) fn kept_cluster(
             let groups = cluster_ids::groups(observed).into_iter();
             let largest =
                 groups.max_by_key(|(_, pods)| pods.iter().filter(|it| **it != pod).count());
-            Some(largest?.0.to_owned()).filter(|_| request.accepts_data_loss)
+            Some(largest?.0.to_owned()).filter(|_| request.options.accepts_data_loss)
         }),
         Goal::Quorum { survivor, .. } => {
             cluster_ids::of(observed.node(survivor)?).map(str::to_owned)
@@ -121,6 +122,11 @@ pub(crate) fn plan(
         steps.insert(0, Step::HideSelfInit);
         steps.push(Step::ShowSelfInit);
     }
+    let newest = || {
+        set.pods
+            .iter()
+            .max_by_key(|it| image_version::of_pod(it, observed))
+    };
     let repair = Repair {
         id: request.id.clone(),
         user: request.user.clone(),
@@ -129,13 +135,13 @@ pub(crate) fn plan(
         file: request.snapshot.as_ref().map(|it| it.record.file.clone()),
         paused_before: cluster.spec.paused,
         cluster_id,
-        image: view.leader().and_then(|it| it.image.clone()),
+        image: (view.leader().or_else(newest)).and_then(|it| it.image.clone()),
         volumes: draft.volumes,
         steps,
         done: 0,
         replacing: None,
         marker: None,
-        backup_name: request.backup.clone(),
+        backup_name: request.options.backup.clone(),
         backup: None,
     };
     Ok(Plan {
@@ -165,15 +171,31 @@ fn continues(stored: &Repair, goal: &Goal) -> bool {
 /// The answer to `repair quorum` without a survivor. It never starts a recovery.
 pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
     let status = Command::baoctl("status", cluster);
-    if let Some(leader) = &view.whole.health.leader {
+    let mut leaders = leadership::claimants(&view.observed).map(|it| &it.pod.name);
+    if let Some(leader) = leaders.find(|it| view.condition(it) != Some(ProblemId::SeveralClusters))
+    {
+        let member = Command::baoctl("repair member", cluster).arg("POD");
         return Refusal::new(format!("{leader} is the leader, so quorum is not lost"))
-            .run("To see the problems", status);
+            .run("To see the problems", status)
+            .run("To replace a server that is down", member);
     }
     let voters: Vec<PodName> = view.observed.possible_voters().collect();
     let candidates = voters.iter().filter(|pod| {
         view.index(pod).is_some() && view.condition(pod) != Some(ProblemId::SeveralClusters)
     });
-    let Some(survivor) = candidates.max_by_key(|pod| view.index(pod)).cloned() else {
+    // Of equals, the oldest version that can lead keeps a rollback possible.
+    let rank = |pod: &&PodName| {
+        let (observed, version) = (
+            &view.observed,
+            view.health(pod).and_then(|it| it.version.as_ref()),
+        );
+        let newer = observed
+            .recorded_run()
+            .zip(version)
+            .and_then(|(run, it)| irreversible::shut_by(it, run, observed));
+        (view.index(pod), newer.is_none(), std::cmp::Reverse(version))
+    };
+    let Some(survivor) = candidates.max_by_key(rank).cloned() else {
         let restore = Command::baoctl("restore", cluster).words("FILE --reinitialize");
         return Refusal::new("no server is unsealed, so none can be the survivor")
             .run(
@@ -221,7 +243,7 @@ impl<'a> Draft<'a> {
 
     /// Refuses a risk, or else warns of it.
     fn risk(&mut self, why: String, remedy: Option<String>) -> Result<(), Refusal> {
-        if self.request.accepts_data_loss {
+        if self.request.options.accepts_data_loss {
             self.warnings.push(why);
             return Ok(());
         }
@@ -245,7 +267,12 @@ impl<'a> Draft<'a> {
     }
 
     fn join(&self, pod: &PodName) -> Step {
-        let is_voter = !members::is_spare(pod, &self.view.observed);
+        let view = self.view;
+        // Without a leader, only the survivor's list shows who had no vote.
+        let had_no_vote = view.other_list.as_ref().is_some_and(|list| {
+            list.voters().count() >= 3 && list.peer(pod).is_some_and(|it| !it.voter)
+        });
+        let is_voter = !had_no_vote && !members::is_spare(pod, &view.observed);
         Step::Join {
             pod: pod.clone(),
             is_voter,
@@ -457,6 +484,7 @@ impl<'a> Draft<'a> {
         let survivor = self.survivor(name)?;
         checks::no_read_replicas(view)?;
         self.compare(name, &others)?;
+        self.may_lead(survivor)?;
         self.volumes.push(checks::volume(name, view)?);
         for pod in &others {
             checks::rejoins(pod, survivor, self.set, view)?;
@@ -488,6 +516,33 @@ impl<'a> Draft<'a> {
         steps.extend(others.iter().flat_map(|pod| self.rebuilds(pod)));
         steps.push(Step::Verify);
         Ok(steps)
+    }
+
+    /// Refuses a survivor whose version cannot lead, or makes an upgrade irreversible by leading.
+    fn may_lead(&mut self, survivor: &Pod) -> Result<(), Refusal> {
+        let (observed, name) = (&self.view.observed, &survivor.pod.name);
+        let Some(version) = image_version::of_pod(survivor, observed) else {
+            return Ok(());
+        };
+        let run = observed.recorded_run();
+        if let Some(newer) = run.and_then(|run| irreversible::shut_by(&version, run, observed)) {
+            let why = format!("{name} runs {version}, which cannot lead since {newer} has led");
+            return Err(Refusal::new(why).hint(format!(
+                "Name a survivor that runs {newer}, or recreate {name} with that version"
+            )));
+        }
+        let pods = self.set.pods.iter();
+        let oldest = pods
+            .filter_map(|it| image_version::of_pod(it, observed))
+            .chain(run.map(|it| it.from.clone()))
+            .min();
+        match oldest.filter(|it| versions::is_one_way(it, &version)) {
+            Some(oldest) if run.is_none_or(|run| irreversible::is_ahead(run, observed)) => self.risk(
+                format!("{name} runs {version}, and once it leads, the cluster cannot return to {oldest}"),
+                Some(format!("To keep that possibility, name a survivor that runs {oldest}")),
+            ),
+            _ => Ok(()),
+        }
     }
 
     /// Refuses a survivor if another server may have more, or no recovery is needed.
@@ -574,8 +629,20 @@ pub(super) fn may_remove<'a>(pod: &PodName, view: &'a View) -> Result<&'a Pod, S
     if let Some(why) = view.observed.membership.unknown() {
         return Err(format!("cannot read the Raft configuration: {why}"));
     }
-    if !has_quorum_without(pod, &view.assessment, &view.observed) {
-        let quorum = view.assessment.health.quorum;
+    // The leader's list counts, because after a recovery it has fewer voters than there are pods.
+    let voters: Vec<_> = view
+        .list()
+        .into_iter()
+        .flat_map(Membership::voters)
+        .collect();
+    let is_healthy = |server: &&Server| {
+        server.pod != *pod
+            && server.condition.is_none()
+            && view.peer(&server.pod).is_some_and(|it| it.voter)
+    };
+    let healthy: Vec<&Server> = view.assessment.servers.iter().filter(is_healthy).collect();
+    let quorum = quorum(voters.len());
+    if healthy.len() < quorum || healthy.iter().all(|it| it.pod != leader.pod.name) {
         return Err(format!(
             "fewer than {quorum} voters other than {pod} are healthy and caught up"
         ));

@@ -69,7 +69,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                     }
                 }
                 Act::RemovePeer { id } => {
-                    nodes.remove_peer(leader()?, &PodName(id.clone())).await?
+                    nodes.remove_peer(leader()?, &PodName(id.clone())).await?;
                 }
                 Act::Promote { id } => nodes.promote(leader()?, &PodName(id.clone())).await?,
                 Act::Join {
@@ -139,7 +139,9 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             .observed
             .node(&from.pod.name)
             .filter(|it| it.is_active());
-        let index = node.and_then(|it| it.applied_index()).unwrap_or_default();
+        let index = node
+            .and_then(crate::model::node::NodeView::applied_index)
+            .unwrap_or_default();
         let progress = |bytes| self.tell(Event::Transfer { bytes, total: None });
         let backup = Some(
             self.nodes

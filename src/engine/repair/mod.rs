@@ -118,8 +118,8 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         self.stored.borrow().clone()
     }
 
-    pub(crate) fn interrupts_run(&self) -> bool {
-        matches!(*self.run.borrow(), Fact::Known(Some(_)))
+    pub(crate) fn interrupted_run(&self) -> Option<RunRecord> {
+        self.run.borrow().known()?.clone()
     }
 
     fn ports(&self) -> Ports<'a, K, B, C> {
@@ -170,7 +170,16 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             Either::Right((why, _)) => Err(Failure::Stopped(why)),
         };
         lease.release(&kube, self.clock).await;
-        result
+        // The last write can succeed without a response.
+        let complete = self
+            .stored
+            .borrow()
+            .clone()
+            .filter(|it| it.step().is_none());
+        match complete {
+            Some(repair) if self.unfinished().await.is_none() => Ok(repair),
+            _ => result,
+        }
     }
 
     async fn acquire(&self, holder: String) -> Result<Ownership, Halt> {
@@ -213,7 +222,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             match self.guarded(lease, request).await {
                 Ok(()) => break,
                 Err(error) if error.is_transient() && self.since(began) < RECORD_PATIENCE => {
-                    self.clock.sleep(POLL).await
+                    self.clock.sleep(POLL).await;
                 }
                 Err(error) => return Err(error),
             }
@@ -277,7 +286,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         let mut memory = Memory {
             contents,
             has_saved: self.has_saved.get(),
-            skips_unreachable: self.settings.request.skips_unreachable,
+            skips_unreachable: self.settings.request.options.skips_unreachable,
             ..Memory::default()
         };
         let mut deadline = self.clock.monotonic() + self.settings.step_timeout;
@@ -318,7 +327,10 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
                         has_succeeded: result.is_ok(),
                         age: Duration::ZERO,
                     };
-                    memory.last = Some(attempt);
+                    // Only a definite failure lets a cancellation skip a volume.
+                    let may_pass = matches!(act, Act::Files(..))
+                        && result.as_ref().is_err_and(PortError::is_transient);
+                    memory.last = Some(attempt).filter(|_| !may_pass);
                     match result {
                         Ok(changed) if is_last => {
                             return Ok(changed.as_ref().unwrap_or(repair).advanced());
@@ -363,7 +375,9 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         let may_retry = match act {
             // The user can fix the cause, or join the server by hand.
             Act::Join { .. } | Act::Initialize(_) => true,
-            Act::Files(..) if self.settings.request.skips_unreachable => {
+            Act::Files(..)
+                if self.settings.request.options.skips_unreachable && !error.is_transient() =>
+            {
                 self.tell(Event::Warning(format!("this step is skipped: {error}")));
                 true
             }

@@ -59,7 +59,8 @@ unblock)
 	;;
 put-back)
 	# Without a database to put back, the server stays blocked.
-	if [ -f "$aside/vault.db" ] && [ ! -f vault.db ]; then
+	if [ -f "$aside/vault.db" ]; then
+		[ ! -f vault.db ] || { echo "another database is in its place" && exit 1; }
 		if [ -d vault.db ]; then
 			keep raft
 			for name in raft node-id; do

@@ -118,19 +118,20 @@ impl<C: Clock + 'static> Kube<C> {
         }
         let object = self.read_object().await?;
         let cluster = self.model(&object)?;
-        match Envelope::of(object.annotations().get(key))?.after(previous, write)? {
-            // An unfinished upgrade also needs the operator to stay paused.
-            Some(text) => {
-                let (annotations, spec) = (json!({ key: text }), json!({ "paused": true }));
-                self.patch_main(&cluster, Some(annotations), Some(spec), mode)
-                    .await
-            }
-            None => {
-                let paused_before = previous.and_then(|it| it.paused_before);
-                self.write_to_resource(&cluster, RunWrite::Remove { paused_before }, mode)
-                    .await
-            }
-        }
+        let Some(text) = Envelope::of(object.annotations().get(key))?.after(previous, write)?
+        else {
+            let paused_before = previous.and_then(|it| it.paused_before);
+            return self
+                .write_to_resource(&cluster, RunWrite::Remove { paused_before }, mode)
+                .await;
+        };
+        let paused = match write {
+            RecordWrite::Store(_) => Some(true),
+            _ => previous.map_or(cluster.spec.paused, |it| it.paused_before),
+        };
+        let (annotations, spec) = (json!({ key: text }), json!({ "paused": paused }));
+        self.patch_main(&cluster, Some(annotations), Some(spec), mode)
+            .await
     }
 }
 

@@ -101,6 +101,12 @@ pub(crate) struct Request {
     pub(crate) at: Timestamp,
     /// The snapshot to restore.
     pub(crate) snapshot: Option<Snapshot>,
+    pub(crate) options: Options,
+}
+
+/// The flags that only some of the commands have.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Options {
     /// `--backup`.
     pub(crate) backup: Option<String>,
     pub(crate) accepts_data_loss: bool,
@@ -113,7 +119,7 @@ impl Request {
     /// Where the current data is saved. The record is not trusted with the name of a local file.
     pub(crate) fn backup_file(&self, cluster: &ClusterRef, repair: &Repair) -> String {
         let default = || format!("{}-before-{}.snap", cluster.name, repair.id);
-        let name = self.backup.clone().unwrap_or_else(default);
+        let name = self.options.backup.clone().unwrap_or_else(default);
         match repair.completed().filter(|it| **it == Step::Save).count() {
             0 => name,
             earlier => format!("{name}.{}", earlier + 1),
@@ -151,7 +157,7 @@ pub(crate) struct Repair {
     pub(crate) paused_before: Option<bool>,
     /// The cluster whose data is kept. Servers that report another ID are ignored.
     pub(crate) cluster_id: Option<String>,
-    /// The image of the leader before the repair.
+    /// The image that wrote the data: the leader's, or else the newest of any pod.
     pub(crate) image: Option<String>,
     /// The volumes that the repair changes.
     pub(crate) volumes: Vec<Volume>,
