@@ -109,7 +109,7 @@ impl Progress {
                 if self.screen.shows_progress() || !advice.is_empty() =>
             {
                 // Raft indexes in a reason change with every pass.
-                let gist = why.replace(|c: char| advice.is_empty() && c.is_ascii_digit(), "");
+                let gist = why.split(" index ").next().unwrap_or(why).to_owned();
                 if shown.contains(&gist) {
                     return Ok(());
                 }

@@ -71,7 +71,7 @@ def dead_servers(ctx: Context) -> Entry:
     halt = run.result["halt"]
     check(halt["reason"] == "NotVoter" and "removed" in halt["message"], f"it halted for {halt}")
     with KeyHolder(cluster):
-        follow(ctx, cluster, reported(ctx, cluster, "removed", with_text="baoctl"))
+        follow(ctx, cluster, reported(ctx, cluster, "removed", with_text="replace it with the leader"))
         resumed = run_on(ctx, cluster, "resume", "--yes").finish()
     return entry(FROM, TO, [run, resumed], replicas=4)
 
