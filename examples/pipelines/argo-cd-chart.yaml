@@ -72,7 +72,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: baoctl
-          image: registry.example.com/baoctl:0.1.0
+          image: registry.example.com/baoctl:0.2.0
           command: [baoctl]
           # The pod template specifies the target version. If every pod is up to date,
           # this exits with code 0 immediately. An irreversible upgrade also requires

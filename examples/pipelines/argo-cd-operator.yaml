@@ -29,7 +29,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: baoctl
-          image: registry.example.com/baoctl:0.1.0
+          image: registry.example.com/baoctl:0.2.0
           command: [baoctl]
           args: [pause, prod, --namespace=vault, --reason=gitops-sync, --wait, --timeout=20m]
           securityContext:
@@ -70,7 +70,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: baoctl
-          image: registry.example.com/baoctl:0.1.0
+          image: registry.example.com/baoctl:0.2.0
           command: [baoctl]
           # The target is spec.version and spec.image. If they match the running servers, this
           # ends the pause and exits 0. For the BlueGreen strategy, replace `rolling` with

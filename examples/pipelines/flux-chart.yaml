@@ -63,7 +63,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: baoctl
-          image: registry.example.com/baoctl:0.1.0
+          image: registry.example.com/baoctl:0.2.0
           command: [baoctl]
           # Flux reruns a Job only if the Job changes, so the Job also names the
           # version. Change both in one pull request: baoctl refuses to run if the pod

@@ -29,7 +29,7 @@ variables:
 
 default:
   image:
-    name: registry.example.com/baoctl:0.1.0
+    name: registry.example.com/baoctl:0.2.0
     # The image's entrypoint is baoctl, but the runner needs to start a shell.
     entrypoint: [""]
 

@@ -69,7 +69,7 @@ pub use self::released::*;
 #[derive(Debug, Clone, Parser)]
 #[command(
     name = "baoctl",
-    version,
+    version = concat!(env!("CARGO_PKG_VERSION"), env!("BAOCTL_VERSION_SUFFIX")),
     propagate_version = false,
     subcommand_required = true,
     arg_required_else_help = true,

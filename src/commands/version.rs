@@ -1,4 +1,4 @@
-//! `baoctl version`: which one this is, and what it was tested with.
+//! `baoctl version`: the version of baoctl, and the versions that it was tested with.
 
 use std::env::consts::{ARCH, OS};
 
@@ -25,11 +25,10 @@ const TESTED_OPENBAO: [&str; 7] = [
 ];
 const TESTED_KUBERNETES: [&str; 2] = ["1.34.3", "1.37.2"];
 
-/// The state of <https://github.com/dc-tec/openbao-operator> that was run on such a
-/// cluster; the objects of the embedded cluster are as it left them.
+/// The commit of <https://github.com/dc-tec/openbao-operator> that was run on real clusters. The
+/// simulated cluster copies its objects.
 const OPERATOR: [&str; 1] = ["002fbdd"];
 
-/// Runs it.
 pub(super) fn run(screen: Screen) -> Result<ExitCode, Error> {
     let document = Document::VersionInfo(Box::new(this()));
     let used = VersionDataUse::of(VersionData::built_in());
@@ -40,7 +39,7 @@ pub(super) fn run(screen: Screen) -> Result<ExitCode, Error> {
 pub(super) fn this() -> VersionInfo {
     let owned = |versions: &[&str]| versions.iter().map(|one| (*one).to_owned()).collect();
     VersionInfo {
-        // A build from a package's sources has no repository to ask.
+        // `build.rs` leaves it empty if the commit is unknown.
         commit: option_env!("BAOCTL_COMMIT")
             .filter(|commit| !commit.is_empty())
             .map(str::to_owned),
@@ -54,7 +53,7 @@ pub(super) fn this() -> VersionInfo {
     }
 }
 
-/// Processor, system, and the C library where a system has several.
+/// The architecture, the operating system and, on Linux, the C library.
 fn target() -> String {
     let library = if cfg!(target_env = "musl") {
         "-musl"
