@@ -178,7 +178,7 @@ fn every_command_line_of_the_documents_is_accepted() {
         lines.extend(quoted.map(ToOwned::to_owned));
         let commands: Vec<Vec<String>> = lines
             .iter()
-            .map(|line| line.replace("cargo run --release -- ", "baoctl "))
+            .map(|line| line.replace("cargo run -- ", "baoctl "))
             .filter(|line| line.starts_with("baoctl ") && !line.contains('…'))
             .filter_map(|line| typed(&line))
             .collect();
@@ -277,7 +277,7 @@ fn the_documented_rehearsals_succeed() {
         .flat_map(|page| code_blocks(page, "console"))
         .flat_map(str::lines)
         .filter_map(|line| {
-            line.strip_prefix("cargo run --release -- ")
+            line.strip_prefix("cargo run -- ")
                 .or(line.strip_prefix("baoctl "))
         })
         .filter(|line| line.starts_with("rehearse "))
