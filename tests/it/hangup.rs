@@ -6,11 +6,23 @@ use std::{
     process::{self, Child, ChildStderr, Command, Stdio},
 };
 
+use tokio::signal::unix::{SignalKind, signal};
+
 use crate::served::Server;
 
 /// A rehearsal at twenty times the pace of life, begun by this shell command, up
 /// to where it says this.
 fn under_way(before: &str, flags: &str, until: &str) -> (Child, BufReader<ChildStderr>) {
+    // Under nohup, the child would inherit the ignored SIGHUP. A handler is not inherited.
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_io()
+        .build();
+    let runtime = runtime.expect("a runtime");
+    drop(
+        runtime
+            .block_on(async { signal(SignalKind::hangup()) })
+            .expect("a handler"),
+    );
     let baoctl = env!("CARGO_BIN_EXE_baoctl");
     let script = format!("{before} exec {baoctl} rehearse rolling --speed 20 {flags}");
     let mut process = Command::new("sh")
