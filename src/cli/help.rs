@@ -2,6 +2,8 @@
 
 use std::fmt::Write;
 
+use textwrap::{Options, WordSeparator, WordSplitter};
+
 use crate::model::exit_code::ExitCode;
 
 /// The flags that `-h` lists, in every command that has them. `--help` lists all flags.
@@ -40,7 +42,6 @@ pub(super) const COMMON_FLAGS: &[&str] = &[
     "reinitialize",
     "replicas",
     "restart",
-    "survivor",
     "scenario",
     "secret",
     "seed",
@@ -53,6 +54,7 @@ pub(super) const COMMON_FLAGS: &[&str] = &[
     "soak",
     "strategy",
     "subject",
+    "survivor",
     "take-over",
     "timeout",
     "to",
@@ -79,26 +81,55 @@ pub(super) fn shorten(command: clap::Command) -> clap::Command {
         .mut_subcommands(shorten)
 }
 
+/// Prints the text after the flags through the template, which clap does not wrap. A command that is
+/// broken over two lines would lose its last flags, such as `--dry-run`, when it is pasted.
+pub(super) fn keep_commands_whole(
+    command: clap::Command,
+    is_long: bool,
+    width: usize,
+) -> clap::Command {
+    let command = command.mut_subcommands(|it| keep_commands_whole(it, is_long, width));
+    let long = command.get_after_long_help().filter(|_| is_long);
+    let Some(text) = long.or(command.get_after_help()).map(ToString::to_string) else {
+        return command;
+    };
+    let wrap = |line: &str| {
+        let words = line.trim_start();
+        let is_indented = words.len() < line.len();
+        if is_indented && (words.starts_with("baoctl ") || words.starts_with("kubectl ")) {
+            return line.to_owned();
+        }
+        let options = Options::new(width)
+            .subsequent_indent(if is_indented { "       " } else { "" })
+            .word_separator(WordSeparator::AsciiSpace)
+            .word_splitter(WordSplitter::NoHyphenation)
+            .break_words(false);
+        textwrap::fill(line, options)
+    };
+    let text = text.lines().map(wrap).collect::<Vec<_>>().join("\n");
+    command.help_template(format!(
+        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{{all-args}}\n\n{text}"
+    ))
+}
+
 /// The heading and the first three examples, for a `-h` that has no room for all of them.
 pub(super) fn first_examples(examples: &str) -> String {
     examples.lines().take(4).collect::<Vec<_>>().join("\n")
 }
 
-/// Of `baoctl`.
 pub(super) const ROOT_EXAMPLES: &str = "\
 Examples:
   Try an upgrade on a simulated cluster:
-    baoctl rehearse rolling --to 2.7.2
+    baoctl rehearse rolling --to 2.7.3
   Check whether a cluster is ready to upgrade:
-    baoctl preflight prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap
+    baoctl preflight prod -n vault --to 2.7.3 --accept-one-way --snapshot prod.snap
   Preview the plan, then upgrade:
-    baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap --dry-run
-    baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap
+    baoctl upgrade rolling prod -n vault --to 2.7.3 --accept-one-way --snapshot prod.snap --dry-run
+    baoctl upgrade rolling prod -n vault --to 2.7.3 --accept-one-way --snapshot prod.snap
   Show the status, then finish an interrupted upgrade:
     baoctl status prod -n vault
     baoctl resume prod -n vault";
 
-/// Of `baoctl fleet`.
 pub(super) const FLEET_EXAMPLES: &str = "\
 Examples:
   baoctl rehearse fleet fleet.yaml
@@ -106,30 +137,27 @@ Examples:
   baoctl fleet upgrade fleet.yaml --snapshot-dir snapshots
   baoctl fleet manifests fleet.yaml --image registry.example.com/baoctl --snapshot-claim snapshots";
 
-/// Of `baoctl preflight`.
 pub(super) const PREFLIGHT_EXAMPLES: &str = "\
 Examples:
-  baoctl preflight prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap
-  baoctl preflight --to 2.7.2 --only raft --only auth.login
-  baoctl preflight prod --to 2.7.2 --fail-on warn -o json";
+  baoctl preflight prod -n vault --to 2.7.3 --accept-one-way --snapshot prod.snap
+  baoctl preflight --to 2.7.3 --only raft --only auth.login
+  baoctl preflight prod --to 2.7.3 --fail-on warn -o json";
 
-/// Of `baoctl upgrade rolling`.
 pub(super) const ROLLING_EXAMPLES: &str = "\
 Examples:
-  baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap --dry-run
-  baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap
-  baoctl upgrade rolling prod -n vault --to 2.6.2 --yes --timeout 30m -o ndjson
-  baoctl upgrade rolling prod --to 2.6.2 --as-operator
+  baoctl upgrade rolling prod -n vault --to 2.7.3 --accept-one-way --snapshot prod.snap --dry-run
+  baoctl upgrade rolling prod -n vault --to 2.7.3 --accept-one-way --snapshot prod.snap
+  baoctl upgrade rolling prod -n vault --to 2.7.3 --yes --timeout 30m -o ndjson
+  baoctl upgrade rolling prod --to 2.7.3 --as-operator
   baoctl upgrade rolling prod --restart
 
 Press Ctrl-C to stop at the next safe point; `baoctl resume` continues from there.
 Press Ctrl-C again to exit immediately.";
 
-/// Of `baoctl upgrade bluegreen`.
 pub(super) const BLUE_GREEN_EXAMPLES: &str = "\
 Examples:
-  baoctl upgrade bluegreen prod -n vault --to 2.6.2 --dry-run
-  baoctl upgrade bluegreen prod -n vault --to 2.6.2 --until ready
+  baoctl upgrade bluegreen prod -n vault --to 2.7.3 --dry-run
+  baoctl upgrade bluegreen prod -n vault --to 2.7.3 --until ready
   baoctl upgrade promote prod -n vault --until cutover
   baoctl upgrade promote prod -n vault
   baoctl upgrade rollback prod -n vault
@@ -137,52 +165,45 @@ Examples:
 Press Ctrl-C to stop at the next safe point; `baoctl resume` continues from there.
 Press Ctrl-C again to exit immediately.";
 
-/// Of `baoctl rehearse rolling`.
 pub(super) const REHEARSE_EXAMPLES: &str = "\
 Examples:
-  baoctl rehearse rolling --to 2.7.2
+  baoctl rehearse rolling --to 2.7.3
   baoctl rehearse rolling --scenario examples/leader-dies.yaml --seed 7
-  baoctl rehearse rolling --to 2.7.2 --from-cluster prod -n vault --save prod.yaml
-  baoctl rehearse rolling --to 2.7.2 --seeds 0..10000 --faults all
-  baoctl rehearse rolling --to 2.7.2 --leader 0 --crashes
+  baoctl rehearse rolling --to 2.7.3 --from-cluster prod -n vault --save prod.yaml
+  baoctl rehearse rolling --to 2.7.3 --seeds 0..10000 --faults all
+  baoctl rehearse rolling --to 2.7.3 --leader 0 --crashes
 
 A rehearsal runs on a simulated cluster in virtual time. It does not change any real cluster.";
 
-/// Of `baoctl rehearse bluegreen`.
 pub(super) const REHEARSE_BLUE_GREEN_EXAMPLES: &str = "\
 Examples:
-  baoctl rehearse bluegreen --to 2.6.2 --from 2.6.1
-  baoctl rehearse bluegreen --to 2.7.2 --leader 1 --crashes
-  baoctl rehearse bluegreen --to 2.7.2 --seeds 0..100 --faults all
+  baoctl rehearse bluegreen --to 2.7.3 --from 2.7.2
+  baoctl rehearse bluegreen --to 2.7.3 --leader 1 --crashes
+  baoctl rehearse bluegreen --to 2.7.3 --seeds 0..100 --faults all
 
 A rehearsal runs on a simulated cluster in virtual time. It does not change any real cluster.";
 
-/// Of `baoctl status`.
 pub(super) const STATUS_EXAMPLES: &str = "\
 Examples:
   baoctl status prod -n vault
   baoctl status -o json";
 
-/// Of `baoctl pause`.
 pub(super) const PAUSE_EXAMPLES: &str = "\
 Examples:
   baoctl pause prod -n vault --reason 'storage maintenance until noon'
   baoctl resume prod -n vault";
 
-/// Of `baoctl resume`.
 pub(super) const RESUME_EXAMPLES: &str = "\
 Examples:
   baoctl resume prod -n vault
   Finish an upgrade that the operator is stuck in:
     baoctl resume prod -n vault --take-over";
 
-/// Of `baoctl support-bundle`.
 pub(super) const SUPPORT_BUNDLE_EXAMPLES: &str = "\
 Examples:
   baoctl support-bundle prod -n vault
-  baoctl support-bundle prod -n vault --to 2.7.2 --log-lines 0 --file prod.tar.gz";
+  baoctl support-bundle prod -n vault --to 2.7.3 --log-lines 0 --file prod.tar.gz";
 
-/// Of `baoctl snapshot`.
 pub(super) const SNAPSHOT_EXAMPLES: &str = "\
 Examples:
   baoctl snapshot save prod prod.snap -n vault
@@ -201,14 +222,12 @@ Examples:
   baoctl repair quorum prod -n vault --survivor prod-1 --lost prod-0,prod-2
   baoctl repair cancel prod -n vault";
 
-/// Of `baoctl rbac`.
 pub(super) const RBAC_EXAMPLES: &str = "\
 Examples:
   baoctl rbac prod -n vault --subject group:openbao-upgraders | kubectl apply -f -
   baoctl rbac prod -n vault --for bluegreen --subject serviceaccount:ci:baoctl
   baoctl rbac --openbao-policy | bao policy write baoctl -";
 
-/// Of `baoctl completions`.
 pub(super) const COMPLETIONS_EXAMPLES: &str = "\
 Examples:
   baoctl completions bash > ~/.local/share/bash-completion/completions/baoctl

@@ -131,6 +131,9 @@ impl Cli {
         if let Some(program) = &plugin {
             command = program::called(command, program).bin_name(program);
         }
+        let width = terminal_size::terminal_size().map_or(100, |(width, _)| width.0.min(100));
+        let is_long = arguments.iter().any(|it| it == "--help" || it == "help");
+        command = help::keep_commands_whole(command, is_long, width.into());
         let matches = command
             .try_get_matches_from_mut(arguments)
             .map_err(|error| misspelt::corrected(error, arguments))?;
@@ -387,6 +390,20 @@ mod tests {
                 assert!(line.chars().count() <= 100, "too wide: {line}");
             }
         }
+    }
+
+    #[test]
+    fn no_example_is_broken_on_a_narrow_terminal() {
+        let mut root = help::keep_commands_whole(Cli::command(), true, 60).term_width(60);
+        let text = root.render_long_help().to_string();
+        for line in help::ROOT_EXAMPLES
+            .lines()
+            .filter(|it| it.contains("baoctl "))
+        {
+            assert_eq!(text.lines().filter(|it| *it == line).count(), 1, "{text}");
+        }
+        let codes = text.split_once("Exit codes").expect("the exit codes").1;
+        assert!(codes.lines().all(|it| it.len() <= 60), "{codes}");
     }
 
     #[test]

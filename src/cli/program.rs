@@ -26,6 +26,7 @@ pub(super) fn as_plugin(called: &OsStr) -> Option<String> {
 pub fn retyped(text: &str, program: &str) -> String {
     let mut commands = Command::new("");
     commands = <super::Command as clap::Subcommand>::augment_subcommands(commands);
+    commands = commands.subcommands(super::RecoveryCommand::definitions());
     let is_command = |rest: &str| {
         let verb = rest.split(|c: char| !c.is_alphanumeric()).next();
         verb.is_some_and(|verb| commands.find_subcommand(verb).is_some()) || rest.starts_with("--")
