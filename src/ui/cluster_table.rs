@@ -44,7 +44,7 @@ pub(super) fn with_unknown(
             [&it.context, "-", "-", "-", "unreachable", "", "", "", ""].map(str::to_owned)
         }),
     );
-    table::write(out, look, &rows, &[5, 3])?;
+    table::write_grouped(out, look, &rows, &[5, 3], 0)?;
     let mut problem = |subject: &str, why: &str| {
         writeln!(
             out,

@@ -53,8 +53,72 @@ pub fn write<const N: usize>(
     Ok(())
 }
 
+/// Like [`write`]. If the rows do not fit even without the spare columns, the values of column
+/// `group` become headings. A context name can be longer than the rest of its row.
+pub(super) fn write_grouped<const N: usize>(
+    out: &mut dyn Write,
+    look: Look,
+    rows: &[[String; N]],
+    spare: &[usize],
+    group: usize,
+) -> io::Result<()> {
+    let rendered = |rows: &[[String; N]]| {
+        let mut text = Vec::new();
+        write(&mut text, look, rows, spare).map(|()| String::from_utf8_lossy(&text).into_owned())
+    };
+    let (whole, columns) = (rendered(rows)?, look.columns.now().unwrap_or(usize::MAX));
+    let has_groups = rows.iter().skip(1).any(|row| row[group].len() > 1);
+    if !has_groups
+        || look.detail == Detail::Wide
+        || whole.lines().all(|it| display_width(it) <= columns)
+    {
+        return out.write_all(whole.as_bytes());
+    }
+    let mut narrow = rows.to_vec();
+    narrow.iter_mut().for_each(|row| row[group].clear());
+    let mut previous = &rows[0][group];
+    for (row, line) in rows.iter().zip(rendered(&narrow)?.lines()) {
+        if row[group] != *previous {
+            previous = &row[group];
+            writeln!(out, "{}", look.paint(Tone::Strong, &format!("{previous}:")))?;
+        }
+        writeln!(out, "{line}")?;
+    }
+    Ok(())
+}
+
 /// What stands for a value that is not known.
 #[must_use]
 pub fn or_dash(value: Option<String>) -> String {
     value.unwrap_or_else(|| "-".to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ui::columns::Columns;
+
+    #[test]
+    fn a_long_context_becomes_a_heading_only_if_its_rows_do_not_fit() {
+        let context = "arn:aws:eks:eu-west-1:123456789012:cluster/production";
+        let rows = [["CONTEXT", "CLUSTER"], [context, "a"], [context, "b"]]
+            .map(|row| row.map(str::to_owned));
+        let shown = |columns| {
+            let (mut out, columns) = (Vec::new(), Columns::Exactly(columns));
+            write_grouped(
+                &mut out,
+                Look {
+                    columns,
+                    ..Look::default()
+                },
+                &rows,
+                &[],
+                0,
+            )
+            .expect("written");
+            String::from_utf8(out).expect("UTF-8")
+        };
+        assert_eq!(shown(60), format!("  CLUSTER\n{context}:\n  a\n  b\n"));
+        assert_eq!(shown(80).lines().count(), 3);
+    }
 }

@@ -67,7 +67,7 @@ pub(crate) fn table(
             member.snapshot.clone().unwrap_or_default(),
         ]
     }));
-    table::write(out, look, &rows, &[8, 4, 7])?;
+    table::write_grouped(out, look, &rows, &[8, 4, 7], 1)?;
     for used in credentials.iter().filter(|_| !report.started) {
         write_credential(out, look, used)?;
     }
