@@ -21,6 +21,16 @@ use super::{
 /// # Errors
 /// When the output cannot be written to.
 pub fn write(out: &mut dyn Write, look: Look, report: &PreflightReport) -> io::Result<()> {
+    write_checks(out, look, report, look.terminal && !look.is_verbose())
+}
+
+/// If `is_brief`, omits the checks that passed or were skipped.
+pub(super) fn write_checks(
+    out: &mut dyn Write,
+    look: Look,
+    report: &PreflightReport,
+    is_brief: bool,
+) -> io::Result<()> {
     let mut title = "Preflight".to_owned();
     if let Some(cluster) = &report.cluster {
         title = format!("{title} of {cluster}");
@@ -35,6 +45,9 @@ pub fn write(out: &mut dyn Write, look: Look, report: &PreflightReport) -> io::R
     let mut category = "";
     let width = id_width(&report.findings);
     for (finding, blocked) in reported(&report.findings) {
+        if is_brief && matches!(finding.verdict, Verdict::Pass | Verdict::Skipped) {
+            continue;
+        }
         let own = finding.id.split('.').next().unwrap_or_default();
         if own != category {
             category = own;
@@ -42,16 +55,18 @@ pub fn write(out: &mut dyn Write, look: Look, report: &PreflightReport) -> io::R
         }
         row(out, look, finding, blocked, width)?;
     }
-    let worst = if report
-        .findings
-        .iter()
-        .any(|finding| finding.verdict.stops())
-    {
-        Tone::Bad
-    } else {
-        Tone::Good
+    let causes = reported(&report.findings)
+        .into_iter()
+        .map(|(finding, _)| finding);
+    let causes: Vec<&str> = causes
+        .filter(|it| it.verdict.stops())
+        .map(|it| it.id.as_str())
+        .collect();
+    let (tone, text) = match (summary(&report.findings), causes.is_empty()) {
+        (summary, true) => (Tone::Good, summary),
+        (summary, false) => (Tone::Bad, format!("{summary}; see {}", causes.join(", "))),
     };
-    writeln!(out, "\n{}", look.paint(worst, &summary(&report.findings)))
+    writeln!(out, "\n{}", look.line("", tone, &text))
 }
 
 /// Only what a person must read before an upgrade.
@@ -233,7 +248,22 @@ mod tests {
              \x20                        -> or --maintenance-override\n\
              \nraft\n\
              \x20 [?]    raft.in-sync    prod-2 does not answer\n\
-             \n1 passed, 1 failed, 1 could not be evaluated\n"
+             \n1 passed, 1 failed, 1 could not be evaluated; see kube.admission, raft.in-sync\n"
+        );
+        let (mut out, terminal) = (Vec::new(), true);
+        write(
+            &mut out,
+            Look {
+                terminal,
+                ..Look::default()
+            },
+            &report,
+        )
+        .expect("written");
+        let text = String::from_utf8(out).expect("UTF-8");
+        assert!(
+            text.contains("is denied") && !text.contains("kube.reachable"),
+            "{text}"
         );
     }
 }
