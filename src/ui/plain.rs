@@ -98,7 +98,9 @@ impl<W: Write> Plain<W> {
         let look = self.look;
         match &event.event {
             // What an earlier process waited for is told by nobody.
-            EventKind::ActionStarted { .. } | EventKind::PreflightDone { .. } => self.wait = None,
+            EventKind::ActionStarted { .. }
+            | EventKind::PreflightDone { .. }
+            | EventKind::PodDone { .. } => self.wait = None,
             EventKind::WaitGoesOn { .. }
             | EventKind::Waiting { .. }
             | EventKind::Heartbeat { .. } => {

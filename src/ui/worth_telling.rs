@@ -18,6 +18,8 @@ pub(super) struct WorthTelling {
     created: BTreeSet<PodName>,
     /// Who was asked to step down last.
     asked: Option<PodName>,
+    /// The action that has started and not yet succeeded. Its first retry is not announced again.
+    started: Option<String>,
     /// How often each act has failed since it was last done, or with other words.
     failures: BTreeMap<String, (String, u32)>,
 }
@@ -34,8 +36,13 @@ impl WorthTelling {
                 if let Action::StepDown { node } = action {
                     self.asked = Some(node.name.clone());
                 }
-                let failed = self.failures.get(&action.to_string());
-                failed.is_none_or(|(_, times)| is_told_again(times + 1))
+                let name = action.to_string();
+                let failures = self.failures.get(&name).map_or(0, |(_, times)| *times);
+                let is_retry = self.started.replace(name.clone()) == Some(name);
+                match failures {
+                    0 | 1 => !is_retry,
+                    _ => is_told_again(failures + 1),
+                }
             }
             EventKind::ActionFailed { action, error } => {
                 let (known, times) = self.failures.entry(action.to_string()).or_default();
@@ -49,6 +56,7 @@ impl WorthTelling {
             }
             EventKind::ActionDone { action, .. } => {
                 self.failures.remove(&action.to_string());
+                self.started = None;
                 true
             }
             EventKind::LeaderLost { from } => self.asked.as_ref() != Some(from),
@@ -144,6 +152,22 @@ mod tests {
         };
         let lost = EventKind::LeaderLost { from: pod() };
         assert_eq!(told(&[lost.clone(), asked, lost]), [true, true, false]);
+    }
+
+    #[test]
+    fn a_retry_after_one_conflict_is_not_announced() {
+        let action = Action::Relinquish;
+        let started = EventKind::ActionStarted {
+            action: action.clone(),
+        };
+        let failed = EventKind::ActionFailed {
+            action,
+            error: "changed".to_owned(),
+        };
+        assert_eq!(
+            told(&[started.clone(), failed, started]),
+            [true, false, false]
+        );
     }
 
     #[test]
