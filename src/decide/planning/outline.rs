@@ -248,7 +248,17 @@ impl Draft<'_> {
     /// Whether a voter runs the target.
     fn is_done(&self, pod: &Pod) -> bool {
         let voters = self.observed.workload(Pool::Voters);
-        voters.is_some_and(|voters| gates::on_target(pod, voters, self.run, self.observed))
+        voters.is_some_and(|voters| self.stays(pod, voters))
+    }
+
+    /// Whether a pod is not replaced. A rollback restores the template of the pods that the upgrade
+    /// has not reached.
+    fn stays(&self, pod: &Pod, workload: &Workload) -> bool {
+        let run = self.run;
+        let is_set_back =
+            run.abandoned.is_some() && !run.target.is_image(workload.image.as_deref());
+        gates::on_target(pod, workload, run, self.observed)
+            || is_set_back && runs_the_target(run, pod)
     }
 
     fn pool(&mut self, kind: Pool, workload: &Workload) {
@@ -273,7 +283,7 @@ impl Draft<'_> {
             let pod = PodName::of(&workload.name, ordinal);
             let done = workload
                 .pod(ordinal)
-                .is_some_and(|pod| gates::on_target(pod, workload, run, self.observed));
+                .is_some_and(|pod| self.stays(pod, workload));
             if done {
                 continue;
             }
