@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
 
 use super::{
     columns::{Columns, rows},
@@ -66,6 +66,18 @@ impl StatusLine {
             lines.push(format!("and {} more", items.len() - room));
         }
         self.bar.set_message(lines.join("\n  "));
+    }
+
+    /// Shows a text with the time that is left, until the line is dropped.
+    pub(crate) fn count_down(&self, text: &str, length: Duration) {
+        let left = move |state: &ProgressState, out: &mut dyn std::fmt::Write| {
+            let _ = write!(out, "{}", length.saturating_sub(state.elapsed()).as_secs());
+        };
+        if let Ok(style) = self.bar.style().template("{spinner} {msg}, {left} s left") {
+            self.bar.reset_elapsed();
+            self.bar.set_style(style.with_key("left", left));
+        }
+        self.set(text);
     }
 
     /// Columns beside the spinner, and rows.

@@ -3,6 +3,7 @@
 use std::{
     collections::BTreeMap,
     io::{self, Write as _},
+    time::Duration,
 };
 
 use crate::{
@@ -27,6 +28,8 @@ pub(crate) struct FleetView {
     screen: Screen,
     stream: Option<Ndjson<io::Stdout>>,
     status: Option<StatusLine>,
+    /// The status line shows a countdown instead of the rows.
+    is_soaking: bool,
     running: BTreeMap<ClusterId, Row>,
 }
 
@@ -46,6 +49,7 @@ impl FleetView {
             screen,
             stream: is_streamed.then(|| Ndjson::with_schema(io::stdout(), SCHEMA)),
             status: None,
+            is_soaking: false,
             running: BTreeMap::new(),
         }
     }
@@ -75,8 +79,20 @@ impl FleetView {
             return print();
         }
         let rows = self.rows();
+        let soak = match &event.kind {
+            FleetEventKind::Soaking { wave, seconds } => {
+                Some((wave, Duration::from_secs(*seconds)))
+            }
+            _ => None,
+        };
+        if std::mem::replace(&mut self.is_soaking, soak.is_some()) {
+            self.status = None;
+        }
         let status = self.status.get_or_insert_with(|| StatusLine::new(look));
-        status.rows(&rows);
+        match soak {
+            Some((wave, length)) => status.count_down(&format!("wave {wave}: soaking"), length),
+            None => status.rows(&rows),
+        }
         if line.is_some() {
             status.aside(print)
         } else {
