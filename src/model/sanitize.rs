@@ -25,9 +25,32 @@ pub fn sanitized(text: &str, longest: usize) -> String {
     kept.map(shown).chain(['…']).collect()
 }
 
+/// Removes the escape sequences that color a program's output or move its cursor. Call it before
+/// redaction, because a sequence can hide where a credential starts.
+pub(crate) fn without_escapes(text: &str) -> String {
+    let mut parts = text.split("\u{1b}[");
+    let mut out = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let rest = part.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';' || c == '?');
+        out.push_str(
+            rest.strip_prefix(|c: char| c.is_ascii_alphabetic())
+                .unwrap_or(rest),
+        );
+    }
+    out
+}
+
 #[cfg(test)]
 mod tests {
-    use super::sanitized;
+    use super::{sanitized, without_escapes};
+
+    #[test]
+    fn color_codes_leave_nothing_behind() {
+        assert_eq!(
+            without_escapes("\u{1b}[1;31mfailed\u{1b}[0m: [0m"),
+            "failed: [0m"
+        );
+    }
 
     #[test]
     fn only_what_is_hostile_is_replaced() {

@@ -2,7 +2,10 @@
 
 use std::collections::VecDeque;
 
-use crate::model::{redact::redacted_as, sanitize::sanitized};
+use crate::model::{
+    redact::redacted_as,
+    sanitize::{sanitized, without_escapes},
+};
 
 const KEPT_BYTES: usize = 16 * 1024;
 const SHOWN_LINES: usize = 20;
@@ -29,7 +32,7 @@ impl Tail {
         let text = String::from_utf8_lossy(self.bytes.make_contiguous());
         // A token that was cut in two would not be recognized.
         let is_cut = |c: char| self.is_truncated && is_token_char(c);
-        let mut text = text.trim_start_matches(is_cut).replace('\t', " ");
+        let mut text = without_escapes(text.trim_start_matches(is_cut)).replace('\t', " ");
         for secret in secrets.iter().filter(|secret| !secret.is_empty()) {
             text = text.replace(secret, REDACTED);
         }
@@ -75,7 +78,7 @@ mod tests {
             tail.lines(&["hunter2".to_owned(), String::new()]),
             [
                 "token=[redacted], [redacted]",
-                "\u{fffd}[1m[redacted]",
+                "[redacted]",
                 "GET https://[redacted]@bao",
                 "jwt [redacted] for pods.vault.svc \u{fffd}"
             ]
