@@ -247,7 +247,6 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             let write = act.perform(&action, &observed, &run, WriteMode::Real);
             match self.while_held(ownership, write).await {
                 Ok(_) => {
-                    let action = Action::Relinquish;
                     self.emit(EventKind::ActionDone { action, ms: 0 }).await;
                 }
                 Err(PortError::Conflict { .. }) => {}
