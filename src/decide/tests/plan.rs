@@ -272,3 +272,15 @@ fn a_resumed_run_leaves_an_old_leader_for_last_whatever_its_order() {
     assert!(writes(&plan, "replace prod-0").starts_with("pod/prod-0 eviction"));
     assert_eq!(plan.leader_moves, 1);
 }
+
+#[test]
+fn a_rollback_lists_only_the_pods_that_were_upgraded() {
+    let mut world = Example::under_way("2.6.2", Order::LeaderLast);
+    world.replace(2);
+    world.run.abandoned = Some(world.run.target.version.clone());
+    (world.run.target.version, world.run.target.image) = (world.run.from.clone(), image("2.6.2"));
+    let plan = plan(&world);
+    let disruptive = |text: &&str| text.starts_with("replace") || text.starts_with("step down");
+    let steps: Vec<&str> = texts(&plan).into_iter().filter(disruptive).collect();
+    assert_eq!((steps, plan.leader_moves), (vec!["replace prod-2"], 0));
+}
