@@ -153,17 +153,6 @@ impl Screen {
             let mut stream = Ndjson::with_schema(io::stdout(), crate::event::fleet::SCHEMA);
             return stream.close(result);
         }
-        if let (Format::Human, Progress::None, Document::PreflightReport(report)) =
-            (self.format, self.progress, result)
-            && !result.is_failure()
-        {
-            return preflight_table::write_checks(
-                &mut io::stdout().lock(),
-                self.out,
-                report,
-                !self.wordy,
-            );
-        }
         self.quiet().renderer().close(result)
     }
 

@@ -21,16 +21,8 @@ use super::{
 /// # Errors
 /// When the output cannot be written to.
 pub fn write(out: &mut dyn Write, look: Look, report: &PreflightReport) -> io::Result<()> {
-    write_checks(out, look, report, look.terminal && !look.is_verbose())
-}
-
-/// If `is_brief`, omits the checks that passed or were skipped.
-pub(super) fn write_checks(
-    out: &mut dyn Write,
-    look: Look,
-    report: &PreflightReport,
-    is_brief: bool,
-) -> io::Result<()> {
+    // A terminal shows the checks that passed or were skipped only with `-v`.
+    let is_brief = look.terminal && !look.is_verbose();
     let mut title = "Preflight".to_owned();
     if let Some(cluster) = &report.cluster {
         title = format!("{title} of {cluster}");

@@ -178,7 +178,10 @@ fn every_command_line_of_the_documents_is_accepted() {
         lines.extend(quoted.map(ToOwned::to_owned));
         let commands: Vec<Vec<String>> = lines
             .iter()
-            .map(|line| line.replace("cargo run -- ", "baoctl "))
+            .map(|line| {
+                line.replace(" --release", "")
+                    .replace("cargo run -- ", "baoctl ")
+            })
             .filter(|line| line.starts_with("baoctl ") && !line.contains('…'))
             .filter_map(|line| typed(&line))
             .collect();

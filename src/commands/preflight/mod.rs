@@ -94,7 +94,10 @@ pub(super) async fn run(
         let flags = CarriedFlags::of(target, Some(&arguments.lock), Some(&arguments.access))
             .with_version_data(versions.file());
         let document = flags.on(session.cluster.platform()).document(report);
-        let mut shows = reports::beside(screen.quiet(), &arguments.reports);
+        // `--quiet` gets the short report that a terminal gets.
+        let mut quiet = screen.quiet();
+        quiet.out.terminal |= screen == quiet;
+        let mut shows = reports::beside(quiet, &arguments.reports);
         shown(shows.close(&document), document.exit_code())
     });
     session
