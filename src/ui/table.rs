@@ -75,7 +75,9 @@ pub(super) fn write_grouped<const N: usize>(
         return out.write_all(whole.as_bytes());
     }
     let mut narrow = rows.to_vec();
-    narrow.iter_mut().for_each(|row| row[group].clear());
+    for row in &mut narrow {
+        row[group].clear();
+    }
     let mut previous = &rows[0][group];
     for (row, line) in rows.iter().zip(rendered(&narrow)?.lines()) {
         if row[group] != *previous {

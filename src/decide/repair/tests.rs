@@ -257,13 +257,13 @@ fn no_repair_starts_while_something_else_changes_the_cluster() {
             &[
                 ("being deleted", |it| it.world.cluster().deleting = true),
                 ("run record", |it| {
-                    it.world.cluster().run = Fact::Unknown("newer".to_owned())
+                    it.world.cluster().run = Fact::Unknown("newer".to_owned());
                 }),
                 ("is restoring", |it| {
-                    it.world.cluster().status.operation_lock = Some(lock("Restore"))
+                    it.world.cluster().status.operation_lock = Some(lock("Restore"));
                 }),
                 ("read replicas are unknown", |it| {
-                    it.world.observed.read_replicas = Fact::Unknown(String::new())
+                    it.world.observed.read_replicas = Fact::Unknown(String::new());
                 }),
                 ("blue/green", |it| {
                     let revision = it.world.cluster().declared_revision();
@@ -274,10 +274,10 @@ fn no_repair_starts_while_something_else_changes_the_cluster() {
                     it.upgrading();
                 }),
                 ("Raft path of prod-2 is unknown", |it| {
-                    it.servers[2].next.path = None
+                    it.servers[2].next.path = None;
                 }),
                 ("next pod would use", |it| {
-                    it.servers[2].next.path = Some("/data/new".to_owned())
+                    it.servers[2].next.path = Some("/data/new".to_owned());
                 }),
                 ("on one PersistentVolumeClaim", |it| {
                     it.servers[2].running = None;
@@ -300,10 +300,10 @@ fn a_member_is_replaced_only_if_the_others_have_its_data() {
             ("no leader", |it| it.world.down(0)),
             ("fewer than 2 voters", |it| it.world.down(1)),
             ("cannot read the Raft configuration", |it| {
-                it.world.observed.membership = Fact::Unknown(String::new())
+                it.world.observed.membership = Fact::Unknown(String::new());
             }),
             ("original data", |it| {
-                it.health(2).cluster_id = Some("another".to_owned())
+                it.health(2).cluster_id = Some("another".to_owned());
             }),
             ("may hold data", |it| {
                 it.unlist(2);
@@ -314,20 +314,20 @@ fn a_member_is_replaced_only_if_the_others_have_its_data() {
                 it.raft(2).applied_index = Some(9000);
             }),
             ("would not recreate", |it| {
-                it.world.voters_mut().pods[1].ready = false
+                it.world.voters_mut().pods[1].ready = false;
             }),
             ("would restart with", |it| {
-                it.world.voters_mut().image = Some(image("2.7.2"))
+                it.world.voters_mut().image = Some(image("2.7.2"));
             }),
             ("would restart with", |it| {
                 it.world.run.snapshot_wanted = Some("not yet taken".to_owned());
                 it.upgrading();
             }),
             ("has initialize stanzas", |it| {
-                it.details[2].next.initializes_itself = true
+                it.details[2].next.initializes_itself = true;
             }),
             ("cannot rule out", |it| {
-                it.servers[2].next.gap = Some(Gap::Inaccessible(String::new()))
+                it.servers[2].next.gap = Some(Gap::Inaccessible(String::new()));
             }),
         ],
     );
@@ -361,16 +361,16 @@ fn a_snapshot_is_restored_only_if_every_restarted_server_can_use_it() {
             case,
             &[
                 ("2.6.2 cannot use it", |it| {
-                    it.contents().version = "2.7.2".parse().ok()
+                    it.contents().version = "2.7.2".parse().ok();
                 }),
                 ("needs a shamir seal", |it| {
-                    it.contents().seal = Some("shamir".to_owned())
+                    it.contents().seal = Some("shamir".to_owned());
                 }),
                 ("another IP", |it| {
-                    it.servers[1].next.cluster_address = Some("https://POD_IP:8201".to_owned())
+                    it.servers[1].next.cluster_address = Some("https://POD_IP:8201".to_owned());
                 }),
                 ("operation lock", |it| {
-                    it.world.cluster().status.operation_lock = Some(lock("Backup"))
+                    it.world.cluster().status.operation_lock = Some(lock("Backup"));
                 }),
                 ("upgrade is unfinished", Case::upgrading),
             ],
@@ -381,7 +381,7 @@ fn a_snapshot_is_restored_only_if_every_restarted_server_can_use_it() {
         &[
             ("prod-1", |it| it.world.down(1)),
             ("would restart with", |it| {
-                it.world.voters_mut().image = Some(image("2.6.1"))
+                it.world.voters_mut().image = Some(image("2.6.1"));
             }),
             ("settings of its seal", |it| {
                 drop(
@@ -389,7 +389,7 @@ fn a_snapshot_is_restored_only_if_every_restarted_server_can_use_it() {
                         .next
                         .seal
                         .insert("key_id", SealSetting::Name(String::new())),
-                )
+                );
             }),
         ],
     );
@@ -397,7 +397,7 @@ fn a_snapshot_is_restored_only_if_every_restarted_server_can_use_it() {
         reinitialize,
         &[
             ("has initialize stanzas", |it| {
-                it.details[1].next.initializes_itself = true
+                it.details[1].next.initializes_itself = true;
             }),
             ("partition", |it| {
                 it.world.voters_mut().strategy = UpdateStrategy::RollingUpdate {
@@ -406,7 +406,7 @@ fn a_snapshot_is_restored_only_if_every_restarted_server_can_use_it() {
                 };
             }),
             ("read replicas in", |it| {
-                it.world.observed.read_replicas = Fact::Known(Some(it.world.voters().clone()))
+                it.world.observed.read_replicas = Fact::Known(Some(it.world.voters().clone()));
             }),
         ],
     );
@@ -432,7 +432,7 @@ fn quorum_is_recovered_only_from_the_best_survivor() {
             ("quorum is not lost", |it| it.raft(2).is_self = true),
             ("is not unsealed", |it| it.seal(2)),
             ("does not exist", |it| {
-                drop(it.world.voters_mut().pods.pop())
+                drop(it.world.voters_mut().pods.pop());
             }),
             ("enough for an election", |it| it.returns(1)),
             ("ahead of prod-2", |it| {
@@ -448,7 +448,7 @@ fn quorum_is_recovered_only_from_the_best_survivor() {
                 it.health(1).cluster_id = Some("another".to_owned());
             }),
             ("would restart with", |it| {
-                it.world.voters_mut().image = Some(image("2.7.2"))
+                it.world.voters_mut().image = Some(image("2.7.2"));
             }),
         ],
     );
