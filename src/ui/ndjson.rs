@@ -1,4 +1,4 @@
-//! The event stream for machines.
+//! The machine-readable event stream (NDJSON).
 
 use std::io::{self, Write};
 
@@ -11,7 +11,7 @@ use crate::{
 
 use super::{Renderer, document::Document};
 
-/// Writes one JSON object a line: the schema, every event, the result.
+/// Writes one JSON object per line: a header that names the schema, each event, then the result.
 #[derive(Debug)]
 pub struct Ndjson<W> {
     out: W,
@@ -19,7 +19,7 @@ pub struct Ndjson<W> {
     opened: bool,
 }
 
-/// The first line.
+/// The first line of the stream, which gives the schema and the version of baoctl.
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
@@ -29,14 +29,14 @@ pub(super) struct Opening {
     baoctl: &'static str,
 }
 
-/// The last line.
+/// The last line of the stream, which contains the result of the command.
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(super) struct Closing<'a> {
     result: &'a Document,
 }
 
-/// Any line, for the schema.
+/// One line of baoctl's NDJSON event stream: the header, an event or the final result.
 #[cfg(test)]
 #[derive(schemars::JsonSchema)]
 #[schemars(untagged)]
@@ -47,7 +47,8 @@ pub(super) enum Line {
     Closing(Closing<'static>),
 }
 
-/// Any line of a fleet's stream, for the schema.
+/// One line of the NDJSON event stream of a fleet command: the header, an event or the final
+/// result.
 #[cfg(test)]
 #[derive(schemars::JsonSchema)]
 #[schemars(untagged)]
@@ -63,12 +64,12 @@ pub(super) enum FleetLine {
 }
 
 impl<W: Write> Ndjson<W> {
-    /// A stream that begins with its first line.
+    /// Creates a stream. The header is written before the first event or the result.
     pub const fn new(out: W) -> Self {
         Self::with_schema(out, SCHEMA)
     }
 
-    /// A stream of another kind of events.
+    /// Creates a stream whose header names a different event schema.
     pub(crate) const fn with_schema(out: W, schema: &'static str) -> Self {
         Self {
             out,
@@ -93,7 +94,7 @@ impl<W: Write> Ndjson<W> {
         })
     }
 
-    /// One write a line, so that a reader never sees half of one.
+    /// Writes each line with a single call, so that a reader never sees a partial line.
     fn line(&mut self, value: &impl Serialize) -> io::Result<()> {
         let mut line = serde_json::to_string(value)?;
         line.push('\n');

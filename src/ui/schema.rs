@@ -1,6 +1,6 @@
-//! The JSON Schemas of what machines read, as `docs/schema/` has them.
+//! Generates the JSON Schemas in `docs/schema/`, and checks that they are up to date.
 //!
-//! `BLESS=1 cargo test --lib schema` writes them anew.
+//! `BLESS=1 cargo test --lib schema` regenerates them.
 
 use std::{env, fs, path::Path};
 
@@ -18,8 +18,8 @@ use super::{
     ndjson::{FleetLine, Line},
 };
 
-/// The schema of what is written, not of what could be read: a field that is always
-/// there is required.
+/// Returns the schema for serializing `T`. Unlike in a schema for deserializing, a field that is
+/// always written is required.
 fn text<T: JsonSchema>() -> String {
     let generator = SchemaSettings::draft2020_12()
         .for_serialize()
@@ -55,8 +55,8 @@ fn for_readers(schema: &mut Schema) {
     transform_subschemas(&mut for_readers, schema);
 }
 
-/// What a comment says first is what the value is; the rest, and where it was read,
-/// is for whoever changes the code.
+/// Returns the first sentence of a doc comment, without references to `.md` files. That sentence
+/// describes the value, and the rest is for maintainers.
 fn first_sentence(comment: &str) -> String {
     let mut text = comment.split_whitespace().collect::<Vec<_>>().join(" ");
     if let Some(end) = text.find(". ") {

@@ -1,4 +1,4 @@
-//! Which checks preflight has.
+//! The list of preflight checks.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,14 +13,14 @@ use super::{API_VERSION, ErrorBody};
 pub struct CheckList {
     /// Version of the schema.
     pub api_version: String,
-    /// One word for how it ended.
+    /// The outcome as a single word.
     pub outcome: String,
     /// The process's exit code.
     pub exit_code: ExitCode,
-    /// What went wrong.
+    /// The error, if the command failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ErrorBody>,
-    /// In the order of a report.
+    /// The checks, in the order in which a report shows them.
     pub checks: Vec<Check>,
 }
 
@@ -29,14 +29,15 @@ pub struct CheckList {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Check {
-    /// As `--only` and `--ignore-check` take it; its category stands before the dot.
+    /// The check's id, as `--only` and `--ignore-check` accept it, with the category before the
+    /// dot.
     pub id: String,
-    /// What holds where it passes.
+    /// The condition that must be true for the check to pass.
     pub asks: String,
 }
 
 impl CheckList {
-    /// The list.
+    /// Creates a successful result that lists `checks`.
     #[must_use]
     pub fn new(checks: Vec<Check>) -> Self {
         Self {

@@ -1,4 +1,4 @@
-//! The clusters of a whole Kubernetes, as their resources tell.
+//! The list of OpenBao clusters in all namespaces, built from their Kubernetes objects.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,19 +13,19 @@ use super::{API_VERSION, ErrorBody};
 pub struct ClusterList {
     /// Version of the schema.
     pub api_version: String,
-    /// One word for how it ended.
+    /// The outcome as a single word.
     pub outcome: String,
     /// The process's exit code.
     pub exit_code: ExitCode,
-    /// What went wrong.
+    /// The error, if the command failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ErrorBody>,
-    /// By context, namespace and name.
+    /// The clusters, ordered by context, namespace and name.
     pub clusters: Vec<ClusterSummary>,
     /// The contexts that could not be listed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unreachable: Vec<ContextError>,
-    /// The kinds of cluster that the user may not list.
+    /// Warnings about the kinds of cluster that the user is not allowed to list.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }
@@ -34,58 +34,58 @@ pub struct ClusterList {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ContextError {
-    /// Its name.
+    /// The name of the context.
     pub context: String,
-    /// What went wrong.
+    /// The error from listing its clusters.
     pub error: ErrorBody,
 }
 
-/// One cluster, by its resource alone: no server was asked.
+/// A summary of one cluster, read from its Kubernetes object without contacting any server.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterSummary {
-    /// The kubeconfig context, if several were asked for.
+    /// The kubeconfig context, if several contexts were listed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub context: Option<String>,
-    /// Which one.
+    /// The namespace and name of the cluster.
     pub cluster: ClusterRef,
     /// The qualified kind of the cluster's object, such as `openbaocluster.kubebao.org` or
     /// `statefulset.apps`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resource: Option<String>,
-    /// `status.currentVersion`.
+    /// The current version of the cluster (`status.currentVersion`).
     pub current_version: Option<String>,
-    /// `spec.version`.
+    /// The desired version of the cluster (`spec.version`).
     pub spec_version: Option<String>,
-    /// `status.phase`.
+    /// The phase of the cluster (`status.phase`).
     pub phase: Option<String>,
-    /// `spec.paused`.
+    /// Whether the operator is paused for this cluster (`spec.paused`).
     pub paused: bool,
-    /// The upgrade that is not finished.
+    /// The unfinished upgrade, if there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unfinished: Option<Unfinished>,
     /// The ids of the known vulnerabilities of the current version.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub vulnerabilities: Vec<String>,
-    /// Why the resource, or baoctl's record on it, cannot be understood.
+    /// The reason why the cluster's object, or the run record on it, cannot be parsed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unreadable: Option<String>,
 }
 
-/// An upgrade that was begun.
+/// An upgrade that has started and not finished.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Unfinished {
-    /// The version it leads to.
+    /// The target version.
     pub to: String,
-    /// `baoctl` or `operator`.
+    /// The program that started the upgrade: `baoctl` or `operator`.
     pub by: String,
 }
 
 impl ClusterList {
-    /// The list.
+    /// Creates a successful result that lists `clusters`.
     #[must_use]
     pub fn new(clusters: Vec<ClusterSummary>) -> Self {
         Self {
@@ -101,7 +101,7 @@ impl ClusterList {
 }
 
 impl ClusterSummary {
-    /// What a resource says.
+    /// Summarizes a cluster from its Kubernetes object.
     #[must_use]
     pub fn of(reference: ClusterRef, cluster: &Fact<Cluster>) -> Self {
         let mut summary = Self {

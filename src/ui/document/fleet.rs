@@ -16,22 +16,22 @@ use crate::model::{
 pub struct FleetReport {
     /// Version of the schema.
     pub api_version: String,
-    /// One word for how it ended.
+    /// The outcome as a single word.
     pub outcome: String,
     /// The exit code of the most serious outcome.
     pub exit_code: ExitCode,
-    /// What went wrong.
+    /// The error, if the command failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ErrorBody>,
-    /// The target version, once the file was read.
+    /// The target version, or null if the fleet file could not be read.
     pub to: Option<Version>,
-    /// Whether the command went past the plan.
+    /// Whether the command went beyond planning and started the upgrades.
     pub started: bool,
-    /// Every cluster, in the order of the file.
+    /// Every cluster, in the order of the fleet file.
     pub clusters: Vec<MemberReport>,
-    /// The duration of the command.
+    /// The duration of the command, in seconds.
     pub seconds: u64,
-    /// The peak memory use of the process.
+    /// The peak memory use of the process, in KiB.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub peak_rss_kib: Option<u64>,
 }
@@ -54,18 +54,18 @@ fn with_supplement(schema: &mut schemars::Schema) {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct MemberFailure {
-    /// Which cluster.
+    /// The cluster that the details describe.
     pub(crate) cluster: ClusterId,
-    /// Events and log lines.
+    /// The relevant Kubernetes events and log lines.
     pub(crate) evidence: Vec<String>,
-    /// Its leader, quorum and versions.
+    /// The cluster's leader, quorum and versions.
     pub(crate) cluster_state: Vec<String>,
-    /// How far its upgrade came.
+    /// The progress of the cluster's upgrade.
     pub(crate) progress: Vec<String>,
 }
 
 impl MemberFailure {
-    /// Each part with its title.
+    /// Returns each section with its title.
     pub(crate) fn sections(&self) -> [(&'static str, &[String]); 3] {
         [
             ("Evidence", &self.evidence),
@@ -99,7 +99,7 @@ impl FleetReport {
         self.clusters.iter().filter(|it| it.state == state).count()
     }
 
-    /// A state in words.
+    /// Returns the label that the output uses for `state`.
     pub(crate) const fn words(&self, state: MemberState) -> &'static str {
         match state {
             MemberState::Pending if self.started => "not started",

@@ -1,4 +1,4 @@
-//! The documents machines read.
+//! The machine-readable results of commands.
 
 mod checks;
 mod clusters;
@@ -47,33 +47,33 @@ pub(crate) use version_data::VersionDataUse;
 /// Version of every document's schema.
 pub const API_VERSION: &str = "baoctl.openbao.org/v1";
 
-/// One result. `kind` says which; `apiVersion`, `outcome`, `exitCode` and, on a
-/// failure, `error` are in all of them.
+/// The result of a baoctl command, whose type is given by `kind`. Every result has `apiVersion`,
+/// `outcome` and `exitCode`, and a failure also has `error`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind")]
 pub enum Document {
-    /// Of `preflight`.
+    /// The result of `preflight`.
     PreflightReport(Box<PreflightReport>),
-    /// Of `upgrade --dry-run`.
+    /// The result of `upgrade --dry-run`.
     UpgradePlan(Box<UpgradePlan>),
-    /// Of `status`.
+    /// The result of `status`.
     UpgradeStatus(Box<UpgradeStatus>),
-    /// Of everything that changes something.
+    /// The result of a command that changes a cluster.
     UpgradeResult(Box<UpgradeResult>),
-    /// Of `rehearse` with many seeds.
+    /// The result of `rehearse` with many seeds.
     RehearsalReport(Box<RehearsalReport>),
-    /// Of `version`.
+    /// The result of `version`.
     VersionInfo(Box<VersionInfo>),
-    /// Of `preflight --list-checks`.
+    /// The result of `preflight --list-checks`.
     CheckList(Box<CheckList>),
-    /// Of `status --all-namespaces`.
+    /// The result of `status --all-namespaces`.
     ClusterList(Box<ClusterList>),
-    /// Of `preflight --list-targets`.
+    /// The result of `preflight --list-targets`.
     TargetList(Box<TargetList>),
-    /// Of `support-bundle`.
+    /// The result of `support-bundle`.
     SupportBundle(Box<SupportBundle>),
-    /// Of `fleet` and `rehearse fleet`.
+    /// The result of `fleet` and `rehearse fleet`.
     FleetReport(Box<FleetReport>),
 }
 
@@ -137,74 +137,74 @@ fn add_to_schema<T: schemars::JsonSchema>(
     schema.get_mut("properties").expect("fields")[name] = field.into();
 }
 
-/// What went wrong.
+/// The error that made a command fail.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ErrorBody {
-    /// Stable code: a halt's reason, or the outcome.
+    /// A stable code for scripts: the halt reason if the run halted, otherwise the outcome.
     pub code: String,
-    /// A fragment with its causes.
+    /// The error message, including its causes.
     pub message: String,
-    /// What to do, one line each.
+    /// Suggested next steps, one per line.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hint: Option<String>,
-    /// The hint as steps.
+    /// The same suggestions as `hint`, as structured steps.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next_steps: Vec<NextStep>,
 }
 
-/// All findings.
+/// The result of `preflight`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct PreflightReport {
     /// Version of the schema.
     pub api_version: String,
-    /// One word for how it ended.
+    /// The outcome as a single word.
     pub outcome: String,
     /// The process's exit code.
     pub exit_code: ExitCode,
-    /// What went wrong.
+    /// The error, if the command failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ErrorBody>,
     /// The qualified kind of the cluster's object, such as `openbaocluster.kubebao.org` or
     /// `statefulset.apps`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resource: Option<String>,
-    /// The cluster, once known.
+    /// The cluster, or null if it was not identified.
     pub cluster: Option<ClusterRef>,
-    /// The version it runs, once known.
+    /// The cluster's current version, or null if it is unknown.
     pub from: Option<Version>,
-    /// The version asked for.
+    /// The requested target version.
     pub to: Option<Version>,
-    /// The findings.
+    /// The results of the preflight checks.
     pub findings: Vec<Finding>,
 }
 
-/// What would be done.
+/// The result of `upgrade --dry-run`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct UpgradePlan {
     /// Version of the schema.
     pub api_version: String,
-    /// One word for how it ended.
+    /// The outcome as a single word.
     pub outcome: String,
     /// The process's exit code.
     pub exit_code: ExitCode,
-    /// What went wrong.
+    /// The error, if the command failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ErrorBody>,
     /// The qualified kind of the cluster's object, such as `openbaocluster.kubebao.org` or
     /// `statefulset.apps`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resource: Option<String>,
-    /// The plan, when preflight allows one.
+    /// The plan, or null if preflight does not allow one.
     pub plan: Option<Plan>,
-    /// What preflight found.
+    /// The results of the preflight checks.
     pub findings: Vec<Finding>,
-    /// The command that carries it out.
+    /// The command that runs the plan.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next: Vec<String>,
     /// The same commands as steps, with descriptions.
@@ -213,7 +213,7 @@ pub struct UpgradePlan {
 }
 
 impl PreflightReport {
-    /// A report of these findings.
+    /// Creates a report of `findings`.
     #[must_use]
     pub fn new(exit_code: ExitCode, findings: Vec<Finding>) -> Self {
         Self {
@@ -237,7 +237,7 @@ impl UpgradePlan {
         self.next_steps = steps;
     }
 
-    /// A document of this plan.
+    /// Creates a document from a plan and its preflight findings.
     #[must_use]
     pub fn new(exit_code: ExitCode, plan: Option<Plan>, findings: Vec<Finding>) -> Self {
         Self {
@@ -280,13 +280,13 @@ impl Document {
         any_kind!(self, it => it.exit_code)
     }
 
-    /// What went wrong.
+    /// Returns the error, if the command failed.
     #[must_use]
     pub const fn error(&self) -> Option<&ErrorBody> {
         any_kind!(self, it => it.error.as_ref())
     }
 
-    /// The names of what it is about: clusters as `resource.group/name`.
+    /// Returns the names of the objects in the document. A cluster is named `resource.group/name`.
     #[must_use]
     pub fn names(&self) -> Vec<String> {
         let name = |resource: &Option<String>, cluster: &ClusterRef| {
@@ -341,7 +341,7 @@ impl Document {
         *field = Some(resource);
     }
 
-    /// Why a run stopped.
+    /// Returns the halt, if the document is the result of a run that halted.
     #[must_use]
     pub const fn halt(&self) -> Option<&Halt> {
         match self {
@@ -350,15 +350,15 @@ impl Document {
         }
     }
 
-    /// Adds what went wrong.
+    /// Sets the document's error.
     #[must_use]
     pub fn with_error(mut self, error: ErrorBody) -> Self {
         any_kind!(&mut self, it => it.error = Some(error));
         self
     }
 
-    /// Whether a person is told on stderr instead of being given a result: a
-    /// report of failed checks is a result, a halt is none.
+    /// Returns true if human-readable output shows an error on stderr instead of a result. A report
+    /// of failed checks counts as a result, but a halt does not.
     #[must_use]
     pub fn is_failure(&self) -> bool {
         match self {
@@ -372,7 +372,7 @@ impl Document {
             Self::ClusterList(list) => list.unreachable.is_empty() && list.error.is_some(),
             Self::FleetReport(report) => report.clusters.is_empty() && report.error.is_some(),
             Self::UpgradeResult(result) => result.exit_code != ExitCode::Ok,
-            // The table is what was asked for, whatever stands in it.
+            // The user asked for the table, so it is a result even if it lists failures.
             Self::RehearsalReport(_) => false,
         }
     }

@@ -1,4 +1,4 @@
-//! How the pods of a cluster stand, as one observation showed them.
+//! The status of a cluster's pods, built from one observation.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,53 +11,54 @@ use crate::model::{
     workload::{ContainerState, Pod, Workload},
 };
 
-/// One pod.
+/// The status of one pod.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct PodStatus {
-    /// Which.
+    /// The name of the pod.
     pub pod: PodName,
-    /// What it is in the cluster, by its own word.
+    /// The server's role in the cluster, based on what the server reports.
     pub role: PodRole,
-    /// The version its process says.
+    /// The version that the server reports, or null if it is unknown.
     pub version: Option<Version>,
-    /// Its image.
+    /// The image of the OpenBao container.
     pub image: Option<String>,
-    /// It is of the template's revision.
+    /// Whether the pod has the current revision of the pod template.
     pub updated: bool,
-    /// Condition Ready.
+    /// Whether the pod's Ready condition is true.
     pub ready: bool,
-    /// In words: Ready, sealed, terminating, what the kubelet says.
+    /// A description of the pod's state, such as Ready, sealed, terminating or a reason from the
+    /// kubelet.
     pub state: String,
-    /// Entries the leader has committed that it has not applied.
+    /// The number of Raft entries that the leader has committed and this server has not applied.
     pub lag: Option<u64>,
-    /// Its colour, in a blue/green run.
+    /// Whether the pod belongs to the blue or the green StatefulSet, during a blue/green upgrade.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub colour: Option<Colour>,
 }
 
-/// What a pod is in the cluster.
+/// The role of a pod's server in the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum PodRole {
-    /// It says it is active.
+    /// The server reports that it is active.
     Leader,
-    /// A voter that is not.
+    /// A voter that is not the leader.
     Standby,
     /// A permanent non-voter.
     ReadReplica,
-    /// A pod of either colour that has no vote.
+    /// A blue or green server that is not a voter.
     NonVoter,
     /// The only server, without Raft.
     Standalone,
-    /// It does not answer.
+    /// The role is unknown, for example because the server does not respond.
     Unknown,
 }
 
 impl PodRole {
-    /// The role in a table.
+    /// Returns the label that tables use for the role.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -71,7 +72,7 @@ impl PodRole {
     }
 }
 
-/// The colour of a pod, by the name of its StatefulSet.
+/// Returns whether `workload` is the blue or the green StatefulSet, based on its name.
 fn colour(observed: &Observation, workload: &Workload) -> Option<Colour> {
     let cluster = observed.cluster.known()?;
     let (blue, green) = cluster.colours()?;

@@ -1,4 +1,4 @@
-//! What rehearsals came to.
+//! The results of rehearsals.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,16 +9,16 @@ use crate::model::exit_code::ExitCode;
 
 use super::{API_VERSION, ErrorBody};
 
-/// The rehearsal's part of a run's result.
+/// The details that a rehearsal adds to the result of a run.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Rehearsal {
     /// The scenario's name.
     pub scenario: String,
-    /// The seed.
+    /// The random seed of the simulation.
     pub seed: u64,
-    /// How often baoctl was killed and run again.
+    /// The number of times that baoctl was killed and run again.
     pub killed: u32,
     /// The number of simulated states that were checked.
     pub judged: u64,
@@ -28,13 +28,13 @@ pub struct Rehearsal {
     pub lost: u64,
     /// The longest time without an acknowledged write, in milliseconds.
     pub longest_gap_ms: u64,
-    /// The operator was unpaused while baoctl was not running and could not hold the pods. The
-    /// pods that the operator then replaced are not checked.
+    /// Whether the operator was unpaused while baoctl was not running and could not prevent pod
+    /// replacements. The pods that the operator then replaced are not checked.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub exposed: bool,
     /// The planned faults.
     pub faults: Faults,
-    /// People are told of each invariant.
+    /// Whether human-readable output lists every invariant.
     #[serde(skip)]
     pub wordy: bool,
     /// The invariants and their results.
@@ -59,7 +59,7 @@ pub struct Faults {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct StruckFault {
-    /// Its name in a scenario file.
+    /// The fault's name in a scenario file.
     pub fault: String,
     /// The time of the injection.
     pub at: Timestamp,
@@ -72,7 +72,7 @@ pub struct StruckFault {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct NeverStruck {
-    /// Its name in a scenario file.
+    /// The fault's name in a scenario file.
     pub fault: String,
     /// The fault's ids and description.
     pub message: String,
@@ -102,7 +102,7 @@ pub struct RehearsalReport {
     pub outcome: String,
     /// The process's exit code.
     pub exit_code: ExitCode,
-    /// What went wrong.
+    /// The error, if the command failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ErrorBody>,
     /// The scenario's name.
@@ -111,18 +111,18 @@ pub struct RehearsalReport {
     pub planned: u64,
     /// The number of rehearsals completed. It is lower if the series was stopped early.
     pub runs: u64,
-    /// How many ended with each exit code.
+    /// The number of rehearsals for each exit code.
     #[serde(deserialize_with = "counts_by_exit_code")]
     pub exits: BTreeMap<u8, u64>,
-    /// How many halted for each reason.
+    /// The number of rehearsals for each halt reason.
     pub halts: BTreeMap<String, u64>,
     /// The first 100 seeds that halted for each reason.
     pub halted_seeds: BTreeMap<String, BTreeSet<u64>>,
-    /// Rehearsals that hung, violated an invariant, or ended unexpectedly.
+    /// The number of rehearsals that hung, violated an invariant, or ended unexpectedly.
     pub failed: u64,
     /// The first 100 failures.
     pub failures: Vec<SeedFailure>,
-    /// People are told of each invariant.
+    /// Whether human-readable output lists every invariant.
     #[serde(skip)]
     pub wordy: bool,
     /// The invariants and their results over all rehearsals.
@@ -134,11 +134,11 @@ pub struct RehearsalReport {
     /// The results of `--crashes`, if it was passed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub crashes: Option<CrashTally>,
-    /// The number of rehearsals in which the operator was unpaused while baoctl was not running
-    /// and could not hold the pods.
+    /// The number of rehearsals in which the operator was unpaused while baoctl was not running and
+    /// could not prevent pod replacements.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub exposed: u64,
-    /// Processes that were killed.
+    /// The number of times that baoctl was killed.
     pub killed: u64,
     /// The number of simulated states that were checked.
     pub judged: u64,
@@ -181,7 +181,7 @@ const fn is_zero(count: &u64) -> bool {
     *count == 0
 }
 
-/// Crashes of baoctl at single writes.
+/// The results of crashing baoctl at each of its writes in turn.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
@@ -193,8 +193,8 @@ pub struct CrashTally {
     pub points: u64,
     /// The number of crashes that led to the same final state as a run without a crash.
     pub same: u64,
-    /// Only exit codes were compared, because the state after a rollback depends on how far the
-    /// upgrade had progressed.
+    /// Whether only exit codes were compared, because the state after a rollback depends on how far
+    /// the upgrade had progressed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub ends_only: bool,
     /// The number of crashes after which the first rerun refused to start and a later one
@@ -202,7 +202,8 @@ pub struct CrashTally {
     pub refused_first: u64,
 }
 
-/// Most failures that are kept: a range of seeds may be without end.
+/// The maximum number of failures, and of seeds per halt reason, to keep. A range of seeds can be
+/// unbounded.
 const KEPT: usize = 100;
 
 /// A rehearsal that failed.
@@ -210,7 +211,7 @@ const KEPT: usize = 100;
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct SeedFailure {
-    /// Its seed.
+    /// The random seed of the rehearsal.
     pub seed: u64,
     /// The reason for the failure.
     pub message: String,
@@ -219,7 +220,7 @@ pub struct SeedFailure {
 }
 
 impl RehearsalReport {
-    /// Of no rehearsal yet.
+    /// Creates a report with no rehearsals.
     #[must_use]
     pub fn new(scenario: String) -> Self {
         Self {
@@ -250,7 +251,7 @@ impl RehearsalReport {
         }
     }
 
-    /// Adds what one of them was judged by.
+    /// Merges the invariant results of one rehearsal into the report.
     pub fn judged(&mut self, invariants: Vec<Invariant>) {
         for one in invariants {
             let mut known = self.invariants.iter_mut();
@@ -261,7 +262,7 @@ impl RehearsalReport {
         }
     }
 
-    /// One more that halted.
+    /// Records a rehearsal that halted.
     pub fn halted(&mut self, reason: &str, seed: u64) {
         *self.halts.entry(reason.to_owned()).or_default() += 1;
         let seeds = self.halted_seeds.entry(reason.to_owned()).or_default();
@@ -270,7 +271,7 @@ impl RehearsalReport {
         }
     }
 
-    /// Takes note of one that failed.
+    /// Records a rehearsal that failed.
     pub fn failed(&mut self, failure: SeedFailure) {
         self.failed += 1;
         if self.failures.len() < KEPT {
@@ -278,7 +279,7 @@ impl RehearsalReport {
         }
     }
 
-    /// Takes note of how it ended.
+    /// Sets the exit code and the matching outcome.
     pub fn ended(&mut self, code: ExitCode) {
         self.exit_code = code;
         code.outcome().clone_into(&mut self.outcome);
@@ -294,11 +295,11 @@ pub struct Invariant {
     pub id: String,
     /// The rule that the invariant states.
     pub says: String,
-    /// The result of checking it.
+    /// The result of checking the invariant.
     pub outcome: Judgement,
-    /// The number of times it was checked.
+    /// The number of times that the invariant was checked.
     pub checks: u64,
-    /// The reason why it is not checked.
+    /// The reason why the invariant is not checked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
 }
@@ -319,7 +320,7 @@ pub enum Judgement {
 }
 
 impl Invariant {
-    /// Adds what came of it elsewhere: the worst counts.
+    /// Merges another result for the same invariant, and keeps the worse outcome.
     fn add(&mut self, other: &Self) {
         self.checks += other.checks;
         self.outcome = self.outcome.max(other.outcome);

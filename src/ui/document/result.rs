@@ -1,4 +1,4 @@
-//! What a run came to, folded from its events.
+//! The result of a run, built from its events.
 
 use std::collections::BTreeMap;
 
@@ -37,59 +37,59 @@ fn with_supplement(schema: &mut schemars::Schema) {
 pub struct UpgradeResult {
     /// Version of the schema.
     pub api_version: String,
-    /// One word for how it ended.
+    /// The outcome as a single word.
     pub outcome: String,
     /// The process's exit code.
     pub exit_code: ExitCode,
-    /// What went wrong.
+    /// The error, if the command failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ErrorBody>,
     /// The qualified kind of the cluster's object, such as `openbaocluster.kubebao.org` or
     /// `statefulset.apps`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resource: Option<String>,
-    /// What there is to say where no pod was upgraded: nothing to do, paused.
+    /// A summary for a command that upgraded no pod, for example because there was nothing to do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
-    /// The cluster, once known.
+    /// The cluster, or null if it was not identified.
     pub cluster: Option<ClusterRef>,
-    /// The run's id, once it began.
+    /// The id of the run, or null if no run started.
     pub run: Option<String>,
-    /// It went on where an earlier invocation stopped.
+    /// Whether this invocation resumed a run that an earlier invocation started.
     pub resumed: bool,
-    /// When the run was begun, by whichever invocation did.
+    /// The time when the run first started, which may have been in an earlier invocation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub started_at: Option<Timestamp>,
-    /// The version it came from.
+    /// The version before the run.
     pub from: Option<Version>,
-    /// The version it went to.
+    /// The target version.
     pub to: Option<Version>,
-    /// The image it went to.
+    /// The target image.
     pub image: Option<String>,
-    /// The order of the pods.
+    /// The order in which the pods are replaced.
     pub order: Option<Order>,
-    /// Findings of its preflight that did not pass.
+    /// The results of the preflight checks that neither passed nor were skipped.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub findings: Vec<Finding>,
-    /// The pods that were done by this invocation, in their order.
+    /// The pods that this invocation finished, in order.
     pub pods: Vec<PodResult>,
-    /// How often leadership moved during this invocation.
+    /// The number of leader changes during this invocation.
     pub leader_moves: u32,
-    /// Each of these moves.
+    /// The details of each leader change.
     pub leaders: Vec<LeaderMove>,
-    /// The first activation of the target of a one-way pair.
+    /// The first server that became leader on the target version of an irreversible upgrade.
     pub point_of_no_return: Option<NoReturn>,
     /// The verified snapshot.
     pub snapshot: Option<SnapshotRecord>,
-    /// What should be known.
+    /// The warnings that the command reported.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
-    /// Why it stopped.
+    /// The reason and details of the halt, or null if the run did not halt.
     pub halt: Option<Halt>,
-    /// When it halted.
+    /// The time when the run halted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub halted_at: Option<Timestamp>,
-    /// How the cluster stands.
+    /// The cluster's leader and quorum.
     #[serde(
         flatten,
         serialize_with = "health_fields::serialize",
@@ -100,78 +100,78 @@ pub struct UpgradeResult {
         schemars(with = "health_fields::HealthFields<Option<ClusterHealth>>")
     )]
     pub health: Option<ClusterHealth>,
-    /// What to type next.
+    /// The suggested commands to run next.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next: Vec<String>,
     /// The same commands as steps, with descriptions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next_steps: Vec<NextStep>,
-    /// Requests sent.
+    /// The number of requests that baoctl sent.
     pub requests: Requests,
     /// How long this invocation took, in whole seconds.
     pub seconds: u64,
-    /// What the rehearsal came to, where it was one.
+    /// The results of the simulation, if the run was a rehearsal.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rehearsal: Option<Rehearsal>,
-    /// Peak resident memory.
+    /// The peak resident memory of the process, in KiB.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub peak_rss_kib: Option<u64>,
-    /// The resource tells of the run: whoever resumes it finds it there.
+    /// Whether the run record is stored in the cluster, so that the run can be resumed.
     #[serde(skip)]
     pub recorded: bool,
     #[serde(skip)]
     began: Option<Timestamp>,
 }
 
-/// One pod.
+/// The time that one pod took to replace.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct PodResult {
-    /// Which.
+    /// The name of the pod.
     pub pod: PodName,
-    /// Milliseconds in all.
+    /// The total time, in milliseconds.
     pub total_ms: u64,
-    /// Where they went.
+    /// The time spent in each phase.
     pub timings: PodTimings,
 }
 
-/// One move of leadership.
+/// One leader change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct LeaderMove {
-    /// Who led.
+    /// The previous leader, if known.
     pub from: Option<PodName>,
-    /// Who leads.
+    /// The new leader.
     pub to: PodName,
-    /// The run had asked for it.
+    /// Whether baoctl requested the change.
     pub planned: bool,
-    /// Time without a leader, as far as it was seen.
+    /// The observed time without a leader, in milliseconds.
     pub leaderless_ms: u64,
 }
 
-/// The point of no return.
+/// The point of no return of an irreversible upgrade.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct NoReturn {
-    /// The node that led first.
+    /// The first server that became leader on the target version.
     pub node: PodName,
-    /// Its version.
+    /// The version of that server.
     pub version: Version,
-    /// Voters that were older then.
+    /// The voters that still ran an older version at that time.
     pub older_voters: Vec<PodName>,
 }
 
-/// Requests by whom they went to.
+/// The number of requests that baoctl sent, by destination.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Requests {
-    /// To the API server, by verb.
+    /// The number of requests to the Kubernetes API server, by verb.
     pub api: BTreeMap<String, u64>,
-    /// To OpenBao.
+    /// The number of requests to OpenBao.
     pub bao: u64,
 }
 
@@ -182,8 +182,8 @@ impl UpgradeResult {
         self.next_steps = steps;
     }
 
-    /// When a run that this invocation resumed was begun, and how many seconds
-    /// before its end that was.
+    /// For a resumed run, returns its original start time and the seconds from then to the end of
+    /// this invocation.
     #[must_use]
     pub fn begun_before(&self) -> Option<(Timestamp, u64)> {
         let at = self.started_at.filter(|_| self.resumed)?;
@@ -191,7 +191,7 @@ impl UpgradeResult {
         Some((at, u64::try_from(before).unwrap_or(0) + self.seconds))
     }
 
-    /// A result that knows nothing yet.
+    /// Creates an empty result with the given exit code.
     #[must_use]
     pub fn new(exit_code: ExitCode) -> Self {
         Self {
@@ -230,7 +230,8 @@ impl UpgradeResult {
         }
     }
 
-    /// Sets how it ended.
+    /// Sets the exit code and the outcome. If the run failed with a halt, also sets `error` from
+    /// the halt.
     pub fn ended(&mut self, exit_code: ExitCode) {
         self.exit_code = exit_code;
         exit_code.outcome().clone_into(&mut self.outcome);
@@ -246,7 +247,7 @@ impl UpgradeResult {
         }
     }
 
-    /// Takes an event in. The exit code is not among what events decide.
+    /// Updates the result from an event. Events never change the exit code.
     pub fn record(&mut self, event: &Event) {
         let began = *self.began.get_or_insert(event.at);
         self.seconds = u64::try_from(event.at.duration_since(began).as_secs()).unwrap_or(0);

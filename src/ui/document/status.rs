@@ -1,4 +1,4 @@
-//! How a cluster stands, as one observation showed it.
+//! The status of a cluster, built from one observation.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -32,57 +32,59 @@ use super::{API_VERSION, ErrorBody, PodRole, PodStatus, pod_status::pods};
 pub struct UpgradeStatus {
     /// Version of the schema.
     pub api_version: String,
-    /// One word for how it ended.
+    /// The outcome as a single word.
     pub outcome: String,
     /// The process's exit code.
     pub exit_code: ExitCode,
-    /// What went wrong.
+    /// The error, if the command failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ErrorBody>,
     /// The qualified kind of the cluster's object, such as `openbaocluster.kubebao.org` or
     /// `statefulset.apps`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resource: Option<String>,
-    /// The cluster, once known.
+    /// The cluster, or null if it was not identified.
     pub cluster: Option<ClusterRef>,
-    /// `spec.version`.
+    /// The desired version of the cluster (`spec.version`).
     pub spec_version: Option<String>,
-    /// `status.currentVersion`.
+    /// The current version of the cluster (`status.currentVersion`).
     pub current_version: Option<String>,
-    /// `status.phase`.
+    /// The phase of the cluster (`status.phase`).
     pub phase: Option<String>,
-    /// `spec.paused`.
+    /// Whether the operator is paused for this cluster (`spec.paused`).
     pub paused: Option<bool>,
-    /// Voters that Kubernetes would replace at once, the leader included, if
-    /// somebody un-paused the operator now.
+    /// The voters, including the leader, that Kubernetes would replace immediately if the operator
+    /// were unpaused now.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub replaced_by_unpausing: Vec<PodName>,
-    /// A person's request to stop.
+    /// A user's request to pause the run.
     pub pause_requested: Option<PauseRequest>,
-    /// `status.operationLock`.
+    /// The operation lock of the cluster (`status.operationLock`).
     pub operation_lock: Option<OperationLock>,
-    /// The baoctl run that is at work now.
+    /// The baoctl process that currently holds the Lease.
     pub lease_holder: Option<String>,
-    /// The baoctl run that has not renewed its lease in time: dead, or cut off.
+    /// The baoctl process that did not renew its Lease in time, because it died or lost its
+    /// connection.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub silent_driver: Option<SilentDriver>,
     /// The record of an unfinished baoctl run.
     pub run: Option<RunRecord>,
-    /// Why that record cannot be read.
+    /// The reason why the run record cannot be read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub run_unreadable: Option<String>,
-    /// The target of an upgrade the operator has not finished.
+    /// The target version of an upgrade that the operator has not finished.
     pub operator_upgrade: Option<String>,
-    /// The colours of an unfinished blue/green upgrade, baoctl's or the operator's.
+    /// The state of an unfinished blue/green upgrade, started by baoctl or the operator.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub colours: Option<ColoursStatus>,
-    /// On a cluster of the plain Helm chart: who writes its template, and who runs it.
+    /// For a Helm chart cluster, the tool that manages the pod template, and the pods that are
+    /// outdated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub template: Option<TemplateStatus>,
-    /// The storage type, if it is not Raft. Leader and quorum are then absent.
+    /// The storage type, if it is not Raft, in which case no leader or quorum is reported.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub storage: Option<String>,
-    /// Condition Degraded, when True.
+    /// The Degraded condition, if its status is True.
     pub degraded: Option<Condition>,
     /// Leader and quorum.
     #[serde(
@@ -100,10 +102,10 @@ pub struct UpgradeStatus {
     /// What could not be observed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unknown: Vec<String>,
-    /// What keeps an unfinished or declared upgrade from finishing.
+    /// The problems that prevent an unfinished or declared upgrade from finishing.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<String>,
-    /// What to type next, when something is unfinished.
+    /// The suggested commands to run next, if something is unfinished.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next: Vec<String>,
     /// The same commands as steps, with descriptions.
@@ -117,29 +119,31 @@ fn with_assessment(schema: &mut schemars::Schema) {
     super::add_to_schema::<Assessment>(schema, "assessment", description);
 }
 
-/// A run whose lease has ended without having been given back.
+/// A baoctl process whose Lease expired without being released.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct SilentDriver {
-    /// Who held it.
+    /// The identity of the Lease holder.
     pub holder: String,
-    /// Its last renewal, by its own clock.
+    /// The time of the last renewal, according to the holder's clock.
     pub renewed_at: Timestamp,
-    /// How long ago that is by our clock, in seconds.
+    /// The seconds since the last renewal, according to the local clock.
     pub ago_s: u64,
 }
 
-/// A template that nobody but a person brings to the pods.
+/// The state of the pod template of a Helm chart cluster, which has no operator to roll it out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct TemplateStatus {
-    /// Who writes it: a Helm release, Flux, Argo CD; `None` where no mark tells.
+    /// The tool that manages the template (a Helm release, Flux or Argo CD), or null if no label or
+    /// annotation identifies it.
     pub owner: Option<String>,
-    /// The pods that are made from an earlier one.
+    /// The pods that were created from an earlier template.
     pub behind: Vec<PodName>,
-    /// Kubernetes replaces them by itself: the strategy is not `OnDelete`.
+    /// Whether Kubernetes replaces outdated pods automatically, because the update strategy is not
+    /// `OnDelete`.
     pub rolls_by_itself: bool,
     /// The running version, if the template's is older.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -149,28 +153,28 @@ pub struct TemplateStatus {
     pub outdated_config: Vec<PodName>,
 }
 
-/// Where a blue/green run stands.
+/// The state of a blue/green upgrade.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ColoursStatus {
-    /// Blue's revision.
+    /// The revision of the blue (old) StatefulSet.
     pub blue: Revision,
-    /// Green's revision.
+    /// The revision of the green (new) StatefulSet.
     pub green: Revision,
-    /// `status.blueGreen.phase`.
+    /// The phase of the upgrade (`status.blueGreen.phase`).
     pub phase: Option<BlueGreenPhase>,
-    /// The colour the public Service sends clients to; `None` where it is
-    /// neither, or not known.
+    /// The StatefulSet that the public Service selects, or null if it is neither blue nor green, or
+    /// is unknown.
     pub serves: Option<Colour>,
-    /// How far the run goes by itself.
+    /// The stage up to which the run continues automatically.
     pub until: Until,
-    /// It is on its way back.
+    /// Whether the upgrade is being rolled back.
     pub back: bool,
 }
 
 impl ColoursStatus {
-    /// Whether the run stops by itself before it is done, until it is told to go on.
+    /// Returns true if the run stops before completion and waits for the user to continue it.
     #[must_use]
     pub const fn stops(&self) -> bool {
         !self.back && !matches!(self.until, Until::Done)
@@ -184,7 +188,7 @@ impl UpgradeStatus {
         self.next_steps = steps;
     }
 
-    /// A status of which nothing is known yet.
+    /// Creates an empty status with the given exit code.
     #[must_use]
     pub fn new(exit_code: ExitCode) -> Self {
         Self {
@@ -219,7 +223,7 @@ impl UpgradeStatus {
         }
     }
 
-    /// The status that one observation shows.
+    /// Builds the status from one observation.
     #[must_use]
     pub fn of(
         observed: &Observation,
@@ -274,7 +278,8 @@ impl UpgradeStatus {
         view
     }
 
-    /// Corrects the rows of the servers that look healthy by themselves.
+    /// Corrects the rows of servers that report themselves healthy, but have a problem according to
+    /// the assessment.
     pub(crate) fn correct_pods(&mut self, assessment: &Assessment) {
         for (row, server) in self.pods.iter_mut().filter_map(|row| {
             let server = assessment.servers.iter().find(|it| it.pod == row.pod)?;
@@ -306,7 +311,7 @@ impl UpgradeStatus {
         }
     }
 
-    /// Something without which the status says little could not be seen.
+    /// Fails the status as unreachable, because essential information could not be read.
     pub fn refuse(&mut self, why: String) {
         self.ended(ExitCode::Unreachable);
         self.unknown.push(why);
@@ -323,7 +328,7 @@ impl UpgradeStatus {
         }
     }
 
-    /// How the command ends.
+    /// Sets the exit code and the matching outcome.
     pub fn ended(&mut self, code: ExitCode) {
         self.exit_code = code;
         code.outcome().clone_into(&mut self.outcome);

@@ -30,7 +30,7 @@ pub struct SupportBundle {
     pub archive: Option<String>,
     /// The files in the archive.
     pub files: Vec<String>,
-    /// What could not be read.
+    /// The parts that could not be read.
     pub missing: Vec<MissingPart>,
 }
 

@@ -1,4 +1,4 @@
-//! The versions a cluster can go to.
+//! The versions that a cluster can be upgraded to.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,36 +13,36 @@ use super::{API_VERSION, ErrorBody};
 pub struct TargetList {
     /// Version of the schema.
     pub api_version: String,
-    /// One word for how it ended.
+    /// The outcome as a single word.
     pub outcome: String,
     /// The process's exit code.
     pub exit_code: ExitCode,
-    /// What went wrong.
+    /// The error, if the command failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ErrorBody>,
     /// The cluster.
     pub cluster: ClusterRef,
-    /// The version it runs.
+    /// The cluster's current version.
     pub from: Version,
-    /// Newer versions, the oldest first.
+    /// The newer versions, oldest first.
     pub targets: Vec<Target>,
 }
 
-/// One version to go to.
+/// A possible target version.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Target {
-    /// Which.
+    /// The target version.
     pub version: Version,
-    /// Preflight refuses the step from the present version.
+    /// Whether preflight refuses an upgrade from the current version to this one.
     pub refused: bool,
-    /// What is known of that step, the gravest first.
+    /// The known issues of that upgrade, most serious first.
     pub known: Vec<String>,
 }
 
 impl TargetList {
-    /// The list.
+    /// Creates a successful result that lists `targets`.
     #[must_use]
     pub fn new(cluster: ClusterRef, from: Version, targets: Vec<Target>) -> Self {
         Self {

@@ -1,4 +1,4 @@
-//! Which baoctl this is.
+//! The version and build information of baoctl.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,39 +13,39 @@ use super::{API_VERSION, ErrorBody};
 pub struct VersionInfo {
     /// Version of the schema.
     pub api_version: String,
-    /// One word for how it ended.
+    /// The outcome as a single word.
     pub outcome: String,
     /// The process's exit code.
     pub exit_code: ExitCode,
-    /// What went wrong.
+    /// The error, if the command failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ErrorBody>,
-    /// Of baoctl.
+    /// The version of baoctl.
     pub version: String,
-    /// The commit it was built from, where the build was told.
+    /// The commit that baoctl was built from, if the build recorded it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub commit: Option<String>,
-    /// What it was built for: processor, system, C library.
+    /// The platform that baoctl was built for: architecture, operating system and C library.
     pub target: String,
-    /// What it was tested with.
+    /// The versions that baoctl was tested with.
     pub tested: Tested,
 }
 
-/// Versions that were run beside baoctl.
+/// The versions of other software that baoctl was tested with.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Tested {
-    /// Of OpenBao.
+    /// The OpenBao versions.
     pub openbao: Vec<String>,
-    /// Commits of the operator.
+    /// The commits of the operator.
     pub operator: Vec<String>,
-    /// Of Kubernetes.
+    /// The Kubernetes versions.
     pub kubernetes: Vec<String>,
 }
 
 impl VersionInfo {
-    /// A version of which nothing is known yet but the package's.
+    /// Creates a result that contains only the package version.
     #[must_use]
     pub fn new(exit_code: ExitCode) -> Self {
         Self {

@@ -10,9 +10,9 @@ use crate::model::version_data::VersionData;
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct VersionDataUse {
-    /// Later releases and advisories are unknown.
+    /// The date of the data, after which releases and advisories are unknown to baoctl.
     pub(crate) as_of: Date,
-    /// The file of `--version-data`.
+    /// The file that was passed with `--version-data`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) file: Option<String>,
     /// The listed versions that are newer than the data.
@@ -29,7 +29,7 @@ impl VersionDataUse {
         }
     }
 
-    /// The lines below a result.
+    /// Returns the lines to print below a result.
     pub(crate) fn lines(&self) -> Vec<String> {
         let file = self.file.as_ref().map(|file| format!(", with {file}"));
         let file = file.unwrap_or_default();

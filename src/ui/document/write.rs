@@ -1,4 +1,4 @@
-//! Documents as text.
+//! Writes result documents as JSON, YAML, templated text or names.
 
 use std::io::{self, Write};
 
@@ -11,10 +11,10 @@ use crate::model::{
 
 use super::Document;
 
-/// One indented JSON document.
+/// Writes the document as indented JSON.
 ///
 /// # Errors
-/// When the output cannot be written to.
+/// If writing to `out` fails.
 pub fn json(out: &mut dyn Write, document: &Document) -> io::Result<()> {
     json_of(out, document)
 }
@@ -25,10 +25,10 @@ pub(crate) fn json_of(out: &mut dyn Write, document: &impl Serialize) -> io::Res
     out.write_all(escape_json(&text).as_bytes())
 }
 
-/// One YAML document.
+/// Writes the document as YAML.
 ///
 /// # Errors
-/// When the output cannot be written to.
+/// If writing to `out` fails.
 pub fn yaml(out: &mut dyn Write, document: &Document) -> io::Result<()> {
     yaml_of(out, document)
 }
@@ -39,10 +39,11 @@ pub(crate) fn yaml_of(out: &mut dyn Write, document: &impl Serialize) -> io::Res
     out.write_all(b"\n")
 }
 
-/// What a template takes out of the JSON document, and a line's end.
+/// Writes `template`, filled in from the document's JSON. Output that is not empty ends with a
+/// newline.
 ///
 /// # Errors
-/// When the output cannot be written to.
+/// If writing to `out` fails.
 pub fn filled(out: &mut dyn Write, template: &JsonTemplate, document: &Document) -> io::Result<()> {
     filled_from(out, template, document)
 }
@@ -60,10 +61,10 @@ pub(crate) fn filled_from(
     out.write_all(b"\n")
 }
 
-/// The names of what it is about, one a line, as kubectl takes them.
+/// Writes the names of the objects in the document, one per line, in the form that kubectl accepts.
 ///
 /// # Errors
-/// When the output cannot be written to.
+/// If writing to `out` fails.
 pub fn names(out: &mut dyn Write, document: &Document) -> io::Result<()> {
     document
         .names()
