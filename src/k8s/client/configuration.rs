@@ -48,7 +48,7 @@ fn context_names(kubeconfig: &Kubeconfig) -> Vec<String> {
     contexts.map(|context| context.name.clone()).collect()
 }
 
-/// Looks where kubectl looks, in the same order.
+/// Finds the configuration in the same places as kubectl, in the same order.
 pub(super) fn find(target: &Target) -> Result<Found, ConnectError> {
     // If the user named a kubeconfig or a context, the pod's cluster may be the wrong one.
     let is_named = target.kubeconfig.is_some()
@@ -86,7 +86,8 @@ fn from_kubeconfig(target: &Target) -> Result<Found, ConnectError> {
     select(&merged, context).map_err(ConnectError::Configuration)
 }
 
-/// kube's own loader reads files without a limit, and misreads `NO_PROXY`.
+/// Builds the configuration for a context. kube's own loader reads files without a size limit, and
+/// misreads `NO_PROXY`.
 fn select(Merged { kubeconfig, files }: &Merged, name: &str) -> Result<Found, String> {
     let context = kubeconfig.contexts.iter().find(|it| it.name == name);
     let context = context.and_then(|named| named.context.clone());

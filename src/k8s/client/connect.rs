@@ -1,4 +1,4 @@
-//! Clients from a kubeconfig or from inside a pod.
+//! Builds API clients from a kubeconfig or from the in-cluster configuration.
 
 use std::{path::PathBuf, sync::Arc};
 
@@ -18,7 +18,7 @@ use super::{
     retry_after::RetryAfter,
 };
 
-/// Where to connect to and as whom, as the command line says.
+/// The API server and the identity that the command line selects.
 #[derive(Debug, Clone, Default)]
 pub struct Target {
     /// `--kubeconfig`; `$KUBECONFIG` or the file in the home directory otherwise.
@@ -31,18 +31,18 @@ pub struct Target {
     pub groups: Vec<String>,
 }
 
-/// Why there is no connection. Nothing was asked of a server yet.
+/// Why a connection cannot be set up. No request has been sent yet.
 #[derive(Debug, thiserror::Error)]
 pub enum ConnectError {
-    /// No kubeconfig and not inside a pod, or an unusable one.
+    /// The kubeconfig is unusable, or there is none and baoctl is not running in a pod.
     #[error("cannot load the Kubernetes configuration: {0}")]
     Configuration(String),
-    /// `--context` names one that the kubeconfig does not have.
+    /// `--context` names a context that is not in the kubeconfig.
     #[error("the kubeconfig has no context {wanted:?}")]
     NoContext {
-        /// What was typed.
+        /// The requested context.
         wanted: String,
-        /// Those it has.
+        /// The contexts in the kubeconfig.
         known: Vec<String>,
     },
     /// The kubeconfig switches certificate verification off.
@@ -51,13 +51,13 @@ pub enum ConnectError {
          add the API server's CA certificate to the kubeconfig instead"
     )]
     Insecure(String),
-    /// What is sent there, tokens included, could be read and changed by anybody on
-    /// the way.
+    /// The API server is remote and uses plain HTTP, so requests and tokens could be read or
+    /// modified in transit.
     #[error(
         "{0} does not use TLS; baoctl allows plain HTTP only for an API server on this machine"
     )]
     Plain(String),
-    /// Groups without a user.
+    /// `--as-group` was passed without `--as`.
     #[error("--as-group requires --as")]
     GroupsWithoutUser,
     /// The client could not be built.
@@ -65,7 +65,7 @@ pub enum ConnectError {
     Client(String),
 }
 
-/// A way to one cluster.
+/// A connection to one Kubernetes cluster.
 pub struct Connection {
     config: Config,
     context: Option<String>,
@@ -78,10 +78,11 @@ impl Connection {
     ///
     /// # Errors
     ///
-    /// No configuration, or one that baoctl refuses.
+    /// There is no usable configuration, or baoctl refuses it.
     #[expect(clippy::unused_async, reason = "the signature is released")]
     pub async fn open(target: &Target, deadline: RequestDeadline) -> Result<Self, ConnectError> {
-        // The process's only provider; a second call finds it installed.
+        // This is the only crypto provider in the process. An error means that it is already
+        // installed.
         let _ = rustls::crypto::ring::default_provider().install_default();
         if target.user.is_none() && !target.groups.is_empty() {
             return Err(ConnectError::GroupsWithoutUser);
@@ -97,7 +98,7 @@ impl Connection {
         if config.accept_invalid_certs {
             return Err(ConnectError::Insecure(config.cluster_url.to_string()));
         }
-        // The audit log says who it was.
+        // Identify baoctl in the audit log.
         config.headers.push((
             http::header::USER_AGENT,
             http::HeaderValue::from_static(concat!("baoctl/", env!("CARGO_PKG_VERSION"))),
@@ -133,14 +134,14 @@ impl Connection {
         Ok(token.map(SecretString::from))
     }
 
-    /// The same, whose login plugin may neither ask nor write on the terminal.
+    /// Prevents the login plugin from prompting or writing on the terminal.
     #[must_use]
     pub fn without_asking(self) -> Self {
         self.sender.session.silence();
         self
     }
 
-    /// A client of the own identity.
+    /// Returns a client that uses the user's own identity.
     ///
     /// # Errors
     ///
@@ -149,9 +150,8 @@ impl Connection {
         self.build(&self.config)
     }
 
-    /// A client that impersonates the operator, for the locked writes only. It
-    /// takes the place of `--as`: the server knows no impersonation in two
-    /// steps.
+    /// Returns a client that impersonates the operator, only for writes that the admission lock
+    /// restricts. It replaces `--as`, because the API server does not support nested impersonation.
     ///
     /// # Errors
     ///
@@ -168,8 +168,8 @@ impl Connection {
         &self.config.default_namespace
     }
 
-    /// The configuration is that of the pod this runs in: only then are the pods'
-    /// own addresses certain to lead to the same cluster.
+    /// Whether this is the in-cluster configuration of baoctl's pod. Only then are pod IP addresses
+    /// certain to belong to the same cluster.
     #[must_use]
     pub const fn is_in_cluster(&self) -> bool {
         self.context.is_none()
@@ -182,7 +182,7 @@ impl Connection {
         address.trim_end_matches('/').to_owned()
     }
 
-    /// The context of the kubeconfig that leads there; none inside a pod.
+    /// The kubeconfig context, or `None` for the in-cluster configuration.
     #[must_use]
     pub fn context(&self) -> Option<&str> {
         self.context.as_deref()

@@ -81,7 +81,8 @@ impl Connector {
     fn route(&self) -> Route {
         let mut tcp = HttpConnector::new();
         tcp.enforce_http(false);
-        // No request waits until the previous one is acknowledged (`docs/facts/kubernetes.md` K29).
+        // Disable Nagle's algorithm, so that a request does not wait for the previous one to be
+        // acknowledged (`docs/facts/kubernetes.md` K29).
         tcp.set_nodelay(true);
         let Some(proxy) = &self.config.proxy_url else {
             let tcp = tcp.map_response(MaybeHttpsStream::Http);

@@ -29,7 +29,7 @@ impl RequestCounts {
     }
 }
 
-/// Kubernetes' verb of a request.
+/// The Kubernetes verb of a request.
 pub(crate) fn verb(method: &Method, uri: &Uri) -> &'static str {
     match *method {
         Method::POST => "create",
@@ -49,7 +49,8 @@ pub(crate) fn verb(method: &Method, uri: &Uri) -> &'static str {
     }
 }
 
-/// `/api/v1/...` or `/apis/GROUP/VERSION/...` ends in a plural.
+/// Whether a path under `/api/v1` or `/apis/GROUP/VERSION` names a collection rather than one
+/// object.
 fn is_collection(path: &str) -> bool {
     let mut parts = path.split('/').filter(|part| !part.is_empty());
     let skip = match parts.next() {

@@ -13,7 +13,7 @@ use crate::{
     ports::{Dial, PortError, Stream},
 };
 
-/// Connections to the pods of a cluster.
+/// Direct connections to the pods of a cluster.
 #[derive(Debug, Clone)]
 pub struct Direct {
     cluster: ClusterRef,
@@ -34,8 +34,8 @@ impl Dial for Direct {
 }
 
 impl Direct {
-    /// By the observed address, which is this incarnation's and no later one's;
-    /// by the headless Service's name while a pod has none yet.
+    /// Connects to the pod's observed IP address, which identifies this pod rather than a
+    /// replacement. If the pod has no address yet, uses its name in the headless Service.
     pub(crate) async fn dial_port(
         &self,
         pod: &Pod,
@@ -58,7 +58,7 @@ impl Direct {
                 };
                 PortError::NoAnswer(clean(&format!("pod {} at {host}: {why}", pod.pod)))
             })?;
-        // Requests are small and answered one by one.
+        // Requests are small and sequential, so send them without delay.
         stream
             .set_nodelay(true)
             .map_err(|error| PortError::NoAnswer(clean(&error.to_string())))?;

@@ -1,4 +1,4 @@
-//! What a failed call to the API server means to the engine.
+//! Maps errors from the API server to the engine's `PortError`.
 
 use std::iter::successors;
 
@@ -10,17 +10,16 @@ use crate::{
     ports::PortError,
 };
 
-/// Longest text taken over from a server: an admission message can quote a
-/// whole object.
+/// The maximum length of a message from a server. An admission message can quote a whole object.
 const LONGEST: usize = 400;
 
-/// A server's text for a terminal and for a condition: one line, no credentials, no control
-/// characters (a hostile image or webhook must not drive the terminal), capped.
+/// Makes a server's message safe for a terminal or a status condition: one truncated line without
+/// credentials or control characters. A hostile image or webhook must not control the terminal.
 pub(crate) fn clean(text: &str) -> String {
     capped(text, LONGEST)
 }
 
-/// The same with another cap.
+/// Like `clean`, with a different maximum length.
 pub(crate) fn capped(text: &str, longest: usize) -> String {
     // A truncated credential would not be recognized, so redaction comes first.
     one_line(&redacted(text), longest)
@@ -60,7 +59,7 @@ pub(crate) fn port_error(what: &str, error: kube::Error) -> PortError {
     }
     match error {
         kube::Error::Api(status) => refusal(what, &status),
-        // The connection could not be made, or broke: a write may have happened.
+        // The connection failed or broke, so a write may have been applied.
         kube::Error::HyperError(_) | kube::Error::Service(_) | kube::Error::ReadEvents(_) => {
             PortError::NoAnswer(format!("{what}: {}", chain(&error)))
         }
@@ -68,7 +67,7 @@ pub(crate) fn port_error(what: &str, error: kube::Error) -> PortError {
     }
 }
 
-/// An error with its causes, which is where hyper keeps the reason.
+/// Formats an error with its causes, because hyper reports the reason only in a cause.
 pub(crate) fn chain(error: &(dyn std::error::Error + 'static)) -> String {
     let mut causes = successors(Some(error), |error| error.source());
     if let Some(text) = causes.find_map(hidden_credentials::told) {
@@ -108,21 +107,21 @@ fn refusal(what: &str, status: &Status) -> PortError {
         },
         400 | 422 => PortError::Invalid(message),
         429 => PortError::TooManyRequests(message),
-        // The one 500 that is an answer: whoever asks again hears it again.
+        // Unlike any other 500, this one is a definite refusal: a retry gets the same response.
         500 if status.message.contains("more than one PodDisruptionBudget") => PortError::Denied {
             policy: None,
             message,
         },
-        // A gateway's timeout, a webhook that is away, an etcd member that restarts or
-        // loses its leader: each says in words of its own that it does not know whether
-        // the write was stored (kubernetes#65062, kubernetes#94155).
+        // After a gateway timeout, an unavailable webhook, or an etcd member that restarts or loses
+        // its leader, it is unknown whether the write was stored. Each reports this with a
+        // different message (kubernetes#65062, kubernetes#94155).
         500 | 502..=504 => PortError::NoAnswer(format!("{what}: {message}")),
         _ => PortError::Other(format!("{what}: {message}")),
     }
 }
 
-/// The message with the causes it does not already contain: a refused eviction
-/// keeps the budget's numbers there.
+/// Returns the message plus any causes that it does not already contain. A refused eviction reports
+/// the disruption budget's numbers in a cause.
 fn text_of(status: &Status) -> String {
     let mut text = status.message.clone();
     if let Some(details) = &status.details {
@@ -140,8 +139,8 @@ fn text_of(status: &Status) -> String {
     clean(&text)
 }
 
-/// The policy or webhook named in an admission denial. Policies answer with
-/// 422 or 403 depending on their `reason`, so only the text tells.
+/// The policy or webhook named in an admission denial. A policy responds with 422 or 403 depending
+/// on its `reason`, so only the message identifies a denial.
 fn denying_policy(message: &str) -> Option<String> {
     let between = |open: &str, close: char| {
         let rest = &message[message.find(open)? + open.len()..];
@@ -155,7 +154,8 @@ fn denying_policy(message: &str) -> Option<String> {
     }
 }
 
-/// A 403 of an admission plugin and not of authorization: quotas, pod security.
+/// Whether a 403 comes from an admission plugin (quotas, pod security) rather than from
+/// authorization.
 fn is_denied_by_plugin(message: &str) -> bool {
     message.contains("exceeded quota") || message.contains("violates PodSecurity")
 }

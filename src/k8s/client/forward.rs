@@ -24,7 +24,7 @@ pub struct PortForward {
 }
 
 impl PortForward {
-    /// Forwards with this client's identity.
+    /// Creates a dialer that uses this client's identity.
     #[must_use]
     pub fn new(client: Client, namespace: &str) -> Self {
         Self {
@@ -58,15 +58,15 @@ impl PortForward {
             )));
         };
         let error = forwarder.take_error(port).map(FutureExt::boxed);
-        // Owned at once, so that every way out closes it.
+        // Wrap the forwarder immediately, so that every early return closes it.
         let stream = Forwarded {
             inner,
             forwarder,
             port,
             error,
         };
-        // After the opening: incarnations follow one another, so the one that
-        // is there now was there then.
+        // Check the UID after opening the stream. A replaced pod never comes back, so if the UID
+        // still matches, the stream leads to the expected pod.
         let found = self
             .pods
             .get(name)
@@ -81,13 +81,13 @@ impl PortForward {
     }
 }
 
-/// Why no port-forward was opened. It goes over a WebSocket, which some proxies
-/// and gateways before an API server answer themselves or strip of what makes it
-/// one (rancher#29248, teleport#18783): then the servers may be as well as ever.
+/// Explains why a port-forward failed. It needs a WebSocket, and some proxies and gateways in front
+/// of an API server reject the upgrade or strip its headers (rancher#29248, teleport#18783). In
+/// that case the OpenBao servers may be healthy.
 fn refused(what: &str, error: kube::Error) -> PortError {
     let seen = match &error {
         kube::Error::UpgradeConnection(cause) => cause.to_string(),
-        // The API server's answer to a request that arrives without its upgrade.
+        // The API server responds this way if the upgrade headers were stripped.
         kube::Error::Api(status) if matches!(status.code, 400 | 405 | 407 | 426) => {
             format!("{}: {}", status.code, clean(&status.message))
         }
@@ -99,7 +99,7 @@ fn refused(what: &str, error: kube::Error) -> PortError {
     ))
 }
 
-/// A stream that ends its port-forward with itself.
+/// A stream that closes its port-forward when it is dropped.
 struct Forwarded<S> {
     inner: S,
     forwarder: Portforwarder,

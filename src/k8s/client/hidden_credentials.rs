@@ -1,12 +1,12 @@
-//! Errors of the client whose own text quotes credentials, in words of ours.
+//! Replaces the messages of kube errors that can contain credentials.
 
 use std::error::Error;
 
 use kube::client::AuthError;
 
-/// What is said of such an error; `None` for one that quotes nothing.
+/// Returns a safe message for such an error, or `None` if the error's own message is safe.
 ///
-/// That of a login plugin holds its environment, its arguments and what it printed.
+/// The error of a login plugin contains its environment, arguments and output.
 pub(crate) fn told(error: &(dyn Error + 'static)) -> Option<String> {
     match error.downcast_ref()? {
         AuthError::AuthExecRun { out, .. } => Some(format!(

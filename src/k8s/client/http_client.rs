@@ -29,7 +29,8 @@ pub(super) struct Sender {
     pub(super) retry_after: RetryAfter,
 }
 
-/// kube's own client cannot renew credentials after a 401, and cannot set `TCP_NODELAY`.
+/// Builds the client. kube's own client cannot renew credentials after a 401, and cannot set
+/// `TCP_NODELAY`.
 pub(super) fn client(
     config: &Config,
     counts: &RequestCounts,
@@ -45,8 +46,8 @@ pub(super) fn client(
 }
 
 impl Sender {
-    /// Sends a request, but not earlier than the server asked. Only reads wait and are repeated:
-    /// the engine must decide on a delayed write again (`docs/facts/kubernetes.md` K19).
+    /// Sends a request, honouring `Retry-After`. Only reads wait and are retried: the engine must
+    /// decide on a delayed write again (`docs/facts/kubernetes.md` K19).
     async fn send(self: Arc<Self>, request: Request<Body>) -> Outcome {
         let (head, body) = request.into_parts();
         let body = body.collect_bytes().await?;
@@ -103,7 +104,7 @@ impl Sender {
         if let Some(header) = login.authorization() {
             request.headers_mut().insert(AUTHORIZATION, header.clone());
         }
-        // A pool is always ready.
+        // A pool is always ready, so `poll_ready` is not needed.
         let response = self.deadline.layer(login.pool()).call(request);
         let response = response.await?;
         if response.status() != StatusCode::UNAUTHORIZED {

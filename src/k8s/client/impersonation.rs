@@ -4,13 +4,13 @@ use std::{fmt, str::FromStr};
 
 use crate::{k8s::names::is_name, model::rights::operator_groups};
 
-/// The ServiceAccount the operator runs as: the only one its admission lock
-/// lets write StatefulSets.
+/// The operator's ServiceAccount. The operator's admission lock allows only this account to write
+/// StatefulSets.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OperatorAccount {
-    /// Its namespace.
+    /// The namespace of the ServiceAccount.
     pub namespace: String,
-    /// Its name.
+    /// The name of the ServiceAccount.
     pub name: String,
 }
 
@@ -37,7 +37,7 @@ impl fmt::Display for OperatorAccount {
 impl FromStr for OperatorAccount {
     type Err = String;
 
-    /// `NAMESPACE/NAME`.
+    /// Parses `NAMESPACE/NAME`.
     fn from_str(text: &str) -> Result<Self, String> {
         match text.split_once('/') {
             Some((namespace, name)) if is_name(namespace) && is_name(name) => Ok(Self {

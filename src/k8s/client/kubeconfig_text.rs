@@ -11,7 +11,7 @@ use serde_yaml::{DuplicateKeyPolicy, NonFiniteFloatPolicy, Options};
 enum Shape {
     Text,
     Flag,
-    /// Another value is the same as none.
+    /// One of these strings. Any other string is treated as absent.
     OneOf(&'static [&'static str]),
     /// The content of an extension, which a login plugin receives unchanged.
     Any,

@@ -1,11 +1,10 @@
-//! Kubernetes's quantities (`500m`, `256Mi`, `1e3`), in thousandths.
+//! Parses Kubernetes quantities (`500m`, `256Mi`, `1e3`) into thousandths.
 //!
-//! Of the crates that read them one knows no thousandths when asked for a whole
-//! number and overflows on large ones, and the others keep floats: a quota is
-//! counted exactly.
+//! Quotas must be counted exactly, which the existing crates cannot do: one drops the thousandths
+//! of an integer result and overflows on large values, and the others use floats.
 
-/// Thousandths, rounded up as the API server rounds; `None` when it is no quantity,
-/// or more than there can be.
+/// Returns the quantity in thousandths, rounded up as the API server does. Returns `None` if it is
+/// invalid or overflows.
 pub(crate) fn thousandths(text: &str) -> Option<i64> {
     let digits = text.find(|c: char| !c.is_ascii_digit() && !matches!(c, '.' | '+' | '-'));
     let (number, suffix) = text.split_at(digits.unwrap_or(text.len()));
@@ -25,7 +24,7 @@ pub(crate) fn thousandths(text: &str) -> Option<i64> {
     i64::try_from(if negative { -rounded } else { rounded }).ok()
 }
 
-/// What a suffix multiplies by, and divides by.
+/// The multiplier and the divisor for a suffix.
 fn factor(suffix: &str) -> Option<(i128, i128)> {
     if let Some(power) = suffix
         .strip_prefix(['e', 'E'])

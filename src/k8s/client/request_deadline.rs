@@ -17,24 +17,24 @@ use tower::{BoxError, Layer, Service};
 
 use super::count::verb;
 
-/// Lets so much time pass.
+/// Sleeps for the given duration.
 type Sleep = Arc<dyn Fn(Duration) -> BoxFuture<'static, ()> + Send + Sync>;
 
-/// How long a request may take, with the whole of a short answer. A healthy API server takes
-/// milliseconds; a half-open connection never answers (kube#1798).
+/// The time limit for a request, including the response body unless it is a watch or a log. A
+/// healthy API server responds in milliseconds; a half-open connection never does (kube#1798).
 #[derive(Clone)]
 pub struct RequestDeadline {
     limit: Duration,
     sleep: Sleep,
 }
 
-/// There was no answer in time: the request may have been carried out.
+/// The request timed out. The API server may still have applied it.
 #[derive(Debug, thiserror::Error)]
 #[error("timed out after {} s", .0.as_secs_f64())]
 pub(crate) struct Overdue(Duration);
 
 impl RequestDeadline {
-    /// So long, as this counts time.
+    /// Creates a deadline of `limit`, measured with `sleep`.
     pub fn new(
         limit: Duration,
         sleep: impl Fn(Duration) -> BoxFuture<'static, ()> + Send + Sync + 'static,
@@ -45,7 +45,7 @@ impl RequestDeadline {
         }
     }
 
-    /// The same for setting up a connection.
+    /// The time limit, which also applies to setting up a connection.
     pub(crate) const fn limit(&self) -> Duration {
         self.limit
     }
@@ -85,8 +85,8 @@ where
 
     fn call(&mut self, request: Request<B>) -> Self::Future {
         let RequestDeadline { limit, sleep } = &self.deadline;
-        // Whoever opens a port-forward has a deadline of their own, with the handshakes
-        // behind it.
+        // The caller of a port-forward has its own deadline, which also covers the handshakes that
+        // follow.
         let opens_a_stream = request.headers().contains_key(UPGRADE);
         let (limit, passed) = (*limit, (!opens_a_stream).then(|| sleep(*limit)));
         let is_long = is_long(&request);
@@ -109,14 +109,14 @@ where
     }
 }
 
-/// Whether an answer may take longer than its beginning: a watch goes on for as long as
-/// somebody listens, and a log has megabytes.
+/// Whether the response body is exempt from the deadline. A watch continues for as long as it is
+/// read, and a log can have megabytes.
 fn is_long<B>(request: &Request<B>) -> bool {
     let uri = request.uri();
     verb(request.method(), uri) == "watch" || uri.path().ends_with("/log")
 }
 
-/// The body of an answer, which ends in the same time.
+/// A response body that must finish within the deadline of its request.
 pub struct WithDeadline<B> {
     inner: B,
     limit: Duration,

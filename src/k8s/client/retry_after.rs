@@ -22,7 +22,7 @@ type Delays = HashMap<(Method, String), (Instant, StatusCode)>;
 #[derive(Default)]
 pub(super) struct RetryAfter(Mutex<Delays>);
 
-/// The rest of a delay, and the status of the response that asked for it.
+/// The remaining time of a delay, and the status of the response that asked for it.
 #[derive(Clone, Copy)]
 pub(super) struct Delay {
     pub(super) duration: Duration,
@@ -65,8 +65,8 @@ fn key(request: &Parts) -> (Method, String) {
     (request.method.clone(), request.uri.path().to_owned())
 }
 
-/// The response to a request that is not sent. Its status is 429, which the engine knows to have
-/// no effect.
+/// Builds the response for a request that is held back. Its status is 429, so the engine knows that
+/// the request had no effect.
 pub(super) fn refusal(delay: Delay) -> Response<Full<Bytes>> {
     let message = format!(
         "the API server responded with {} and a Retry-After that has not passed yet",

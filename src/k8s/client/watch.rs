@@ -1,10 +1,8 @@
-//! The watches: who is watched, how a change wakes a waiter, and how a broken
-//! watch starts again.
+//! Runs the watches, wakes waiters on a change, and restarts broken watches.
 //!
-//! No task is spawned. A watch advances when somebody waits in
-//! [`Watches::changed`] or reads; in between, its bytes wait in the
-//! connection. So everything runs on the caller's thread, in an order a
-//! simulation can repeat, and dropping the adapter ends the watches.
+//! No task is spawned. A watch advances only when a caller reads or waits in [`Watches::changed`];
+//! until then, its data stays buffered in the connection. So everything runs on the caller's
+//! thread, in an order that a simulation can repeat, and dropping the adapter stops the watches.
 
 use std::{
     cell::{Cell, RefCell},
@@ -34,22 +32,21 @@ use super::watch_cache::LocalCopy;
 /// Pause before a broken watch lists again.
 const RESTART_PAUSE: Duration = Duration::from_secs(1);
 
-/// The same after a 403. It is no last word: an API server that has just
-/// started answers so to everybody but system:masters until it has filled its
-/// RBAC caches.
+/// The pause after a 403, which may be temporary: an API server that has just started returns 403
+/// to every user outside system:masters until it has filled its RBAC caches.
 const FORBIDDEN_PAUSE: Duration = Duration::from_secs(5);
 
-/// Rounds without news after which a reader has caught up.
+/// A reader has caught up after this many consecutive polls without an event.
 const QUIET_ROUNDS: u32 = 3;
-/// Most rounds a reader waits for news that does not end.
+/// The maximum number of polls for catching up, in case events keep arriving.
 const CATCH_UP_ROUNDS: u32 = 256;
 
-/// Makes the pause; how time passes is the Clock's.
+/// Sleeps on the adapter's `Clock`.
 pub(crate) type Pause = Rc<dyn Fn(Duration) -> LocalBoxFuture<'static, ()>>;
 
-/// One kind's watch and its copy.
+/// The watch and the cache for one kind of object.
 pub(crate) struct Watch<K> {
-    /// The copy it keeps.
+    /// The cache that the watch updates.
     pub(crate) copy: LocalCopy<K>,
     start: Box<dyn Fn() -> LocalBoxStream<'static, watcher::Result<Event<K>>>>,
     stream: Option<LocalBoxStream<'static, watcher::Result<Event<K>>>>,
@@ -73,7 +70,7 @@ where
         }
     }
 
-    /// Takes over all that has arrived. True when something changed.
+    /// Applies all pending events. Returns true if something changed.
     fn advance(&mut self, cx: &mut Context<'_>) -> bool {
         let mut changed = false;
         loop {
@@ -93,7 +90,7 @@ where
                 Poll::Ready(ended) => {
                     self.copy.lose();
                     self.stream = None;
-                    // Who may not watch reads directly meanwhile.
+                    // Until the watch restarts, reads go directly to the API server.
                     let forbidden =
                         ended.is_some_and(|result| result.is_err_and(|error| is_forbidden(&error)));
                     self.pausing = Some((self.pause)(if forbidden {
@@ -117,19 +114,19 @@ fn is_forbidden(error: &watcher::Error) -> bool {
 
 /// The watches of one cluster.
 pub(crate) struct Kinds {
-    /// The resource itself.
+    /// The OpenBaoCluster.
     pub(crate) clusters: Watch<DynamicObject>,
-    /// Its StatefulSets.
+    /// The cluster's StatefulSets.
     pub(crate) statefulsets: Watch<StatefulSet>,
-    /// Pods with its label.
+    /// The cluster's pods.
     pub(crate) pods: Watch<Pod>,
     /// Disruption budgets of the namespace.
     pub(crate) budgets: Watch<PodDisruptionBudget>,
-    /// The operator's Jobs for it.
+    /// The operator's Jobs for the cluster.
     pub(crate) jobs: Watch<Job>,
 }
 
-/// All watches, or none until they are started.
+/// The watches of a cluster. Empty until they are started.
 #[derive(Default)]
 pub(crate) struct Watches {
     kinds: RefCell<Option<Kinds>>,
@@ -138,7 +135,7 @@ pub(crate) struct Watches {
 }
 
 impl Watches {
-    /// Starts them; a second call does nothing.
+    /// Starts the watches. A second call does nothing.
     pub(crate) fn start(&self, kinds: impl FnOnce() -> Kinds) {
         let mut slot = self.kinds.borrow_mut();
         if slot.is_none() {
@@ -162,8 +159,8 @@ impl Watches {
         .await;
     }
 
-    /// Lets what has arrived through to the copies: the connections hand on one
-    /// piece at a time, and only when their own tasks get to run.
+    /// Polls until all received events are in the caches. It yields between polls, because a
+    /// connection delivers one chunk at a time, and only when its own task runs.
     pub(crate) async fn catch_up(&self) {
         let mut quiet = 0;
         for _ in 0..CATCH_UP_ROUNDS {
@@ -175,7 +172,8 @@ impl Watches {
         }
     }
 
-    /// Uses the copies as of now, if there are watches.
+    /// Applies pending events and reads from the caches. Returns `None` if the watches have not
+    /// started.
     pub(crate) fn read<T>(&self, look: impl FnOnce(&Kinds) -> Option<T>) -> Option<T> {
         if self.drain() {
             self.wakers.wake_all();
@@ -183,18 +181,18 @@ impl Watches {
         self.kinds.borrow().as_ref().and_then(look)
     }
 
-    /// Tells the copies what an answer to a request of ours has shown.
+    /// Updates the caches with the response to one of baoctl's own requests.
     pub(crate) fn tell(&self, tell: impl FnOnce(&mut Kinds)) {
         if let Some(kinds) = self.kinds.borrow_mut().as_mut() {
             tell(kinds);
         }
     }
 
-    /// Takes over what has arrived. The streams are always polled with the same
-    /// waker, which wakes every waiter: a read must not take the wake-up away
-    /// from a `changed` that waits at the same time.
+    /// Applies pending events. The streams are always polled with the same waker, which wakes every
+    /// waiter, so that a read cannot steal the wake-up from a concurrent `changed`.
     fn drain(&self) -> bool {
-        // What has not called has nothing. Who calls from here on is polled again.
+        // If no stream has woken the waker, nothing is pending. A later wake-up sets the flag
+        // again.
         if !self.wakers.called.swap(false, Ordering::AcqRel) {
             return false;
         }
@@ -216,11 +214,11 @@ impl Watches {
     }
 }
 
-/// Those waiting in `changed`.
+/// The wakers of the tasks that wait in `changed`.
 #[derive(Default)]
 struct Wakers {
     waiting: Mutex<Vec<Waker>>,
-    /// A stream has called since they were last polled.
+    /// Whether a stream has signalled a wake-up since the last poll.
     called: AtomicBool,
 }
 
@@ -249,7 +247,7 @@ impl Wake for Wakers {
     }
 }
 
-/// Where the pinned futures come from.
+/// Creates a `Pause` that sleeps on `clock`.
 pub(crate) fn pause_with<C: crate::ports::Clock + 'static>(clock: &Rc<C>) -> Pause {
     let clock = Rc::clone(clock);
     Rc::new(move |pause| {

@@ -1,5 +1,5 @@
-//! The local copy of one kind of object that a watch keeps, never older than
-//! what a read or a write of ours has already seen.
+//! The watch cache for one kind of object. It never returns anything older than what baoctl has
+//! already seen in its own reads and writes.
 
 use std::{collections::BTreeMap, rc::Rc};
 
@@ -7,8 +7,8 @@ use kube::{ResourceExt, runtime::watcher::Event};
 
 use super::wire::revision;
 
-/// Objects by name, as the watch delivered them, overlaid with newer ones that
-/// came with answers to our own requests.
+/// Objects by name, as the watch delivered them, overlaid with newer ones from the responses to
+/// baoctl's own requests.
 #[derive(Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(crate) struct LocalCopy<K> {
@@ -17,17 +17,17 @@ pub(crate) struct LocalCopy<K> {
     incoming: BTreeMap<String, Rc<K>>,
     /// A listing is complete and the watch has not failed since.
     synced: bool,
-    /// Something was found gone that the copy may still hold.
+    /// A read found that an object is deleted, and the cache may still contain it.
     doubted: bool,
     /// Every resourceVersion seen so far was a number.
     comparable: bool,
     /// The highest resourceVersion the watch delivered.
     newest: u64,
-    /// A listing of ours, with the version of the whole list.
+    /// The result of baoctl's own list request, with the resourceVersion of the list.
     listed: Option<(u64, BTreeMap<String, Rc<K>>)>,
-    /// The listing of ours above was made before the watch's listing began.
+    /// Whether `listed` was read before the watch's listing began.
     listed_before: bool,
-    /// Single objects newer than all the watch delivered.
+    /// Objects from responses that are newer than anything the watch has delivered.
     newer: BTreeMap<String, (u64, Rc<K>)>,
 }
 
@@ -48,8 +48,7 @@ impl<K> Default for LocalCopy<K> {
 }
 
 impl<K: ResourceExt> LocalCopy<K> {
-    /// Takes over one event of the watch. True when a reader could see a
-    /// difference.
+    /// Applies one watch event. Returns true if a reader could see a difference.
     pub(crate) fn apply(&mut self, event: Event<K>) -> bool {
         match event {
             Event::Init => {
@@ -64,8 +63,8 @@ impl<K: ResourceExt> LocalCopy<K> {
             }
             Event::InitDone => {
                 self.objects = std::mem::take(&mut self.incoming);
-                // The watch's listing asked for the most recent state after
-                // that read of ours had ended, so it is not older.
+                // The watch's listing requested the most recent state after `listed` was read, so
+                // it is at least as new.
                 if self.listed_before {
                     self.listed = None;
                 }
@@ -92,13 +91,12 @@ impl<K: ResourceExt> LocalCopy<K> {
         }
     }
 
-    /// The watch failed: nothing in the copy is to be relied on until the next
-    /// listing.
+    /// Marks the cache as unreliable until the next listing, after the watch has failed.
     pub(crate) fn lose(&mut self) {
         self.synced = false;
     }
 
-    /// An object that came with the answer to a read or a write.
+    /// Records an object from the response to a read or a write.
     pub(crate) fn saw(&mut self, object: Rc<K>) {
         match revision(object.resource_version().as_deref()) {
             Some(version) => {
@@ -108,15 +106,15 @@ impl<K: ResourceExt> LocalCopy<K> {
         }
     }
 
-    /// A read found that the object is not there.
+    /// Records that a read did not find the object.
     pub(crate) fn found_gone(&mut self, name: &str) {
         let held = self.newer.remove(name).is_some() || self.objects.contains_key(name);
-        // What the copy does not hold either is no contradiction: most clusters
-        // have no read replicas, and every fresh look says so.
+        // The cache is stale only if it still contains the object. Missing objects are common: most
+        // clusters have no read replicas, and every fresh observation reports that.
         self.doubted |= held;
     }
 
-    /// A listing of ours, with the same selection as the watch's.
+    /// Records the result of a list request, which must use the same selector as the watch.
     pub(crate) fn saw_list(&mut self, version: Option<&str>, objects: &[Rc<K>]) {
         match revision(version) {
             Some(version) => {
@@ -131,7 +129,7 @@ impl<K: ResourceExt> LocalCopy<K> {
         }
     }
 
-    /// Everything, or `None` when the copy is not to be relied on.
+    /// Returns all objects, or `None` if the cache is unreliable.
     pub(crate) fn list(&self) -> Option<Vec<Rc<K>>> {
         if !self.is_current() {
             return None;
@@ -149,8 +147,7 @@ impl<K: ResourceExt> LocalCopy<K> {
         Some(objects.into_values().cloned().collect())
     }
 
-    /// One object, `Some(None)` where there is none, or `None` when the copy is
-    /// not to be relied on.
+    /// Returns one object: `Some(None)` if it does not exist, or `None` if the cache is unreliable.
     #[expect(
         clippy::option_option,
         reason = "not knowing and knowing of none differ"
@@ -160,7 +157,7 @@ impl<K: ResourceExt> LocalCopy<K> {
             return None;
         }
         let watched = self.objects.get(name);
-        // An answer may have come later than the events that followed it.
+        // A response can arrive after newer watch events, so compare the versions.
         let newer = self.newer.get(name);
         let newer = newer.filter(|(version, _)| *version > self.newest);
         Some(newer.map(|(_, object)| object).or(watched).cloned())

@@ -1,4 +1,4 @@
-//! One conditional write or one read as an HTTP request.
+//! Sends single reads and conditional writes as raw HTTP requests.
 //!
 //! Patches are built here and not with `kube::Api`: JSON patches would need
 //! another dependency, and kube 5's `Api::evict` sends its options under the
@@ -23,7 +23,7 @@ use crate::ports::{PortError, WriteMode};
 /// The name baoctl's own writes carry in managedFields.
 pub(crate) const MANAGER: &str = "baoctl";
 
-/// How a patch is meant.
+/// The type of a patch.
 #[derive(Clone, Copy)]
 pub(crate) enum Patch {
     /// JSON merge patch.
@@ -69,7 +69,7 @@ pub(crate) async fn patch<T: DeserializeOwned>(
     send(client, what, request, body).await
 }
 
-/// Creates the object, or performs the subresource, at `path`.
+/// Sends a POST to `path`, to create an object or call a subresource.
 pub(crate) async fn create<T: DeserializeOwned>(
     client: &Client,
     what: &str,
@@ -97,7 +97,7 @@ pub(crate) async fn replace<T: DeserializeOwned>(
     send(client, what, request, body).await
 }
 
-/// Deletes exactly this incarnation of the object at `path`.
+/// Deletes the object at `path`, only if it has this UID.
 pub(crate) async fn delete(
     client: &Client,
     what: &str,
@@ -120,7 +120,7 @@ pub(crate) async fn delete(
         .map(drop)
 }
 
-/// Evicts exactly this incarnation of a pod.
+/// Evicts a pod, only if it has this UID.
 pub(crate) async fn evict(
     client: &Client,
     namespace: &str,
@@ -143,7 +143,7 @@ pub(crate) async fn evict(
     client.request_text(request).await.map(drop)
 }
 
-/// The object at `path`, or `None` where there is none.
+/// Reads the object at `path`. Returns `None` if it does not exist.
 pub(crate) async fn get<T: DeserializeOwned>(
     client: &Client,
     what: &str,
@@ -160,15 +160,15 @@ pub(crate) async fn get<T: DeserializeOwned>(
     }
 }
 
-/// One key of a Secret. The answer is parsed here, because kube logs what it
-/// cannot parse and the other keys of the same Secret are none of our business.
+/// Reads one key of a Secret. The response is parsed here, because kube logs a body that it cannot
+/// parse, which would expose the Secret's other keys.
 pub(crate) async fn secret_key(
     client: &Client,
     namespace: &str,
     secret: &str,
     key: &str,
 ) -> Result<Vec<u8>, PortError> {
-    // Borrowed, so that the other keys are never copied out of the wiped text.
+    // Borrowed, so that the other keys are never copied out of the buffer that is wiped on drop.
     #[derive(Deserialize)]
     struct Data<'a> {
         #[serde(borrow, default)]
@@ -191,7 +191,7 @@ pub(crate) async fn secret_key(
         .map_err(|_| PortError::Other(format!("{what}: {key} is not valid base64")))
 }
 
-/// The body of an answer that holds a secret, wiped when dropped.
+/// Returns the body of a response that contains a secret. The body is wiped on drop.
 pub(crate) async fn secret_text(
     client: &Client,
     what: &str,
@@ -204,13 +204,13 @@ pub(crate) async fn secret_text(
         .map_err(|error| port_error(what, error))
 }
 
-/// A resourceVersion as a number. They are opaque by contract and etcd
-/// revisions in fact; where they are not, nothing is compared.
+/// Parses a resourceVersion as a number. The API defines it as opaque, but in practice it is an
+/// etcd revision. If it is not a number, versions are not compared.
 pub(crate) fn revision(version: Option<&str>) -> Option<u64> {
     version?.parse().ok()
 }
 
-/// The version of an object, which every stored object has.
+/// The resourceVersion, which every stored object has.
 pub(crate) fn version_of(object: &DynamicObject) -> &str {
     let version = object.metadata.resource_version.as_deref();
     version.unwrap_or_default()

@@ -22,8 +22,8 @@ use self::credential::Credential;
 pub(super) use self::source::Source;
 use super::connector::{Connector, Pool};
 
-/// The minimum time between logins that do not help. Without it, each request of a run would
-/// start the login plugin.
+/// The minimum time before a failed or ineffective login is repeated. Without it, each request of a
+/// run would start the login plugin.
 const COOLDOWN: Duration = Duration::from_secs(5);
 
 /// Why there are no credentials. The text never contains a secret.
@@ -46,7 +46,7 @@ pub(super) struct Login {
     credential: Credential,
     pool: Pool,
     obtained: Instant,
-    /// It replaces a rejected credential, and the server has not accepted it yet.
+    /// Whether this login replaces a rejected credential and the server has not accepted it yet.
     is_doubtful: AtomicBool,
 }
 
@@ -122,7 +122,8 @@ impl Session {
             return Err(error.clone());
         }
         let after_rejection = rejected.is_some();
-        // A task of its own: a request with a short deadline must not cancel a slow login.
+        // Renew in a separate task, so that a request with a short deadline cannot cancel a slow
+        // login.
         let renewal = tokio::spawn(async move { state.renew(after_rejection).await });
         let renewed = renewal.await;
         renewed.unwrap_or_else(|_| Err(LoginError("the login was cancelled".to_owned())))
