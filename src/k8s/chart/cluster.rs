@@ -1,5 +1,4 @@
-//! A cluster of the plain Helm chart: recognised by its StatefulSet, and read into the
-//! model from it.
+//! Recognizes a Helm chart cluster by its StatefulSet, and builds the model from it.
 
 use std::rc::Rc;
 
@@ -59,7 +58,7 @@ impl<C: Clock + 'static> Kube<C> {
         Ok(cluster)
     }
 
-    /// The listeners outrank the names of the container's ports.
+    /// Takes the scheme from the configured listeners, which override the container's port names.
     pub(crate) fn correct_scheme(&self, cluster: &mut Cluster) {
         if let (Some(endpoints), Some(chart)) = (self.endpoints.get(), &mut cluster.chart) {
             let is_plain = endpoints.next.is_plain;
@@ -69,8 +68,8 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-/// The cluster for a list. Its pods and Lease are read only if the StatefulSet reports outdated
-/// pods, so that a cluster at rest costs no request.
+/// Builds the cluster for a listing. Its pods and Lease are read only if the StatefulSet reports
+/// outdated pods, so that an idle cluster costs no request.
 pub(crate) async fn listed(
     client: &Client,
     set: &StatefulSet,
@@ -107,10 +106,11 @@ pub(crate) async fn listed(
     }
 }
 
-/// The cluster behind a StatefulSet of the chart's.
+/// Builds the cluster from a StatefulSet of the chart.
 ///
-/// Its version is the one that its template asks for. What runs is told by the pods:
-/// under `OnDelete` nobody replaces them. `notes` are those of the lease.
+/// The desired version comes from the pod template. The running version comes from the pods,
+/// because `OnDelete` does not replace them automatically. `notes` are the annotations of the
+/// Lease.
 fn cluster_of(
     set: &StatefulSet,
     chart: Chart,
@@ -159,7 +159,7 @@ fn cluster_of(
     })
 }
 
-/// What there is of the chart; `None` where the StatefulSet is not its
+/// Returns the chart's details, or `None` if the chart did not create this StatefulSet
 /// (`docs/facts/chart.md` H3).
 pub(crate) fn chart(set: &StatefulSet) -> Option<Chart> {
     let spec = set.spec.as_ref()?;
@@ -181,10 +181,10 @@ pub(crate) fn chart(set: &StatefulSet) -> Option<Chart> {
     })
 }
 
-/// Whoever would write the template again.
+/// The tool that manages the pod template and would overwrite a change to it.
 fn owner(set: &StatefulSet) -> Option<TemplateOwner> {
     type Called = fn(String) -> TemplateOwner;
-    // What Argo CD writes there is no name.
+    // The value that Argo CD writes in these keys is not a name, so it is ignored.
     let argo_cd = |_| TemplateOwner::ArgoCd;
     let marks: [(&str, Called); 5] = [
         ("argocd.argoproj.io/tracking-id", argo_cd),
@@ -209,11 +209,11 @@ fn owner(set: &StatefulSet) -> Option<TemplateOwner> {
     }
 }
 
-/// The image of the server's container among the fields that somebody manages.
+/// The JSON pointer to the server container's image in a `managedFields` entry.
 const IMAGE: &str = r#"/f:spec/f:template/f:spec/f:containers/k:{"name":"openbao"}/f:image"#;
 
-/// Argo CD writes the image: before 3.0 it marks nothing by default, for it tracks by a label that
-/// the chart sets anyway (`docs/facts/chart.md` H13).
+/// Whether Argo CD manages the image field. Before 3.0, Argo CD adds no marker by default, because
+/// it tracks objects by a label that the chart sets anyway (`docs/facts/chart.md` H13).
 fn is_synced(set: &StatefulSet) -> bool {
     let mut managers = set.managed_fields().iter();
     managers.any(|entry| {

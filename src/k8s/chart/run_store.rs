@@ -22,8 +22,8 @@ use crate::{
 pub(crate) type Notes = BTreeMap<String, String>;
 
 impl<C: Clock + 'static> Kube<C> {
-    /// What the lease carries. The copy is as old as the last renewal, for which a lease
-    /// that somebody else has changed is read anew.
+    /// Returns the annotations of the Lease. The cached copy dates from the last renewal, which
+    /// reads the Lease again if another process has changed it.
     pub(crate) async fn notes(&self, freshness: Freshness) -> Result<Rc<Notes>, PortError> {
         let seen = self.notes.borrow().clone();
         if let Some(notes) = seen.filter(|_| freshness == Freshness::Watched) {
@@ -33,7 +33,7 @@ impl<C: Clock + 'static> Kube<C> {
         Ok(self.saw_notes(lease.as_ref()))
     }
 
-    /// Remembers what a lease carries.
+    /// Caches the annotations of a Lease.
     pub(crate) fn saw_notes(&self, lease: Option<&Lease>) -> Rc<Notes> {
         let notes = lease.map(|lease| lease.annotations().clone());
         let notes = Rc::new(notes.unwrap_or_default());
@@ -66,7 +66,7 @@ impl<C: Clock + 'static> Kube<C> {
         let held_by = |lease: &Lease| lease.spec.as_ref()?.holder_identity.clone();
         if let Some(run) = run {
             let held = stored.as_ref().and_then(held_by);
-            // The last part is the process's own.
+            // The last part of the holder identity identifies the process, so it is not compared.
             let held = held.as_deref().and_then(|held| held.rsplit_once('/'));
             if held.is_none_or(|(held, _)| held != run.holder()) {
                 return Err(PortError::Conflict { what });
@@ -122,7 +122,7 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-/// Takes this request for a pause out of the notes. False where another one stands there.
+/// Removes this pause request from the annotations. Returns false if the stored request differs.
 fn take_pause_request(notes: &mut Notes, request: Option<&PauseRequest>) -> bool {
     let stands = notes.get(PAUSE_REQUESTED).map(|text| pause_of(text));
     if stands.as_ref() != request {
