@@ -1,5 +1,5 @@
-//! The operator's own account, named by its admission policy, and the settings of
-//! what runs as that account.
+//! Finds the operator's ServiceAccount in its admission policy, and reads settings from the
+//! Deployments that run as that account.
 
 use k8s_openapi::api::{apps::v1::Deployment, core::v1::PodSpec};
 use kube::{Api, Client, api::ListParams};
@@ -14,13 +14,13 @@ use crate::{
     ports::PortError,
 };
 
-/// Finds the account in the text of the operator's admission policy, which only
-/// the cluster's administrators write. A Deployment proves nothing: whoever may
-/// create one anywhere can give it the operator's labels.
+/// Finds the operator's ServiceAccount in its admission policy, which only cluster administrators
+/// can write. A Deployment is not proof: any user who can create one in any namespace can give it
+/// the operator's labels.
 ///
 /// # Errors
 ///
-/// The policies may not be read, or none names an account.
+/// The policies cannot be read, or none names an account.
 pub async fn find_operator(client: &Client) -> Result<OperatorAccount, PortError> {
     let path = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies";
     let policies = wire::get::<Value>(client, "validatingadmissionpolicies", path).await?;
@@ -34,7 +34,8 @@ pub async fn find_operator(client: &Client) -> Result<OperatorAccount, PortError
         .ok_or_else(|| PortError::NotFound("the operator's admission policy".to_owned()))
 }
 
-/// Charts put a release's name around the policy's.
+/// Whether a policy is the operator's admission lock. Helm charts add the release name to the
+/// policy's name, so this matches a substring.
 fn is_the_lock(name: &str) -> bool {
     name.contains("lock-managed-resource") || name.contains("lock-controller-statefulset")
 }
@@ -53,7 +54,7 @@ fn account_in_variables(spec: &Value) -> Option<OperatorAccount> {
     })
 }
 
-/// The first ServiceAccount a policy names that is none of Kubernetes' own.
+/// The first ServiceAccount in a policy's text that is not in `kube-system` or `cert-manager`.
 fn account_in(text: &str) -> Option<OperatorAccount> {
     text.split("system:serviceaccount:")
         .skip(1)
@@ -70,10 +71,9 @@ fn account_in(text: &str) -> Option<OperatorAccount> {
         .find(|account| !matches!(account.namespace.as_str(), "kube-system" | "cert-manager"))
 }
 
-/// The executor image the operator would use by default
-/// (`docs/facts/operator.md` P29): as its own Deployments say, those that run
-/// as its account in that account's namespace. The executor runs with the
-/// upgrade account, so nobody else's word counts.
+/// Returns the operator's default executor image (`docs/facts/operator.md` P29). Only Deployments
+/// that run as the operator's ServiceAccount, in its namespace, are trusted, because the executor
+/// runs with the upgrade account.
 pub(crate) async fn executor_image(
     client: &Client,
     named: Option<&OperatorAccount>,

@@ -1,5 +1,5 @@
-//! `status.blueGreen` and `spec.upgrade.blueGreen` of the resource, read into
-//! the model and written back.
+//! Parses `status.blueGreen` and `spec.upgrade.blueGreen` of the OpenBaoCluster, and writes the
+//! status back.
 
 use std::time::Duration;
 
@@ -20,8 +20,8 @@ use crate::{
     ports::PortError,
 };
 
-/// `status.blueGreen`; an error when a revision cannot be what it names objects
-/// by, for nothing can be done about such a cluster.
+/// Parses `status.blueGreen`. Fails if a revision is not valid in an object name, because baoctl
+/// cannot operate on such a cluster.
 pub(crate) fn status(status: &Value) -> Result<Option<BlueGreenStatus>, PortError> {
     let Some(found) = status.get("blueGreen").filter(|found| found.is_object()) else {
         return Ok(None);
@@ -50,9 +50,8 @@ pub(crate) fn status(status: &Value) -> Result<Option<BlueGreenStatus>, PortErro
     }))
 }
 
-/// Puts `status.blueGreen` into a plane. What stands there and means the same
-/// stays to the letter, and so does what later operators keep there and this
-/// program does not know.
+/// Writes `status.blueGreen` into a status plane. Fields whose meaning is unchanged keep their
+/// exact stored value, and unknown fields from newer operators are preserved.
 pub(crate) fn write(
     plane: &mut Map<String, Value>,
     wanted: &BlueGreenStatus,
@@ -76,7 +75,7 @@ pub(crate) fn write(
     Ok(())
 }
 
-/// Each field as the resource has it.
+/// The name and JSON value of each field, as the OpenBaoCluster stores it.
 fn values(status: &BlueGreenStatus) -> [(&'static str, Option<Value>); 10] {
     let text = |text: &Option<String>| text.as_ref().map(|text| json!(text));
     let revision = |revision: &Option<Revision>| revision.as_ref().map(|text| json!(text));
@@ -107,7 +106,7 @@ fn values(status: &BlueGreenStatus) -> [(&'static str, Option<Value>); 10] {
     ]
 }
 
-/// `spec.upgrade.blueGreen`.
+/// Parses `spec.upgrade.blueGreen`.
 pub(crate) fn spec(found: &Value) -> BlueGreenSpec {
     let defaults = BlueGreenSpec::default();
     BlueGreenSpec {
@@ -142,7 +141,7 @@ fn duration(text: &str) -> Fact<Duration> {
 }
 
 fn hook(hook: &Value) -> Option<PromotionHook> {
-    // Verbatim: they are for a container and not for a screen.
+    // Not sanitized, because these are passed to a container rather than displayed.
     let words = |pointer: &str| {
         let all = at(hook, pointer).and_then(Value::as_array);
         let texts = all.into_iter().flatten().filter_map(Value::as_str);

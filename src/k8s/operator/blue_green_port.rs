@@ -1,4 +1,4 @@
-//! The port `Colours`.
+//! Implements the `Colours` port, which reads and writes the objects of a blue/green upgrade.
 
 use std::rc::Rc;
 
@@ -82,7 +82,7 @@ impl<C: Clock + 'static> Colours for Kube<C> {
         let name = revision.statefulset(&self.reference.name);
         let what = format!("statefulset {name}");
         let path = statefulset_path(&self.reference.namespace, &name);
-        // Untyped: what a later Kubernetes has in it goes to green too.
+        // Read it untyped, so that fields from newer Kubernetes versions are also copied to green.
         let Some(set) = wire::get::<DynamicObject>(&self.own, &what, &path).await? else {
             return Ok(None);
         };
@@ -111,8 +111,8 @@ impl<C: Clock + 'static> Colours for Kube<C> {
         _cluster: &Cluster,
         revision: &Revision,
     ) -> Result<Vec<Volume>, PortError> {
-        // All of the namespace: a pod takes the volume of its name, whatever
-        // labels that has.
+        // List every claim in the namespace: a pod mounts the claim with the matching name,
+        // whatever its labels.
         let what = "persistentvolumeclaims";
         let (claims, _) = self.list::<PersistentVolumeClaim>(what, "").await?;
         let mut found = Vec::new();
@@ -278,7 +278,7 @@ impl<C: Clock + 'static> Colours for Kube<C> {
         replicas: u32,
         mode: WriteMode,
     ) -> Result<(), PortError> {
-        // The subresource is outside the lock.
+        // The admission lock does not cover the scale subresource.
         let path = statefulset_path(&self.reference.namespace, &workload.name) + "/scale";
         let body = json!({
             "metadata": { "resourceVersion": workload.resource_version.0 },
@@ -325,7 +325,7 @@ impl<C: Clock + 'static> Colours for Kube<C> {
         };
         let own = wire::delete(&self.own, &object.what, &object.path, &volume.uid, mode);
         match own.await {
-            // The lock has covered them since 0.4.
+            // Since operator 0.4, the admission lock also covers claims.
             Err(PortError::Denied { .. }) => self.delete_locked(&object, &volume.uid, mode).await,
             ended => ended,
         }
@@ -356,7 +356,7 @@ impl<C: Clock + 'static> Kube<C> {
         }
     }
 
-    /// An error when something of another's has the name.
+    /// Fails if the object belongs to something other than this cluster.
     pub(crate) fn is_ours(
         &self,
         object: &impl ResourceExt,

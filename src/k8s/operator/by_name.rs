@@ -1,4 +1,4 @@
-//! A cluster whose resource is gone, or may not be read: what is left is its name.
+//! A stand-in for an OpenBaoCluster that is deleted or cannot be read.
 
 use serde_json::json;
 
@@ -9,8 +9,7 @@ use crate::{
     ports::PortError,
 };
 
-/// What is assumed of a cluster whose resource cannot be read: its name, and what
-/// the operator does where a resource says nothing.
+/// Builds a cluster from its name and the operator's defaults.
 pub(crate) fn cluster(
     reference: &ClusterRef,
     profile: OperatorProfile,

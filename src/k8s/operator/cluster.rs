@@ -1,4 +1,4 @@
-//! `OpenBaoCluster` as the API server stores it, read into the model.
+//! Parses a raw `OpenBaoCluster` into the model.
 
 use jiff::Timestamp;
 use kube::core::DynamicObject;
@@ -30,11 +30,11 @@ use crate::{
     ports::PortError,
 };
 
-/// The role the operator makes when none is named (`docs/facts/operator.md` P8).
+/// The role that the operator creates if the spec names none (`docs/facts/operator.md` P8).
 const DEFAULT_ROLE: &str = "openbao-operator-upgrade";
 
-/// Reads the resource. Both generations of the operator are understood at once:
-/// a field is looked for under each of its names.
+/// Parses an OpenBaoCluster of either operator generation, by looking for each field under all of
+/// its names.
 pub(crate) fn parse(
     object: &DynamicObject,
     operator: OperatorProfile,
@@ -208,7 +208,7 @@ fn last_error(status: &Value, plane: &str) -> Option<String> {
     Some(clean(&format!("{reason}: {message}")))
 }
 
-/// A request that cannot be read is honoured all the same: stopping is safe.
+/// Parses a pause request. An unreadable request is still honoured, because stopping is safe.
 pub(crate) fn pause_of(text: &str) -> PauseRequest {
     match serde_json::from_str::<PauseRequest>(text) {
         Ok(request) => PauseRequest {

@@ -52,7 +52,7 @@ impl<C: Clock + 'static> Kube<C> {
         let acquired = acquired.filter(|_| lock["operation"] == "Upgrade");
         let run = cluster.run.known().and_then(Option::as_ref);
         let green = self.created(&colours.green).await?;
-        // A StatefulSet or a lock that is older than blue remains from the previous upgrade.
+        // A StatefulSet or a lock that is older than blue is left over from the previous upgrade.
         let blue = self.created(&colours.blue).await?;
         let evidence = [acquired, run.map(|run| run.started_at), green].into_iter();
         Ok(evidence.flatten().filter(|at| Some(*at) > blue).min())

@@ -1,4 +1,4 @@
-//! The Job of the pre-promotion hook: read, made, deleted, and why it failed.
+//! Reads, creates and deletes the pre-promotion hook's Job, and finds out why it failed.
 
 use k8s_openapi::api::{batch::v1::Job, core::v1::Pod};
 use kube::{ResourceExt, api::ListParams};
@@ -24,13 +24,12 @@ use crate::{
     ports::{Clock, PodEvidence, PortError, WriteMode},
 };
 
-/// The label of the Job controller on the pods it makes, by which each Job finds
-/// its own.
+/// The label that the Job controller puts on a pod to link it to its Job.
 const CONTROLLER_UID: &str = "batch.kubernetes.io/controller-uid";
 
 impl<C: Clock + 'static> Kube<C> {
-    /// The Job of the hook's name. By a read: one without the operator's labels
-    /// is in no watch.
+    /// Reads the hook's Job from the API server, because the watch does not see a Job without the
+    /// operator's labels.
     pub(crate) async fn read_hook(&self, cluster: &Cluster) -> Result<Option<HookJob>, PortError> {
         let name = HookJob::name_of(&cluster.reference.name);
         let path = jobs::path(&self.reference.namespace, &name);
@@ -73,9 +72,9 @@ impl<C: Clock + 'static> Kube<C> {
         self.delete_locked(&object, &job.uid, mode).await
     }
 
-    /// Whatever can be learned; nothing of it is worth an error.
+    /// Collects the warning events and logs of the Job and its pods. Read errors are ignored.
     pub(crate) async fn gather_hook_evidence(&self, job: &HookJob) -> PodEvidence {
-        // A pod that admission refuses leaves only the Job's own events.
+        // If admission rejects the pod, only the Job has events.
         let mut events = self.warnings_about(&job.uid).await;
         let mut log = Vec::new();
         let params = ListParams::default().labels(&format!("{CONTROLLER_UID}={}", job.uid));
@@ -138,8 +137,8 @@ fn why(job: &Job) -> String {
 /// The container of the Job.
 const CONTAINER: &str = "validation";
 
-/// The Job, as the operator would create it (`docs/facts/operator.md` P36). Labels are on it alone: its pod must neither be one of the cluster's
-/// servers nor count for their disruption budget.
+/// Builds the Job as the operator would (`docs/facts/operator.md` P36). Only the Job has labels:
+/// its pod must not be selected as a server or count towards the servers' disruption budget.
 fn job(cluster: &Cluster, hook: &PromotionHook, run: &str, maintenance: bool) -> Value {
     let reference = &cluster.reference;
     let mut annotations = json!({ HookJob::RUN: run });
@@ -176,9 +175,8 @@ fn job(cluster: &Cluster, hook: &PromotionHook, run: &str, maintenance: bool) ->
             "template": {
                 "spec": {
                     "restartPolicy": "Never",
-                    // What the operator leaves out: a tenant namespace enforces
-                    // the restricted standard, and lets no pod of a Job without
-                    // it begin (P9).
+                    // The operator omits this. A tenant namespace enforces the restricted Pod
+                    // Security Standard, which rejects the pod without it (P9).
                     "securityContext": {
                         "runAsNonRoot": true,
                         "runAsUser": 1000,

@@ -11,11 +11,11 @@ use crate::{
 
 /// The executor's action that asks the leader to step down.
 const ACTION: &str = "rolling-stepdown-leader";
-/// Longest readable part of the name.
+/// The maximum length of the readable part of the Job's name.
 const READABLE: usize = 52;
 
-/// The Job's name: readable part and a hash of what it is for. A rolling
-/// upgrade has no revisions, so both are empty in the hash.
+/// The Job's name: a readable part and a hash of the cluster, action and run id. A rolling upgrade
+/// has no revisions, so both are empty in the hash.
 pub(crate) fn name(cluster: &str, run_id: &str) -> String {
     let readable = format!("upgrade-{cluster}-{ACTION}")
         .to_lowercase()
@@ -29,7 +29,7 @@ pub(crate) fn name(cluster: &str, run_id: &str) -> String {
     format!("{}-{hash:010x}", readable.trim_end_matches('-'))
 }
 
-/// The Job.
+/// Builds the Job that steps `leader` down.
 pub(crate) fn job(cluster: &Cluster, leader: &PodName, image: &str, maintenance: bool) -> Value {
     let reference = &cluster.reference;
     let labels = names::labels(reference);

@@ -1,5 +1,4 @@
-//! The operator's Jobs for a cluster: which are running, and the one that steps
-//! the leader down.
+//! Lists the operator's running Jobs for a cluster, and runs the Job that steps the leader down.
 
 use std::time::Duration;
 
@@ -18,11 +17,10 @@ use crate::{
     ports::{Clock, PortError, WriteMode},
 };
 
-/// How often a Job of ours is looked at until it has ended.
+/// How often to poll a Job that baoctl waits for.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
-/// What became of a Job, judged as the operator does (`docs/facts/operator.md`
-/// P29).
+/// The outcome of a Job, by the operator's own rules (`docs/facts/operator.md` P29).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Outcome {
     Running,
@@ -62,7 +60,7 @@ pub(crate) fn path(namespace: &str, name: &str) -> String {
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Names of the unfinished ones.
+    /// Returns the names of the unfinished Jobs.
     pub(crate) async fn unfinished_jobs(&self) -> Result<Vec<String>, PortError> {
         self.watches.catch_up().await;
         let layout = self.layout();
@@ -75,7 +73,7 @@ impl<C: Clock + 'static> Kube<C> {
         let mut unfinished: Vec<String> = jobs
             .iter()
             .filter(|job| outcome(job.status.as_ref()) == Outcome::Running)
-            // A hook that baoctl runs is none of the operator's doing.
+            // Ignore the hook Jobs that baoctl created.
             .filter(|job| !job.annotations().contains_key(HookJob::RUN))
             .filter(|job| cron_job.is_none_or(|name| is_created_by(job, name)))
             .map(|job| sanitized(&job.name_any(), 253))
@@ -84,8 +82,8 @@ impl<C: Clock + 'static> Kube<C> {
         Ok(unfinished)
     }
 
-    /// Runs the executor until it has ended: the one call of this adapter that
-    /// waits, because a Job is one act to its caller.
+    /// Runs the step-down Job and waits for it to finish. This is the only call of this adapter
+    /// that waits, because its caller treats a Job as a single action.
     pub(crate) async fn run_step_down_job(
         &self,
         cluster: &Cluster,
@@ -95,9 +93,9 @@ impl<C: Clock + 'static> Kube<C> {
         let what = format!("job {name}");
         let path = path(&self.reference.namespace, &name);
         match wire::get::<Job>(&self.own, &what, &path).await? {
-            // Somebody's Job for the same act is already at it.
+            // A Job for the same step-down is already running, so wait for it.
             Some(job) if outcome(job.status.as_ref()) == Outcome::Running => {}
-            // An old result must not pass for a new one: Jobs live an hour.
+            // Finished Jobs are kept for an hour. Do not mistake an old result for a new one.
             Some(job) => {
                 self.remove_job(&what, &path, &job).await?;
                 self.create_job(cluster, leader, &what).await?;
@@ -108,7 +106,7 @@ impl<C: Clock + 'static> Kube<C> {
             let job = match wire::get::<Job>(&self.own, &what, &path).await {
                 Ok(Some(job)) => job,
                 Ok(None) => return Err(PortError::NotFound(what)),
-                // It goes on whether it is looked at or not.
+                // The Job continues even if a poll fails.
                 Err(error) if error.is_transient() => {
                     self.clock.sleep(LOOK_EVERY).await;
                     continue;
@@ -116,9 +114,8 @@ impl<C: Clock + 'static> Kube<C> {
                 Err(error) => return Err(error),
             };
             match outcome(job.status.as_ref()) {
-                // At rest there is no finished Job that a later run of the
-                // operator's could take for its own (P6). The step-down counts
-                // all the same.
+                // Delete the Job, so that a later upgrade by the operator cannot mistake it for its
+                // own (P6). The step-down has succeeded even if the deletion fails.
                 Outcome::Succeeded => {
                     if let Err(error) = self.remove_job(&what, &path, &job).await {
                         tracing::warn!(%error, "could not delete {what}");
@@ -134,7 +131,7 @@ impl<C: Clock + 'static> Kube<C> {
     async fn remove_job(&self, what: &str, path: &str, job: &Job) -> Result<(), PortError> {
         let uid = job.uid().unwrap_or_default();
         if self.maintenance_override {
-            // For a deletion the annotation has to be on the stored object.
+            // To allow a deletion, the maintenance annotation must be on the stored object.
             let body = json!({
                 "metadata": {
                     "resourceVersion": job.resource_version(),

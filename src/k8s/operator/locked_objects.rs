@@ -1,5 +1,5 @@
-//! Locked writes on objects of which baoctl knows the whole life: they are
-//! made, changed once or deleted (`docs/facts/operator.md` P12).
+//! Writes under the operator's admission lock, for objects that baoctl only creates, changes once
+//! or deletes (`docs/facts/operator.md` P12).
 
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -16,20 +16,19 @@ use crate::{
 
 /// An object under the operator's admission lock.
 pub(crate) struct LockedObject<'a> {
-    /// What it is called in messages.
+    /// The object's kind and name, for messages.
     pub(crate) what: String,
-    /// Its URL path.
+    /// The object's URL path.
     pub(crate) path: String,
-    /// The annotation that opens the lock is on it already.
+    /// Whether the object already has the maintenance annotation.
     pub(crate) open: bool,
-    /// Its resourceVersion in the view a decision was made on.
+    /// The resourceVersion that the decision to write was based on.
     pub(crate) version: Option<&'a str>,
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Makes an object under the operator's own name, which then owns all of it
-    /// (P17). An apply would change one that is there, so that is looked for
-    /// first.
+    /// Creates an object with the operator's field manager, which then owns all of its fields
+    /// (P17). An apply would modify an existing object, so this first checks that there is none.
     pub(crate) async fn make_locked<T: DeserializeOwned>(
         &self,
         object: &LockedObject<'_>,
@@ -61,8 +60,8 @@ impl<C: Clock + 'static> Kube<C> {
         }
     }
 
-    /// Writes with the annotation that opens the lock, where that was asked for,
-    /// and takes it off again.
+    /// Patches an object. With `--maintenance-override`, adds the maintenance annotation to the
+    /// write and removes it afterwards.
     pub(crate) async fn write_locked<T: DeserializeOwned>(
         &self,
         object: &LockedObject<'_>,
@@ -81,7 +80,8 @@ impl<C: Clock + 'static> Kube<C> {
         }
         let mut stored: Value = wire::patch(&self.locked, what, path, kind, &body, mode).await?;
         if opens && mode == WriteMode::Real {
-            // Of whatever version: its controller may have written to it by now.
+            // No resourceVersion precondition: the object's controller may have written to it by
+            // now.
             let body = json!({
                 "metadata": { "annotations": { MAINTENANCE: null, MAINTENANCE_OURS: null } },
             });
@@ -90,8 +90,8 @@ impl<C: Clock + 'static> Kube<C> {
         serde_json::from_value(stored).map_err(|error| PortError::Other(format!("{what}: {error}")))
     }
 
-    /// Deletes exactly this incarnation. The lock looks at the stored object, so
-    /// a dry run can try no more than the annotation where that is needed.
+    /// Deletes the object with this UID. The admission lock checks the stored object, so if the
+    /// maintenance annotation is needed, a dry run can test only the patch that adds it.
     pub(crate) async fn delete_locked(
         &self,
         object: &LockedObject<'_>,

@@ -20,7 +20,7 @@ use crate::{
 /// The migration tool sets this on the copy in the new group.
 const MIGRATED_FROM: &str = "migration.kubebao.org/source-uid";
 
-/// The cluster's OpenBaoCluster in one served group.
+/// The result of looking up the OpenBaoCluster in one served API group.
 enum Lookup {
     Found(Box<DynamicObject>),
     Missing,
@@ -92,8 +92,8 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-/// The groups in which the API server serves OpenBaoClusters, oldest first. A request for an
-/// object cannot tell, because authorization comes first and answers 403 for any group.
+/// The groups in which the API server serves OpenBaoClusters, oldest first. Requesting an object
+/// would not show this, because authorization comes first and returns 403 for any group.
 pub(crate) async fn served_groups(client: &Client) -> Result<Vec<ApiGroup>, PortError> {
     let answers = join_all(ApiGroup::ALL.map(|group| serves(client, group))).await;
     let mut served = Vec::new();
@@ -123,7 +123,7 @@ pub(crate) fn owner(set: &StatefulSet) -> Option<&OwnerReference> {
     owners.max_by_key(|owner| owner.controller == Some(true))
 }
 
-/// The profile that an OpenBaoCluster shows by itself.
+/// Derives the profile from an OpenBaoCluster alone.
 pub(crate) fn of_object(object: &DynamicObject) -> OperatorProfile {
     let types = object.types.as_ref();
     let group = types.and_then(|types| ApiGroup::of(&types.api_version));

@@ -1,4 +1,4 @@
-//! The public Service and its EndpointSlices, read into the model.
+//! Parses the public Service and its EndpointSlices into the model.
 
 use std::rc::Rc;
 
@@ -18,14 +18,13 @@ use crate::{
     ports::PortError,
 };
 
-/// Reads them.
 pub(crate) fn parse(
     service: &Service,
     slices: &[Rc<EndpointSlice>],
 ) -> Result<PublicService, PortError> {
     let wrong = |what: &str| PortError::Other(format!("the public Service has no valid {what}"));
     let name = service.name_any();
-    // It becomes a part of URLs.
+    // The name is used in URLs.
     if !is_name(&name) {
         return Err(wrong("name"));
     }

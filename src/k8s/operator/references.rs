@@ -8,8 +8,8 @@ use crate::model::{
     rights::{Reference, ReferenceKind},
 };
 
-/// Fields that name an object: the kind, the switch that must be on, and the field. A `*` stands
-/// for every item of a list.
+/// Fields that name an object. Each row has the object's kind, the flag that must be enabled (if
+/// any), and the field. A `*` stands for every item of a list.
 #[rustfmt::skip]
 const NAMED: &[(ReferenceKind, Option<&str>, &str)] = {
     use ReferenceKind::{
@@ -54,7 +54,7 @@ const CLOUD_IDENTITIES: &[&str] = &[
     "/backup/target/workloadIdentity/podLabels",
 ];
 
-/// It selects a cloud identity even if it is empty.
+/// This field selects a cloud identity even if it is an empty object.
 const SEAL_IDENTITY: &str = "/unseal/azureKeyVault/workloadIdentity";
 
 /// The labels and annotations of the voters' and the read replicas' pods.
@@ -90,7 +90,7 @@ const TRUST_ROOTS: [&str; 6] = [
     "ignoreTlog",
 ];
 
-/// The references of the cluster with this name, each once.
+/// Returns the references in the spec of the named cluster, without duplicates.
 pub(crate) fn of(spec: &Value, cluster: &str) -> Vec<Reference> {
     let mut found = Vec::new();
     let mut add = |kind, name: &str, namespace: Option<&str>| {
@@ -99,7 +99,7 @@ pub(crate) fn of(spec: &Value, cluster: &str) -> Vec<Reference> {
             name: name.to_owned(),
             namespace: namespace.map(str::to_owned),
         };
-        // The names are printed in a Role.
+        // Validate the names, because they are printed in a Role.
         if is_name(name) && namespace.is_none_or(is_name) && !found.contains(&reference) {
             found.push(reference);
         }

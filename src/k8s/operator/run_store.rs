@@ -79,8 +79,7 @@ impl<C: Clock + 'static> Kube<C> {
             return Ok(());
         };
         let mut stored = match self.patch_json(&patch, mode).await {
-            // A failed `test` of a JSON patch is answered like a malformed one:
-            // 422, not 409.
+            // A failed `test` in a JSON patch returns 422, like a malformed patch, rather than 409.
             Err(error @ PortError::Invalid(_)) => {
                 let now = self.read_object().await?;
                 return Err(if version_of(&now) == cluster.resource_version.0 {
@@ -130,8 +129,8 @@ impl<C: Clock + 'static> Kube<C> {
         mode: WriteMode,
     ) -> Result<Rc<DynamicObject>, PortError> {
         match self.patch_with(Patch::Json, body, mode).await {
-            // A failed "test" is the outdated view; the server calls the whole
-            // patch unprocessable.
+            // A failed `test` means that the object has changed, but the API server reports the
+            // whole patch as unprocessable.
             Err(PortError::Invalid(text)) if text.contains("test") => {
                 Err(PortError::Conflict { what: self.what() })
             }

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::{k8s::client::wire, model::platform::OperatorProfile, ports::PortError};
 
-/// The fields whose presence differs between generations.
+/// Which of the fields that differ between operator generations the schema has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub struct Schema {
@@ -34,7 +34,7 @@ impl Schema {
         }
     }
 
-    /// Falls back to the operator's profile and to what one object holds.
+    /// Guesses from the operator's profile and the fields of one object.
     fn guess(object: &DynamicObject, profile: OperatorProfile) -> Self {
         let has = |pointer: &str| object.data.pointer(pointer).is_some();
         let failure = profile.has_only_failure_field() || has("/status/upgrade/failure");
@@ -46,8 +46,8 @@ impl Schema {
         }
     }
 
-    /// Looks at the CRD; where that is forbidden, at the published OpenAPI
-    /// document; where there is none, at the object.
+    /// Reads the schema from the CRD. If that is forbidden or missing, tries the published OpenAPI
+    /// document, and then guesses from the object.
     pub(crate) async fn discover(
         client: &Client,
         object: &DynamicObject,

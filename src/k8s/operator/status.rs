@@ -1,7 +1,8 @@
-//! What baoctl writes into the status planes of the operator's controllers.
+//! Builds what baoctl writes into the status planes, which are the parts of the status that each of
+//! the operator's controllers owns.
 //!
-//! It applies them whole, under the controllers' names, forced: a run that dies
-//! leaves nothing that an un-paused operator would be refused for
+//! baoctl force-applies a whole plane with its controller's field manager. So a run that dies
+//! leaves no field ownership that would make an unpaused operator's writes fail
 //! (`docs/facts/operator.md` P16).
 
 use jiff::Timestamp;
@@ -20,8 +21,7 @@ pub(crate) fn stamp(at: Timestamp) -> Value {
     Value::String(whole.to_string())
 }
 
-/// Puts the lock into the plane; the time of acquisition stays while the holder
-/// does.
+/// Sets the operation lock in the plane. Keeps `acquiredAt` if the holder is unchanged.
 pub(crate) fn lock(
     plane: &mut Map<String, Value>,
     held: Option<&Value>,
@@ -45,7 +45,7 @@ pub(crate) fn lock(
     );
 }
 
-/// The keys under which either generation keeps a failure.
+/// The keys in which the operator generations store a failure.
 const FAILURE: [&str; 4] = [
     "failure",
     "lastErrorReason",
@@ -53,14 +53,15 @@ const FAILURE: [&str; 4] = [
     "lastErrorAt",
 ];
 
-/// A merge patch of nulls for what keeps an operator before 0.4 from its next step.
+/// A merge patch that removes the failure and `startedAt`, which block an operator before 0.4 from
+/// its next step.
 pub(crate) fn failure_and_beginning() -> Value {
     let fields = FAILURE.iter().chain(&["startedAt"]);
     let nulls = fields.map(|key| ((*key).to_owned(), Value::Null));
     json!({ "upgrade": nulls.collect::<Map<_, _>>() })
 }
 
-/// Puts the progress into the plane and takes a failure out of it.
+/// Sets the progress in the plane and removes any failure.
 pub(crate) fn progress(plane: &mut Map<String, Value>, progress: &Progress) {
     let upgrade = plane.entry("upgrade").or_insert_with(|| json!({}));
     let Some(upgrade) = upgrade.as_object_mut() else {
@@ -81,9 +82,8 @@ pub(crate) fn progress(plane: &mut Map<String, Value>, progress: &Progress) {
     }
 }
 
-/// Puts a failure into the plane, in each form the schema has. Without an
-/// upgrade in the status there is nothing it could belong to, and inventing one
-/// would make an un-paused operator resume it.
+/// Sets a failure in the plane, in each form that the schema supports. Returns false if the status
+/// has no upgrade: adding one would make an unpaused operator resume it.
 pub(crate) fn failure(
     plane: &mut Map<String, Value>,
     halt: &Halt,
@@ -108,7 +108,7 @@ pub(crate) fn failure(
     true
 }
 
-/// Conditions for a run in progress.
+/// Sets the phase and conditions for a run in progress.
 pub(crate) fn running(
     object: &DynamicObject,
     plane: &mut Map<String, Value>,
@@ -129,7 +129,7 @@ pub(crate) fn running(
     not_degraded(object, plane, now);
 }
 
-/// Conditions for a run that stopped.
+/// Sets the conditions for a halted run.
 pub(crate) fn halted(
     object: &DynamicObject,
     plane: &mut Map<String, Value>,
@@ -151,15 +151,15 @@ pub(crate) fn halted(
     );
 }
 
-/// Phase, version and conditions at rest, in the operator's own words.
+/// Sets the phase, version and conditions of an idle cluster, with the operator's own wording.
 pub(crate) fn at_rest(
     object: &DynamicObject,
     plane: &mut Map<String, Value>,
     version: &str,
     now: Timestamp,
 ) {
-    // The same release under another spelling stays as the spec spells it: the
-    // operator compares the two as texts.
+    // If the spec names the same version with a different spelling, use that spelling: the operator
+    // compares the two as strings.
     let spelled = object
         .data
         .pointer("/spec/version")
@@ -173,8 +173,8 @@ pub(crate) fn at_rest(
     not_degraded(object, plane, now);
 }
 
-/// Degraded as the operator would derive it without an upgrade
-/// (P5), for the reasons an upgrade neither causes nor cures.
+/// Sets `Degraded` as the operator would derive it without an upgrade (P5). Reasons that an upgrade
+/// neither causes nor fixes are kept.
 fn not_degraded(object: &DynamicObject, plane: &mut Map<String, Value>, now: Timestamp) {
     let reason = plane
         .get("conditions")
@@ -202,8 +202,7 @@ fn not_degraded(object: &DynamicObject, plane: &mut Map<String, Value>, now: Tim
     condition(object, plane, words, now);
 }
 
-/// Sets one condition: type, status, reason, message. The transition time stays
-/// while the status does.
+/// Sets one condition. Keeps the transition time if the condition's status is unchanged.
 fn condition(
     object: &DynamicObject,
     plane: &mut Map<String, Value>,
@@ -234,8 +233,8 @@ fn condition(
     }
 }
 
-/// A merge patch of nulls for what a finished upgrade leaves in the status;
-/// `None` when there is nothing.
+/// A merge patch that removes what a finished upgrade leaves in the status, or `None` if there is
+/// nothing to remove.
 pub(crate) fn leftovers(object: &DynamicObject) -> Option<Value> {
     let mut nulls = obstacles(object).unwrap_or_else(|| json!({}));
     if is_there(object, "/upgrade") {
@@ -247,7 +246,8 @@ pub(crate) fn leftovers(object: &DynamicObject) -> Option<Value> {
         .then_some(nulls)
 }
 
-/// The same for what keeps the operator from going on with an upgrade.
+/// A merge patch that removes the lock and the error that block the operator from continuing an
+/// upgrade, or `None` if neither is set.
 pub(crate) fn obstacles(object: &DynamicObject) -> Option<Value> {
     let mut nulls = Map::new();
     if is_there(object, "/operationLock") {
@@ -266,8 +266,8 @@ fn is_there(object: &DynamicObject, pointer: &str) -> bool {
         .is_some_and(|value| !value.is_null())
 }
 
-/// A merge patch of nulls for what `present` has and `wanted` has not; `None`
-/// when nothing is to go.
+/// A merge patch that removes the fields that are in `present` but not in `wanted`, or `None` if
+/// there are none.
 pub(crate) fn removals(wanted: &Value, present: &Value) -> Option<Value> {
     let (wanted, present) = (wanted.as_object()?, present.as_object()?);
     let mut nulls = Map::new();

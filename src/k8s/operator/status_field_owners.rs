@@ -1,9 +1,9 @@
-//! Whose the fields of the status are: each of the operator's controllers
-//! applies a plane of its own.
+//! Field ownership in the OpenBaoCluster's status. Each of the operator's controllers applies its
+//! own part of the status, called a plane.
 //!
-//! What an apply under a controller's name leaves out, the controller loses. So
-//! a plane is what `managedFields` says that the controller applied, whatever
-//! that is, and what baoctl is about to write is laid over it.
+//! A server-side apply with a controller's field manager takes every omitted field away from that
+//! controller. So baoctl reads the plane from `managedFields`, whichever fields it has, and merges
+//! its changes into it.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use kube::core::DynamicObject;
@@ -16,9 +16,9 @@ use crate::model::platform::OperatorProfile;
 pub(crate) enum Plane {
     /// Progress and errors of administrative operations.
     AdminOps,
-    /// The operation lock, where it has an owner of its own.
+    /// The operation lock, if it has its own field manager.
     Lock,
-    /// What people read: phase, version, conditions.
+    /// The fields for users: phase, version and conditions.
     Status,
 }
 
@@ -26,8 +26,8 @@ pub(crate) enum Plane {
 const CONDITIONS: [&str; 2] = ["Upgrading", "Degraded"];
 
 impl Plane {
-    /// The plane of the operation lock: that of its present owner. A lock that
-    /// is free has none, so the operator's profile decides.
+    /// Returns the plane that currently owns the operation lock. A free lock has no owner, so the
+    /// operator's profile decides.
     pub(crate) fn of_lock(object: &DynamicObject, profile: OperatorProfile) -> Self {
         let holds = |plane: Self| {
             entries(object).any(|entry| {
@@ -42,7 +42,7 @@ impl Plane {
         }
     }
 
-    /// The field manager it is applied as.
+    /// The field manager that applies this plane.
     pub(crate) const fn manager(self) -> &'static str {
         match self {
             Self::AdminOps => OperatorProfile::ADMIN_OPS_MANAGER,
@@ -51,7 +51,7 @@ impl Plane {
         }
     }
 
-    /// The fields that baoctl itself writes, whole and whoever owns them.
+    /// The fields that baoctl writes in full, regardless of their owner.
     const fn written(self) -> &'static [&'static str] {
         match self {
             Self::AdminOps => &["upgrade", "blueGreen", "adminOps"],
@@ -60,14 +60,15 @@ impl Plane {
         }
     }
 
-    /// The plane as read, without the nulls that an apply would be refused for.
+    /// Extracts the plane from the object, without nulls, which the API server rejects in an apply.
     pub(crate) fn read(self, object: &DynamicObject) -> Map<String, Value> {
         let mut plane = Map::new();
         let Some(status) = status(object) else {
             return self.completed(plane);
         };
         for entry in entries(object) {
-            // Of what it wrote by an update an apply takes nothing away.
+            // An apply does not remove fields that the manager wrote with an update, so skip those
+            // entries.
             if entry.manager.as_deref() == Some(self.manager())
                 && entry.operation.as_deref() == Some("Apply")
                 && let Some(fields) = owned(entry)
@@ -89,7 +90,7 @@ impl Plane {
 
     fn completed(self, mut plane: Map<String, Value>) -> Map<String, Value> {
         if self == Self::AdminOps {
-            // Required to be an object, never null.
+            // The schema requires an object here, never null.
             plane.entry("adminOps").or_insert_with(|| json!({}));
         }
         plane
@@ -125,7 +126,7 @@ fn owned(entry: &ManagedFieldsEntry) -> Option<&Map<String, Value>> {
     entry.fields_v1.as_ref()?.0.get("f:status")?.as_object()
 }
 
-/// The part of a value that a set of fields (`FieldsV1`) names.
+/// Returns the part of a value that a field set (`FieldsV1`) selects.
 fn projected(value: &Value, fields: &Map<String, Value>) -> Option<Value> {
     if fields.keys().all(|key| key == ".") {
         return without_nulls(value);
@@ -148,7 +149,7 @@ fn projected(value: &Value, fields: &Map<String, Value>) -> Option<Value> {
                 .filter_map(|(index, item)| {
                     let (key, fields) = fields.iter().find(|(key, _)| names(key, index, item))?;
                     let mut part = projected(item, fields.as_object()?)?;
-                    // An item without its key is no item.
+                    // A list item is identified by its key fields, so always include them.
                     if let (Some(key), Some(part)) = (item_key(key), part.as_object_mut()) {
                         part.extend(key);
                     }
@@ -160,7 +161,7 @@ fn projected(value: &Value, fields: &Map<String, Value>) -> Option<Value> {
     }
 }
 
-/// Whether a step into a list leads to that item.
+/// Whether a `FieldsV1` list selector (`k:`, `v:` or `i:`) matches this item.
 fn names(step: &str, index: usize, item: &Value) -> bool {
     if let Some(key) = item_key(step) {
         return key

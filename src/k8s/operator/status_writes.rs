@@ -1,4 +1,4 @@
-//! How a plane of the status comes onto the resource.
+//! Writes status planes to the OpenBaoCluster.
 
 use std::rc::Rc;
 
@@ -14,24 +14,24 @@ use crate::{
     ports::{Clock, PortError, WriteMode},
 };
 
-/// How often the second plane of a write is tried. The paused operator answers
-/// each status write of ours once, about 30 ms later
-/// (`docs/facts/operator.md` P19), so the second try finds it quiet.
+/// How many times to try writing the second plane. The paused operator reacts to each of baoctl's
+/// status writes with one write, about 30 ms later (`docs/facts/operator.md` P19), so the second
+/// attempt usually has no conflict.
 const TRIES: usize = 3;
 
-/// What became of the second plane of a write whose first one is stored.
+/// The result of writing the second plane, after the first has been stored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Told {
-    /// It is stored.
+    /// The second plane was stored.
     Stored,
-    /// Somebody was faster, each time.
+    /// Every attempt conflicted with another write.
     Overtaken,
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Adds what people read to a write whose first plane is stored. A write of
-    /// the operator's in between is written over; one that changes what the run
-    /// stands on is a conflict.
+    /// Updates the phase and conditions after the first plane has been stored. Retries after a
+    /// concurrent write by the operator, but returns a conflict if that write changed a field that
+    /// the run depends on.
     pub(crate) async fn add(
         &self,
         mut object: Rc<DynamicObject>,
@@ -55,12 +55,12 @@ impl<C: Clock + 'static> Kube<C> {
         Ok(Told::Overtaken)
     }
 
-    /// Applies a whole plane as its controller, conditional on the object it was
-    /// read from.
+    /// Applies a whole plane with its controller's field manager, only if `object` is still the
+    /// stored version.
     ///
-    /// What is to disappear is removed first, by a merge of nulls, which takes
-    /// it from every owner and leaves none. An apply alone leaves what others
-    /// own as well: half an `upgrade`, which the schema then refuses.
+    /// Fields that must disappear are removed first with a merge patch, which takes them from every
+    /// owner. An apply alone would keep the fields that other managers also own, leaving a partial
+    /// `upgrade` that the schema rejects.
     pub(crate) async fn apply(
         &self,
         object: &Rc<DynamicObject>,
@@ -110,15 +110,16 @@ impl<C: Clock + 'static> Kube<C> {
         let Some(nulls) = nulls else { return Ok(()) };
         let object = self.remove(object, &nulls, mode).await?;
         if nulls.get("adminOps").is_some() && mode == WriteMode::Real {
-            // With its error gone its controller would own nothing of it.
+            // With `lastError` removed, the controller would own nothing in `adminOps`, so apply
+            // its plane again.
             let plane = Plane::AdminOps.read(&object);
             self.apply(&object, Plane::AdminOps, plane, mode).await?;
         }
         Ok(())
     }
 
-    /// Removes fields of the status from every owner, by a merge of nulls;
-    /// nobody owns anything new by it. The object is as it was in a dry run.
+    /// Removes status fields from every owner with a merge patch of nulls, which creates no new
+    /// ownership. A dry run returns the object unchanged.
     pub(crate) async fn remove(
         &self,
         object: &Rc<DynamicObject>,
@@ -143,7 +144,7 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-/// What a run stands on, and what only its own writes change.
+/// The fields that a run depends on. Only the run's own writes should change them.
 fn footing(object: &DynamicObject) -> [Option<&Value>; 4] {
     [
         "/spec",

@@ -22,7 +22,7 @@ impl<C: Clock + 'static> Kube<C> {
         match wire::get::<ServiceAccount>(&self.own, &what, &path).await {
             Ok(None) if !self.may_create_account.get() => return Err(PortError::NotFound(what)),
             Ok(None) => {}
-            // Who may not look may still be given a token.
+            // A user who cannot read the account may still be allowed to request its token.
             Ok(Some(_)) | Err(PortError::Forbidden(_)) => return Ok(()),
             Err(error) => return Err(error),
         }
@@ -33,13 +33,13 @@ impl<C: Clock + 'static> Kube<C> {
         }
         let all = format!("/api/v1/namespaces/{namespace}/serviceaccounts");
         let mut made = wire::create::<Value>(&self.own, &what, &all, &body, WriteMode::Real).await;
-        // The lock has covered them since 0.4.
+        // Since operator 0.4, the admission lock also covers ServiceAccounts.
         if matches!(made, Err(PortError::Denied { .. })) {
             self.mark_owner(&mut body);
             if self.maintenance_override {
                 body["metadata"]["annotations"] = json!({ MAINTENANCE: "true" });
             }
-            // The lock stays open on an account that the run deletes again.
+            // The run deletes this account later, so the maintenance annotation stays on it.
             if self.maintenance_override && marks {
                 body["metadata"]["annotations"][MAINTENANCE_OURS] = json!("true");
             }
@@ -51,20 +51,20 @@ impl<C: Clock + 'static> Kube<C> {
             }
         }
         match made {
-            // The operator was quicker.
+            // A conflict means that the operator created the account first.
             Ok(_) | Err(PortError::Conflict { .. }) => Ok(()),
             Err(error) => Err(error),
         }
     }
 
-    /// The account as the operator makes it: without its owner, or the label of its role, a
-    /// later one takes it for somebody else's, and stops (`docs/facts/operator.md` P13).
+    /// Builds the account as the operator would. Without the owner reference or the role label, a
+    /// newer operator treats the account as foreign and stops (`docs/facts/operator.md` P13).
     fn upgrade_account(&self, name: &str) -> Value {
         let mut labels = names::labels(&self.reference);
         labels["openbao.org/service-account-role"] = json!("upgrade");
         let owners = self.last_read().into_iter().map(|cluster| {
             let mut owner = names::owner(&cluster);
-            // To block its deletion takes a right on the resource's finalizers.
+            // Blocking the owner's deletion requires permission on the OpenBaoCluster's finalizers.
             owner["blockOwnerDeletion"] = json!(false);
             owner
         });
