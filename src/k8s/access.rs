@@ -1,5 +1,4 @@
-//! What the caller may do and is given: access reviews, the own name, login
-//! tokens, the CA, the configuration.
+//! Access reviews, the caller's user name, login tokens, the cluster's CA and its configuration.
 
 use futures::{StreamExt, stream};
 use http::Request;
@@ -30,14 +29,13 @@ use crate::{
     ports::{Clock, PortError, WriteMode},
 };
 
-/// Access reviews in flight at a time.
+/// The maximum number of concurrent access reviews.
 const REVIEWS: usize = 8;
-/// How long a login token of Kubernetes is good for; 600 s is the least the API
-/// server grants.
+/// The lifetime of a ServiceAccount token. 600 s is the minimum that the API server grants.
 const TOKEN_SECONDS: u32 = 600;
 
-/// Asks for each permission, in order. One without a namespace is asked for in
-/// the run's; an empty namespace means cluster-wide.
+/// Checks each permission and returns the results in order. A permission without a namespace is
+/// checked in `namespace`; an empty namespace means cluster-wide.
 pub(super) async fn review(
     client: &Client,
     namespace: &str,
@@ -88,8 +86,8 @@ async fn allowed(
     Ok(review.status.is_some_and(|status| status.allowed))
 }
 
-/// The API server's version, and its clock minus `now` in seconds, from one
-/// answer.
+/// Returns the API server's version and its clock skew (its time minus `now`, in seconds), both
+/// from one response.
 pub(super) async fn server(
     client: &Client,
     now: Timestamp,
@@ -134,12 +132,12 @@ pub(super) async fn server(
     Ok((clean(&format!("{}.{}", info.major, info.minor)), skew))
 }
 
-/// The user's name as the API server knows it, fit for the holder of a lock:
-/// holders are `/`-separated.
+/// Returns the user name that the API server reports, sanitized for use in a lock holder identity,
+/// whose parts are separated by `/`.
 ///
 /// # Errors
 ///
-/// No answer, or an API server without that review.
+/// The request fails, or the API server does not support `SelfSubjectReview`.
 pub async fn user(client: &Client) -> Result<String, PortError> {
     let body = json!({
         "apiVersion": "authentication.k8s.io/v1",
@@ -169,24 +167,23 @@ pub async fn user(client: &Client) -> Result<String, PortError> {
     })
 }
 
-/// Whether the API server knows the kind `OpenBaoCluster`: an answer of 404 may
-/// mean the object or its kind.
+/// Whether the API server serves the kind `OpenBaoCluster`. A 404 alone does not show whether the
+/// object or its kind is missing.
 ///
 /// # Errors
 ///
-/// No answer, or no permission.
+/// The API server does not respond, or denies the request.
 pub async fn serves_clusters(client: &Client) -> Result<bool, PortError> {
     Ok(!served_groups(client).await?.is_empty())
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// A token of the operator's upgrade ServiceAccount for this audience. The
-    /// account is made when the operator has not needed it yet
-    /// (`docs/facts/operator.md` P8).
+    /// Requests a token for the operator's upgrade ServiceAccount with this audience. Creates the
+    /// account if the operator has not needed it yet (`docs/facts/operator.md` P8).
     ///
     /// # Errors
     ///
-    /// What the API server says; no token is ever part of it.
+    /// A request to the API server fails. The error never contains a token.
     pub async fn login_token(&self, audience: &str) -> Result<SecretString, PortError> {
         self.ensure_upgrade_account().await?;
         self.account_token(&names::upgrade_account(&self.reference), Some(audience))
@@ -221,17 +218,17 @@ impl<C: Clock + 'static> Kube<C> {
             .body(body.to_string().into_bytes())
             .map_err(|error| port_error(&what, kube::Error::HttpError(error)))?;
         let text = wire::secret_text(&self.own, &what, request).await?;
-        // Without the parser's words, which may quote the text.
+        // Drop the parser's message, which may quote the token.
         serde_json::from_str::<Answer<'_>>(text.expose_secret())
             .map(|answer| SecretString::from(answer.status.token))
             .map_err(|_| PortError::Other(format!("{what}: the response contains no token")))
     }
 
-    /// The cluster's CA certificates, PEM.
+    /// Returns the cluster's CA certificates as PEM.
     ///
     /// # Errors
     ///
-    /// What the API server says, or no such key.
+    /// The Secret cannot be read, or has no `ca.crt` key.
     pub async fn ca_bundle(&self) -> Result<Vec<u8>, PortError> {
         let secret = format!("{}-tls-ca", self.reference.name);
         wire::secret_key(&self.own, &self.reference.namespace, &secret, "ca.crt").await

@@ -1,4 +1,4 @@
-//! The adapter of one cluster: its clients, its watches and what it has read.
+//! The Kubernetes adapter for one cluster: its clients, watches and cached objects.
 
 use std::{
     cell::{Cell, OnceCell, RefCell},
@@ -34,20 +34,20 @@ use crate::{
     ports::{Clock, Freshness, PortError},
 };
 
-/// How many views of the resource are kept, so that a write decided on one of
-/// them knows the parts of the status the model leaves out.
+/// How many recent versions of the OpenBaoCluster are kept. A write needs the raw object that it
+/// was decided on, because the model omits parts of the status.
 const VIEWS: usize = 8;
 
-/// As whom the cluster is spoken to.
+/// The identities that baoctl uses for requests to the API server.
 #[derive(Clone)]
 pub struct Access {
-    /// The user's own identity, for everything the operator's admission lock
-    /// leaves open.
+    /// The user's own identity, for every request that the operator's admission lock allows.
     pub own: Client,
-    /// The identity for the locked writes (`--as-operator`); `own` otherwise.
+    /// The identity for writes that the admission lock restricts (`--as-operator`). If `None`,
+    /// `own` is used.
     pub locked: Option<Client>,
-    /// `--maintenance-override`: put the annotation that opens the lock into
-    /// each locked write.
+    /// `--maintenance-override`: add the annotation that bypasses the admission lock to each
+    /// restricted write.
     pub maintenance_override: bool,
 }
 
@@ -59,7 +59,7 @@ pub struct Access {
 pub struct Kube<C> {
     pub(super) own: Client,
     pub(super) locked: Client,
-    /// `locked` is the operator's ServiceAccount.
+    /// Whether `locked` impersonates the operator's ServiceAccount.
     pub(super) as_operator: bool,
     pub(super) maintenance_override: bool,
     pub(super) reference: ClusterRef,
@@ -68,18 +68,18 @@ pub struct Kube<C> {
     pub(super) may_create_account: Cell<bool>,
     pub(super) operator: OnceCell<OperatorAccount>,
     views: RefCell<VecDeque<Rc<DynamicObject>>>,
-    /// What was read last, and what it is in the model: most looks find the
-    /// same object again.
+    /// The object that was read last, and its parsed form. Most observations find the same object
+    /// again.
     read: RefCell<Option<(Rc<DynamicObject>, Cluster)>>,
     pub(super) workloads: WorkloadCache,
     schema: OnceCell<Schema>,
-    /// What is gone by in place of the resource.
+    /// A stand-in for the OpenBaoCluster, if it is deleted or cannot be read.
     pub(super) by_name: OnceCell<Cluster>,
-    /// The same, where it is a StatefulSet of the chart's.
+    /// Set if the cluster is a StatefulSet of the Helm chart.
     chart: OnceCell<Chart>,
-    /// The operator, once it was discovered.
+    /// The operator's profile, once it has been discovered.
     pub(super) profile: OnceCell<OperatorProfile>,
-    /// What the lease carried when it was last seen.
+    /// The annotations of the Lease when it was last seen.
     pub(super) notes: RefCell<Option<Rc<Notes>>>,
     pub(crate) supplement: SharedSupplement,
     pub(super) server_details: RefCell<Vec<ServerDetails>>,
@@ -87,7 +87,7 @@ pub struct Kube<C> {
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// The adapter of a cluster. Sends nothing yet.
+    /// Creates the adapter for a cluster, without sending a request.
     ///
     /// # Errors
     ///
@@ -122,37 +122,35 @@ impl<C: Clock + 'static> Kube<C> {
         })
     }
 
-    /// Lets a login create its ServiceAccount where the operator has not needed
-    /// one yet. Until then a login only looks: checks and dry runs write
-    /// nothing.
+    /// Allows a login to create its ServiceAccount if the operator has not needed one yet. Until
+    /// this is called, a login only reads the account, so checks and dry runs write nothing.
     pub fn allow_account_creation(&self) {
         self.may_create_account.set(true);
     }
 
-    /// Says which account is the operator's, for whatever its installation is
-    /// asked for.
+    /// Sets the operator's ServiceAccount, which is used to look up the operator's installation.
     pub fn trust_operator(&self, account: OperatorAccount) {
-        // The first word counts.
+        // The first call wins.
         let _ = self.operator.set(account);
     }
 
-    /// From now on goes by the cluster's name alone, for a command that only shows:
-    /// its resource is gone, or may not be read.
+    /// Switches to a stand-in built from the cluster's name alone. For read-only commands, when the
+    /// OpenBaoCluster is deleted or cannot be read.
     ///
     /// # Errors
     ///
-    /// None that is known of.
+    /// No failure is known.
     pub fn go_by_name(&self) -> Result<Cluster, PortError> {
         let cluster = by_name::cluster(&self.reference, self.operator_profile())?;
         Ok(self.by_name.get_or_init(|| cluster).clone())
     }
 
-    /// From now on goes by the StatefulSet of this name, where it is one of the plain
-    /// Helm chart's.
+    /// Switches to the StatefulSet with the cluster's name, if the Helm chart created it. Returns
+    /// `None` otherwise.
     ///
     /// # Errors
     ///
-    /// No answer, or one that cannot be understood.
+    /// A request fails, or its response cannot be parsed.
     pub async fn go_by_chart(&self) -> Result<Option<Cluster>, PortError> {
         let Some((set, chart)) = self.chart_set(Freshness::Fresh).await? else {
             return Ok(None);
@@ -164,7 +162,7 @@ impl<C: Clock + 'static> Kube<C> {
         Ok(Some(cluster))
     }
 
-    /// Where the cluster's objects are, as far as the platform was discovered.
+    /// Describes where the cluster's objects are, for the platform discovered so far.
     pub(super) fn layout(&self) -> Layout {
         match self.chart.get() {
             Some(chart) => Layout::chart(&self.reference, chart),
@@ -194,14 +192,14 @@ impl<C: Clock + 'static> Kube<C> {
         self.layout().selector
     }
 
-    /// Namespace and name.
+    /// The cluster's namespace and name.
     pub fn reference(&self) -> &ClusterRef {
         &self.reference
     }
 
-    /// Starts the watches; without them every read is a request and
-    /// [`crate::ports::Workloads::changed`] never resolves. A watch the caller
-    /// may not have falls back to requests by itself.
+    /// Starts the watches. Without them, every read is a request and
+    /// [`crate::ports::Workloads::changed`] never resolves. If a watch is forbidden, reads of that
+    /// kind fall back to requests.
     pub fn start_watches(&self) {
         self.watches.start(|| {
             let pause = pause_with(&self.clock);
@@ -227,11 +225,11 @@ impl<C: Clock + 'static> Kube<C> {
         });
     }
 
-    /// Which generation of the schema is served; asked for once.
+    /// Returns the generation of the schema that the API server serves. The result is cached.
     ///
     /// # Errors
     ///
-    /// No answer. A forbidden look is none: the next source is asked.
+    /// A request fails. A forbidden request is not an error: the next source is tried.
     pub async fn schema(&self) -> Result<Schema, PortError> {
         if let Some(schema) = self.schema.get() {
             return Ok(*schema);
@@ -241,7 +239,7 @@ impl<C: Clock + 'static> Kube<C> {
         Ok(*self.schema.get_or_init(|| schema))
     }
 
-    /// A namespaced API under the own identity.
+    /// A namespaced API that uses the user's own identity.
     pub(super) fn api<K>(&self) -> Api<K>
     where
         K: kube::Resource<Scope = k8s_openapi::NamespaceResourceScope>,
@@ -250,13 +248,13 @@ impl<C: Clock + 'static> Kube<C> {
         Api::namespaced(self.own.clone(), &self.reference.namespace)
     }
 
-    /// What the resource is called in messages.
+    /// The cluster's kind and name, for messages.
     pub(super) fn what(&self) -> String {
         let kind = self.layout().resource.kind.to_lowercase();
         format!("{kind} {}", self.reference)
     }
 
-    /// The resource by the watch, if that is to be relied on and holds it.
+    /// Returns the OpenBaoCluster from the watch cache, if the cache is current and contains it.
     pub(super) async fn watched_object(&self) -> Option<Rc<DynamicObject>> {
         self.watches.catch_up().await;
         let object = self
@@ -267,7 +265,7 @@ impl<C: Clock + 'static> Kube<C> {
         Some(object)
     }
 
-    /// The resource by a read.
+    /// Reads the OpenBaoCluster from the API server.
     pub(super) async fn read_object(&self) -> Result<Rc<DynamicObject>, PortError> {
         let path = self.cluster_path();
         let found = wire::get::<DynamicObject>(&self.own, &self.what(), &path).await?;
@@ -279,8 +277,8 @@ impl<C: Clock + 'static> Kube<C> {
         Err(PortError::NotFound(self.what()))
     }
 
-    /// The object a decision was made on. Where it is no longer known it is
-    /// read again, and refused when it has changed meanwhile.
+    /// Returns the raw object that `cluster` was parsed from. If it is no longer cached, reads it
+    /// again and returns a conflict if it has changed.
     pub(super) async fn object_of(
         &self,
         cluster: &Cluster,
@@ -303,7 +301,7 @@ impl<C: Clock + 'static> Kube<C> {
         }
     }
 
-    /// Takes note of the resource as an answer showed it.
+    /// Caches an OpenBaoCluster that came in a response.
     pub(super) fn saw(&self, object: DynamicObject) -> Rc<DynamicObject> {
         let object = Rc::new(object);
         self.keep(&object);
@@ -324,7 +322,7 @@ impl<C: Clock + 'static> Kube<C> {
         views.push_back(Rc::clone(object));
     }
 
-    /// The resource as it was understood last.
+    /// The cluster that was parsed last.
     pub(super) fn last_read(&self) -> Option<Cluster> {
         let read = self.read.borrow();
         read.as_ref().map(|(_, cluster)| cluster.clone())
@@ -339,7 +337,7 @@ impl<C: Clock + 'static> Kube<C> {
             .unwrap_or_default()
     }
 
-    /// The resource in the model.
+    /// Parses the OpenBaoCluster, or reuses the last result if the object is the same.
     pub(super) fn model(&self, object: &Rc<DynamicObject>) -> Result<Cluster, PortError> {
         if let Some((known, cluster)) = &*self.read.borrow()
             && Rc::ptr_eq(known, object)

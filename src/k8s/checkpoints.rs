@@ -1,4 +1,4 @@
-//! The port `Checkpoints`: the resource as a checkpoint.
+//! Implements the `Checkpoints` port, which stores a run's progress in the cluster.
 
 use jiff::Timestamp;
 use serde_json::json;
@@ -100,8 +100,8 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
         let mut plane = Plane::AdminOps.read(&object);
         status::progress(&mut plane, progress);
         let object = self.apply(&object, Plane::AdminOps, plane, mode).await?;
-        // The progress is stored, and a later run goes on from it; the
-        // conditions are for people.
+        // The progress is now stored, so a later run can resume from it. The conditions only inform
+        // users, so a lost update is not an error.
         self.add(object, mode, |object, plane| {
             status::running(object, plane, progress, now);
         })
@@ -128,7 +128,7 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
                 status::halted(object, plane, halt, at);
             })
             .await?;
-        // These people must see.
+        // Users must see a halt, so here a lost update of the conditions is an error.
         match told {
             Told::Stored => Ok(()),
             Told::Overtaken => Err(PortError::Conflict { what: self.what() }),
@@ -141,8 +141,8 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
         version: &str,
         mode: WriteMode,
     ) -> Result<(), PortError> {
-        // The version first: a run that dies between the two leaves an upgrade
-        // that reached its target, and not one that has yet to begin.
+        // Write the version first. If the run dies between the two writes, the upgrade then appears
+        // to have reached its target, rather than not to have started.
         let object = self.object_of(cluster).await?;
         let mut plane = Plane::Status.read(&object);
         status::at_rest(&object, &mut plane, version, self.clock.wall());

@@ -1,4 +1,4 @@
-//! Which `OpenBaoCluster`s there are.
+//! Lists `OpenBaoCluster`s and Helm chart clusters.
 
 use std::collections::BTreeSet;
 
@@ -19,19 +19,19 @@ use crate::k8s::{
     operator::{cluster::parse, profile},
 };
 
-/// Of any name in Kubernetes.
+/// The maximum length of a Kubernetes name.
 const LONGEST: usize = 253;
 
-/// Names of those in a namespace, for when none was given.
+/// Returns the names of the OpenBaoClusters in a namespace, for when the user names no cluster.
 ///
 /// # Errors
 ///
-/// No answer, no permission, or no such kind.
+/// The request fails or is forbidden, or the kind is not installed.
 pub async fn clusters(client: &Client, namespace: &str) -> Result<Vec<String>, PortError> {
     clusters_in(client, namespace, None).await
 }
 
-/// The same, in one group or in all. Each name appears once.
+/// Like `clusters`, for one API group or for all. Each name appears once.
 pub(crate) async fn clusters_in(
     client: &Client,
     namespace: &str,
@@ -48,9 +48,9 @@ pub(crate) async fn clusters_in(
 /// The clusters that the StatefulSets of a namespace belong to.
 #[derive(Debug, Default)]
 pub(crate) struct ByStatefulSet {
-    /// Names of the OpenBaoClusters that own one.
+    /// Names of the OpenBaoClusters that own a StatefulSet.
     pub(crate) operator: BTreeSet<String>,
-    /// Names of those that the Helm chart installed.
+    /// Names of the StatefulSets that the Helm chart installed.
     pub(crate) chart: Vec<String>,
 }
 
@@ -76,17 +76,17 @@ pub(crate) async fn by_statefulset(
 ///
 /// # Errors
 ///
-/// No answer, or no permission.
+/// The request fails or is forbidden.
 pub async fn chart_clusters(client: &Client, namespace: &str) -> Result<Vec<String>, PortError> {
     Ok(by_statefulset(client, namespace).await?.chart)
 }
 
-/// Those of every namespace, by namespace and name; one that cannot be understood is
-/// there with the reason.
+/// Returns the OpenBaoClusters of all namespaces, sorted by namespace and name. A cluster that
+/// cannot be parsed is included with the reason.
 ///
 /// # Errors
 ///
-/// No answer, no permission, or no such kind.
+/// The request fails or is forbidden, or the kind is not installed.
 pub async fn all_clusters(client: &Client) -> Result<Vec<(ClusterRef, Fact<Cluster>)>, PortError> {
     let mut found: Vec<(ClusterRef, Fact<Cluster>)> = Vec::new();
     let keep = |object: &DynamicObject| {

@@ -7,7 +7,6 @@ use kube::{Api, Client};
 use super::client::errors::port_error;
 use crate::ports::PortError;
 
-/// How far a Job is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum JobState {
     Unfinished,

@@ -1,4 +1,5 @@
-//! Where a cluster's objects are on each platform. The adapter asks this instead of the platform.
+//! Where a cluster's objects are on each platform, so that the adapter need not branch on the
+//! platform.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::{core::ApiResource, runtime::watcher};

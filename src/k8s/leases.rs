@@ -1,4 +1,4 @@
-//! The port `Leases`: the Lease `baoctl-<cluster>`.
+//! Implements the `Leases` port with the Lease `baoctl-<cluster>`.
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ use crate::{
 fn read(stored: &Stored) -> Result<Lease, PortError> {
     let spec = stored.spec.as_ref();
     Ok(Lease {
-        // Released leases of other clients hold an empty name.
+        // Other clients release a Lease by setting an empty holder.
         holder: spec
             .and_then(|spec| spec.holder_identity.as_deref())
             .filter(|holder| !holder.is_empty())
@@ -49,7 +49,7 @@ impl<C: Clock + 'static> Kube<C> {
         lease_name(&self.reference.name)
     }
 
-    /// What it is called in messages.
+    /// The Lease's kind and name, for messages.
     pub(super) fn lease_what(&self) -> String {
         format!("lease {}", self.lease_name())
     }
@@ -82,7 +82,7 @@ impl<C: Clock + 'static> Leases for Kube<C> {
         let (name, what) = (self.lease_name(), self.lease_what());
         let spec = LeaseSpec {
             holder_identity: holder.map(str::to_owned),
-            // At least 1, or the server refuses it.
+            // The API server requires at least 1.
             lease_duration_seconds: Some(
                 i32::try_from(duration.as_secs().max(1)).unwrap_or(i32::MAX),
             ),
@@ -102,14 +102,13 @@ impl<C: Clock + 'static> Leases for Kube<C> {
         let stored: Stored = match current {
             Some(current) => {
                 body["metadata"]["resourceVersion"] = json!(current.resource_version.0);
-                // It replaces the whole lease.
+                // The PUT replaces the whole Lease, so keep its annotations.
                 body["metadata"]["annotations"] = json!(current.annotations);
                 wire::replace(&self.own, &what, &self.lease_path(), &body, mode).await?
             }
             None => wire::create(&self.own, &what, &self.leases_path(), &body, mode).await?,
         };
-        // A dry run of a creation stores nothing, and says so by having no
-        // version.
+        // A dry run of a creation stores nothing, so its response has no resourceVersion.
         let mut stored = stored;
         if mode == WriteMode::DryRun {
             stored

@@ -1,6 +1,5 @@
-//! Kubernetes: the workloads, the resource and the lease of one cluster through
-//! `kube::Client`. Each call is one attempt; waiting, repeating and deadlines
-//! are the engine's.
+//! Accesses the workloads, the OpenBaoCluster and the Lease of one cluster through `kube::Client`.
+//! Each call is one attempt; the engine handles waiting, retries and deadlines.
 
 mod access;
 mod adapter;

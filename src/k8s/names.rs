@@ -10,9 +10,9 @@ use crate::model::{cluster::Cluster, names::ClusterRef, platform::ApiGroup};
 pub(super) const CONTAINER: &str = "openbao";
 /// The label selector of the operator's own pods.
 pub(super) const OPERATOR_LABEL: &str = "app.kubernetes.io/name=openbao-operator";
-/// The annotation that opens the admission lock to those who may.
+/// The annotation that lets authorized users bypass the operator's admission lock.
 pub(super) const MAINTENANCE: &str = "openbao.org/maintenance";
-/// Says that the annotation above is baoctl's and goes with it.
+/// Records that baoctl set the maintenance annotation. The two are removed together.
 pub(super) const MAINTENANCE_OURS: &str = "baoctl.openbao.org/maintenance";
 /// The UID of the OpenBaoCluster that owns an object. Only the operator may set it.
 pub(super) const OWNER_UID: &str = "openbao.org/owner-uid";
@@ -52,7 +52,7 @@ pub(super) fn job_selector(cluster: &ClusterRef) -> String {
     )
 }
 
-/// The labels the operator puts on all it makes.
+/// The labels that the operator puts on every object that it creates.
 pub(super) fn base_labels(cluster: &ClusterRef) -> serde_json::Value {
     serde_json::json!({
         "app.kubernetes.io/instance": cluster.name,
@@ -62,21 +62,21 @@ pub(super) fn base_labels(cluster: &ClusterRef) -> serde_json::Value {
     })
 }
 
-/// The same for what belongs to an upgrade.
+/// The labels of the objects that belong to an upgrade.
 pub(super) fn labels(cluster: &ClusterRef) -> serde_json::Value {
     let mut labels = base_labels(cluster);
     labels["openbao.org/component"] = serde_json::json!("upgrade");
     labels
 }
 
-/// The same for the Job of the pre-promotion hook.
+/// The labels of the pre-promotion hook's Job.
 pub(super) fn hook_labels(cluster: &ClusterRef) -> serde_json::Value {
     let mut labels = base_labels(cluster);
     labels["openbao.org/component"] = serde_json::json!("validation-hook");
     labels
 }
 
-/// The resource as the owner of what is made for it.
+/// An owner reference to the OpenBaoCluster, for the objects that baoctl creates for it.
 pub(super) fn owner(cluster: &Cluster) -> serde_json::Value {
     serde_json::json!({
         "apiVersion": cluster.operator.group.api_version(),
@@ -93,7 +93,7 @@ pub(super) fn upgrade_account(cluster: &ClusterRef) -> String {
     format!("{}-upgrade-serviceaccount", cluster.name)
 }
 
-/// URL path of the resource.
+/// URL path of the OpenBaoCluster.
 pub(super) fn cluster_path(group: ApiGroup, cluster: &ClusterRef) -> String {
     format!(
         "/apis/{group}/v1alpha1/namespaces/{}/openbaoclusters/{}",

@@ -22,7 +22,7 @@ use crate::{
 /// A change to the stored run, which each `RunStore` implements.
 #[derive(Clone, Copy)]
 pub(super) enum RunWrite<'a> {
-    /// Stores the record, and removes the pause request that the run answers.
+    /// Stores the record, and removes the pause request in `answered`, if any.
     Begin {
         record: &'a RunRecord,
         answered: Option<&'a PauseRequest>,
@@ -43,8 +43,8 @@ pub(super) fn pause_text(request: &PauseRequest) -> Result<String, PortError> {
     serde_json::to_string(request).map_err(|error| PortError::Other(error.to_string()))
 }
 
-/// The longest text taken over as it is from a run record, which has file
-/// names: `PATH_MAX` on Linux.
+/// The maximum length of a string in a run record. A record contains file names, so this is Linux's
+/// `PATH_MAX`.
 const LONGEST_IN_RECORD: usize = 4096;
 
 /// Reads a record. An unreadable one is unknown rather than absent: a run may be unfinished.
@@ -77,8 +77,7 @@ pub(super) fn is_repair(text: &str) -> bool {
     stored.is_ok_and(|it| it["v"] == Repair::FORMAT && it["repair"].is_object())
 }
 
-/// The record with nothing in its texts that was not meant to be read. What
-/// baoctl wrote stays as it is.
+/// Sanitizes the record's strings for display. Values that baoctl wrote are unchanged.
 fn sanitized_record(mut record: RunRecord) -> RunRecord {
     let snapshot = record.snapshot.as_mut();
     let texts = [
