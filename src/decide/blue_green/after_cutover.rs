@@ -1,5 +1,5 @@
-//! After the cutover: the time of watching, then the colour that falls goes,
-//! members first, and the resource is given back.
+//! The steps after the cutover: soak, remove the outgoing servers from Raft, delete their
+//! resources, and release the OpenBaoCluster.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ use crate::{
     },
 };
 
-/// The verification period; `None` once it is over, and on the way back.
+/// The next step of the soak period. Returns `None` once it is over, and during a rollback.
 pub(super) fn soaked(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
     if colours.back {
         return None;
@@ -43,23 +43,22 @@ pub(super) fn soaked(world: &World<'_>, colours: &Colours<'_>) -> Option<Decisio
     })
 }
 
-/// The members of the colour that falls go, then its pods, then it is the
-/// other's name that the resource calls blue.
+/// Removes the outgoing servers from Raft, scales their StatefulSet to 0, and then records the
+/// incoming revision as blue in the status.
 pub(super) fn next(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) -> Decision {
     if colours.back {
-        // Not before blue leads and green has no vote: an operator that finds
-        // the version put back deletes green at once (`docs/facts/operator.md`
-        // P33).
+        // Restore the old version only now that blue leads and green has no voters: an operator
+        // that sees the old version deletes green at once (`docs/facts/operator.md` P33).
         if let Some(decision) = super::declared(world, cluster) {
             return decision;
         }
-        // In any other phase an operator that is un-paused sends the clients to green while
-        // that is removed, whoever holds the lock (P32).
+        // In any phase but idle, an unpaused operator would send clients to green while green is
+        // being removed, regardless of who holds the lock (P32).
         if !colours.status.is_idle() {
             return at_rest(world, colours);
         }
     } else if colours.status.phase != Some(BlueGreenPhase::Cleanup) {
-        // From here on there is no way back.
+        // Once `Cleanup` is written, a rollback is no longer possible.
         let blockers = sound(world, colours);
         if !blockers.is_empty() {
             return Decision::Wait { blockers };
@@ -85,7 +84,7 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) 
     at_rest(world, colours)
 }
 
-/// The resource calls the colour that rose blue, and names no other.
+/// Writes an idle status that names the incoming revision as blue and has no green revision.
 fn at_rest(world: &World<'_>, colours: &Colours<'_>) -> Decision {
     let image = world.run.target.image.clone();
     Decision::Act(Action::WritePhase {
@@ -96,7 +95,7 @@ fn at_rest(world: &World<'_>, colours: &Colours<'_>) -> Decision {
     })
 }
 
-/// What speaks against the colour that rose carrying the cluster alone.
+/// The reasons why the incoming servers cannot yet serve the cluster on their own.
 fn sound(world: &World<'_>, colours: &Colours<'_>) -> Vec<Blocker> {
     let trouble = before_promotion::trouble(world, colours);
     if trouble.is_empty() {
@@ -109,7 +108,7 @@ fn sound(world: &World<'_>, colours: &Colours<'_>) -> Vec<Blocker> {
 }
 
 fn stopping(set: &Workload) -> Decision {
-    // The highest goes first, and the next once it is gone.
+    // Kubernetes deletes the pods one at a time, highest ordinal first.
     let next = set.pods.iter().max_by_key(|pod| pod.ordinal);
     let terminating = set.pods.iter().filter(|pod| pod.terminating);
     let mut going: Vec<_> = terminating.collect();
@@ -126,8 +125,8 @@ fn stopping(set: &Workload) -> Decision {
     Decision::Wait { blockers }
 }
 
-/// The colour that rose is the cluster's; what is left is the version that is
-/// current, what is left of the other, and the resource itself.
+/// The final steps, once the status names the incoming revision: record the current version, delete
+/// the remaining outgoing resources, and release the OpenBaoCluster.
 pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) -> Decision {
     // Before any wait for pods: with the old configuration, an empty server cannot rejoin.
     if let Some(action) = voter_config(cluster, colours) {
@@ -135,14 +134,14 @@ pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) 
     }
     let version = world.run.target.version.to_string();
     if !at_rest_with(cluster, &version) {
-        // Every pod of the colour that rose is fine in this one observation, and
-        // nobody else is in the list (S8).
+        // This one observation must show every incoming pod healthy, and no unexpected Raft member
+        // (S8).
         let mut blockers = sound(world, colours);
         blockers.extend(quorum::stranger(world));
         if !blockers.is_empty() {
             return Decision::Wait { blockers };
         }
-        // Somebody may have taken a vote since the phase was written.
+        // A server may have been demoted since the phase was written.
         let names = &colours.rising.names;
         if let Some(decision) = member::changed(world, colours, names, MemberChange::Promote) {
             return decision;

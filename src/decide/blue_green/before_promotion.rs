@@ -1,4 +1,4 @@
-//! Whether green is fit to be given votes, and whether it may be by now.
+//! Checks that green is healthy and has passed the gates that precede its promotion.
 
 use std::time::Duration;
 
@@ -8,25 +8,23 @@ use crate::{
     model::{blocker::Blocker, blue_green::BlueGreenPhase, blue_green_run::Until, names::Pool},
 };
 
-/// Everything that speaks against the colour that rises being in step: its pods,
-/// their nodes, the leader's list, the indexes.
+/// The problems of the incoming StatefulSet: its pods, servers, Raft membership and indexes.
 ///
-/// Ready and healthy prove nothing of it: a node that has founded a cluster of
-/// its own is both, and so is one on an old volume
-/// (`docs/facts/openbao.md` O25, O26).
+/// Readiness and health are not enough: a server that has initialized its own cluster passes both,
+/// and so does one on an old volume (`docs/facts/openbao.md` O25, O26).
 pub(super) fn trouble(world: &World<'_>, colours: &Colours<'_>) -> Vec<Blocker> {
     let side = &colours.rising;
     let mut found = Vec::new();
     for name in &side.names {
         let Some(pod) = side.pods().iter().find(|pod| pod.pod.name == *name) else {
-            // Under OrderedReady it comes once those before it are Ready.
+            // With OrderedReady, a pod is created only after all earlier pods are Ready.
             let is_next = side.set.is_none_or(|set| !set.ordered_ready) || found.is_empty();
             if is_next {
                 found.push(gates::missing(name, side.set));
             }
             continue;
         };
-        // Its vote is asked for separately, as a read replica's is.
+        // Use the checks for a read replica, which need not vote: promotion is a separate step.
         let mut own = gates::trouble(
             Pool::ReadReplicas,
             pod,
@@ -46,8 +44,8 @@ pub(super) fn trouble(world: &World<'_>, colours: &Colours<'_>) -> Vec<Blocker> 
     found
 }
 
-/// What else has to be before green gets its first vote: time in step, the hook,
-/// and somebody's word. `None` when it may.
+/// The gates before green's first promotion: the minimum sync time, the hook, and the user's
+/// approval. Returns `None` if promotion may proceed.
 pub(super) fn gate(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
     if colours.back || is_opened(colours) {
         return None;
@@ -75,19 +73,19 @@ pub(super) fn gate(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision>
     (colours.run.until == Until::Ready).then_some(Decision::Reached(Until::Ready))
 }
 
-/// The gate is behind the run, by the phase that was written.
+/// Whether the stored phase shows that the run has passed the promotion gate.
 fn is_opened(colours: &Colours<'_>) -> bool {
     let phase = colours.status.phase.as_ref();
     phase.is_some_and(|phase| phase.rank() > BlueGreenPhase::Syncing.rank())
 }
 
-/// The gate is ahead, and whoever gave green a vote was not this run: blue loses none for
-/// it, and neither the hook nor the time in step is passed over.
+/// Whether the promotion gate still applies. If a green server already votes, this run did not
+/// promote it, so blue keeps its votes and neither the hook nor the sync time is skipped.
 pub(super) fn is_held(colours: &Colours<'_>) -> bool {
     !colours.back && !is_opened(colours) && colours.votes(&colours.falling)
 }
 
-/// The nodes of the colour that rises which may be cut off by now.
+/// Blockers for the incoming servers that may have lost contact with the leader.
 pub(super) fn out_of_step(world: &World<'_>, colours: &Colours<'_>) -> Vec<Blocker> {
     colours
         .rising

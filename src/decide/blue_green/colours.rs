@@ -1,4 +1,5 @@
-//! The two colours as one pass sees them: which rises, which falls.
+//! The blue and green StatefulSets as observed in one pass, by role: incoming (`rising`) or
+//! outgoing (`falling`).
 
 use crate::{
     decide::{Decision, facts::leadership, world::World},
@@ -18,40 +19,39 @@ use crate::{
     },
 };
 
-/// Both, with what belongs to them.
+/// Both sides of a blue/green run, with their related resources.
 pub(super) struct Colours<'a> {
-    /// The run's own part of the record.
+    /// The blue/green part of the run record.
     pub run: &'a BlueGreenRun,
-    /// The colour that is to serve in the end.
+    /// The incoming side, which serves when the run finishes.
     pub rising: Side<'a>,
-    /// The colour that is to go.
+    /// The outgoing side, which the run removes.
     pub falling: Side<'a>,
-    /// It is the way back: blue rises.
+    /// Whether this is a rollback, in which blue is the incoming side.
     pub back: bool,
-    /// `status.blueGreen` as it is.
+    /// The observed `status.blueGreen`.
     pub status: BlueGreenStatus,
-    /// What has to succeed before green gets a vote, as the resource has it now:
-    /// it may be repaired while the run stands.
+    /// The hook that must succeed before green is promoted. It comes from the current spec, because
+    /// the user may fix it while the run is stopped.
     pub hook: Option<PromotionHook>,
-    /// What belongs to them beside their StatefulSets.
+    /// The ConfigMaps, volume claims and public Service of the two sides.
     pub parts: &'a ColourParts,
-    /// The members by the leader's list.
+    /// The Raft configuration, as the leader reports it.
     pub members: &'a Membership,
     /// UIDs of green's claims that existed before the upgrade, and must not be deleted.
     pub kept_claims: &'a [String],
-    /// Ids that autopilot gives no vote, and takes it from where they have one.
+    /// The IDs of the servers that autopilot never promotes, and demotes if they vote.
     non_voters: &'a [String],
 }
 
-/// It has yet to stop leading, and is not asked for its list until then.
+/// Whether the leader has a pending step-down. Its Raft configuration is not read meanwhile.
 fn steps_down(world: &World<'_>, leader: &Pod) -> bool {
     let pending = world.history.pending_step_down();
     pending.is_some_and(|asked| asked.node == leader.pod)
 }
 
-/// One colour.
+/// One side of a blue/green run: blue or green.
 pub(super) struct Side<'a> {
-    /// Its revision.
     pub revision: &'a Revision,
     /// Its StatefulSet, if there is one.
     pub set: Option<&'a Workload>,
@@ -60,7 +60,7 @@ pub(super) struct Side<'a> {
 }
 
 impl<'a> Colours<'a> {
-    /// Both; or the wait for what could not be seen.
+    /// Builds both sides, or returns a wait if part of the state could not be read.
     pub(super) fn of(
         world: &World<'a>,
         cluster: &Cluster,
@@ -84,7 +84,7 @@ impl<'a> Colours<'a> {
             }
             Fact::Unknown(why) => return Err(Decision::unseen("the blue/green resources", why)),
         };
-        // Only the active node's list counts; without one that is the reason.
+        // Only the leader's Raft configuration counts. If there is no leader, report that instead.
         let members = match &observed.membership {
             Fact::Known(members) => members,
             Fact::Unknown(why) => {
@@ -98,7 +98,7 @@ impl<'a> Colours<'a> {
                 });
             }
         };
-        // The configuration alone does not tell which of the votes stay.
+        // The Raft configuration alone does not show which voters are about to be demoted.
         let Some(autopilot) = &members.autopilot else {
             return Err(Decision::unseen("the autopilot state", "it was not read"));
         };
@@ -122,7 +122,7 @@ impl<'a> Colours<'a> {
         })
     }
 
-    /// The configuration of a colour.
+    /// The server configuration in this side's ConfigMap.
     pub(super) fn config(&self, side: &Side<'_>) -> Option<&'a ConfigFile> {
         if *side.revision == self.run.green {
             self.parts.green_config.as_ref()
@@ -131,7 +131,7 @@ impl<'a> Colours<'a> {
         }
     }
 
-    /// The volumes of a colour, those that are going included.
+    /// The volume claims of this side, including those that are terminating.
     pub(super) fn volumes(&self, side: &Side<'_>) -> &'a [Volume] {
         if *side.revision == self.run.green {
             &self.parts.green_volumes
@@ -140,19 +140,19 @@ impl<'a> Colours<'a> {
         }
     }
 
-    /// The members that are pods of this colour.
+    /// The Raft members that belong to this side.
     pub(super) fn members_of<'s>(
         &'s self,
         side: &'s Side<'_>,
     ) -> impl Iterator<Item = &'a Peer> + 's {
-        // By id: a pod that is gone is a member all the same.
+        // Match by ID: a server remains a member after its pod is deleted.
         self.members
             .peers
             .iter()
             .filter(|peer| side.names.iter().any(|name| peer.id == name.as_str()))
     }
 
-    /// Whether a pod votes; `None` when it is no member.
+    /// Whether a pod is a voter; `None` if it is not a Raft member.
     pub(super) fn vote(&self, pod: &PodName) -> Option<bool> {
         let mut peers = self.members.peers.iter();
         peers
@@ -160,22 +160,21 @@ impl<'a> Colours<'a> {
             .map(|peer| peer.voter)
     }
 
-    /// Whether a pod that votes is to lose its vote with one of autopilot's next rounds: a
-    /// leader not before it has stepped down, however long ago somebody asked for it
-    /// (`docs/facts/openbao.md` O24).
+    /// Whether autopilot is about to demote this voter. A leader is demoted only after it steps
+    /// down, however long ago the demotion was requested (`docs/facts/openbao.md` O24).
     pub(super) fn is_to_lose_vote(&self, pod: &PodName) -> bool {
         let mut non_voters = self.non_voters.iter();
         non_voters.any(|id| id == pod.as_str()) && self.vote(pod) == Some(true)
     }
 
-    /// Whether any pod of this colour votes.
+    /// Whether any pod of this side is a voter.
     pub(super) fn votes(&self, side: &Side<'_>) -> bool {
         self.members_of(side).any(|peer| peer.voter)
     }
 }
 
 impl<'a> Side<'a> {
-    /// The colour of this revision, with the StatefulSet that was seen of it.
+    /// The side with this revision, and its observed StatefulSet.
     pub(super) fn of(world: &World<'a>, cluster: &Cluster, revision: &'a Revision) -> Self {
         let name = &cluster.reference.name;
         let set = revision.statefulset(name);
@@ -189,12 +188,11 @@ impl<'a> Side<'a> {
         }
     }
 
-    /// Its pods.
     pub(super) fn pods(&self) -> &'a [Pod] {
         self.set.map_or(&[], |set| &set.pods)
     }
 
-    /// Whether a pod is one of its.
+    /// Whether the pod belongs to this side.
     pub(super) fn owns(&self, pod: &PodName) -> bool {
         self.names.contains(pod)
     }

@@ -1,4 +1,4 @@
-//! Votes and leadership from the colour that falls to the one that rises.
+//! Moves the votes and the leadership from the outgoing side to the incoming side.
 
 use jiff::Timestamp;
 
@@ -22,8 +22,8 @@ use crate::{
     },
 };
 
-/// The next step; `None` once the colour that rises votes, leads and serves, and
-/// the other has no vote.
+/// The next step. Returns `None` once the incoming side votes, leads and serves clients, and the
+/// outgoing side has no voters.
 pub(super) fn next(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
     let (rising, falling) = (&colours.rising, &colours.falling);
     let leader = leadership::leader(world.observed);
@@ -68,16 +68,15 @@ pub(super) fn next(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision>
         .filter(|name| **name != leader.pod.pod.name)
         .cloned()
         .collect();
-    // A voter of the colour that falls, were there one beside the leader, might
-    // take over: 9 s without a leader, measured (`docs/facts/operator.md` P40).
+    // Demote the outgoing standbys first. Otherwise one could win the election, which was measured
+    // to leave the cluster without a leader for 9 s (`docs/facts/operator.md` P40).
     if let Some(decision) = member::changed(world, colours, &standbys, MemberChange::Demote) {
         return Some(decision);
     }
     falling_leads.then(|| stepped_down(world, colours))
 }
 
-/// Steps the last leader of the colour that falls down: whoever votes besides is
-/// of the other.
+/// Steps down the outgoing leader. By now, all other voters are on the incoming side.
 fn stepped_down(world: &World<'_>, colours: &Colours<'_>) -> Decision {
     if let Some(pending) = world.history.pending_step_down() {
         return Decision::wait(Blocker::SteppingDown {
@@ -92,7 +91,8 @@ fn stepped_down(world: &World<'_>, colours: &Colours<'_>) -> Decision {
     if !removed.is_empty() {
         return Decision::Wait { blockers: removed };
     }
-    // A vote that the way forward asked for would make another heir of green.
+    // During a rollback, a promotion that the upgrade requested may still take effect, and would
+    // let another green server win the election.
     let seen = member::seen_leading(world);
     if colours.back && seen < member::ASK_AGAIN {
         return Decision::wait(Blocker::LeaderUnsettled {
@@ -126,8 +126,9 @@ fn stepped_down(world: &World<'_>, colours: &Colours<'_>) -> Decision {
     }
 }
 
-/// The pods beside the leader that answer and are no members any more. Each names this leader
-/// for as long as it runs (`docs/facts/openbao.md` O17): who leads next would stay in dispute.
+/// The outgoing pods that still respond but were removed from Raft. Each reports the current leader
+/// for as long as it runs (`docs/facts/openbao.md` O17), so the servers would never agree on the
+/// next leader.
 fn removed_by_hand(world: &World<'_>, colours: &Colours<'_>) -> Vec<Blocker> {
     let answers = |pod: &&PodName| {
         let node = world.observed.node(pod);
@@ -140,7 +141,7 @@ fn removed_by_hand(world: &World<'_>, colours: &Colours<'_>) -> Vec<Blocker> {
         .collect()
 }
 
-/// The record with the moment of the cutover, where it is not in it yet.
+/// Records the time of the cutover, unless the run record already has it.
 pub(super) fn remembered(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
     if colours.run.cut_over_at.is_some() {
         return None;

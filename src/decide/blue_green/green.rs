@@ -1,4 +1,4 @@
-//! Making green: never on old volumes, never with content that founds a cluster.
+//! Creates green, making sure that it neither reuses old volumes nor initializes a new cluster.
 
 use crate::model::{
     action::{Action, ColourPart},
@@ -11,8 +11,8 @@ use crate::model::{
 use super::colours::Colours;
 use crate::decide::{Decision, world::World};
 
-/// The next write that makes green; `None` once its StatefulSet is there, and
-/// no pod of it can found a cluster.
+/// The next write that creates green. Returns `None` once its StatefulSet exists and none of its
+/// pods can initialize a new cluster.
 pub(super) fn made(
     world: &World<'_>,
     cluster: &Cluster,
@@ -21,8 +21,8 @@ pub(super) fn made(
     let green = &colours.rising;
     let revision = green.revision.clone();
     if let Some(set) = green.set {
-        // Restored by an operator that was un-paused meanwhile: a pod that has
-        // yet to start would found a cluster (`docs/facts/openbao.md` O25).
+        // An operator that was unpaused meanwhile restores the self-init configuration. A pod that
+        // has not started yet would then initialize a new cluster (`docs/facts/openbao.md` O25).
         let joined = green.names.iter().all(|pod| colours.vote(pod).is_some());
         let replicas = world.run.target.replicas;
         let is_scaled_down = set.replicas < replicas;
@@ -35,7 +35,7 @@ pub(super) fn made(
     // If the StatefulSet of Raft members was deleted, they come back on their own data.
     let is_left_over = colours.members_of(green).next().is_none();
     if !volumes.is_empty() && is_left_over {
-        // A node on an old volume looks perfect and is no member (O26).
+        // A server on an old volume looks healthy but is not a Raft member (O26).
         let is_kept = |volume: &Volume| colours.kept_claims.contains(&volume.uid);
         let is_own = colours.status.has_deployed(&revision) && !volumes.iter().any(is_kept);
         if !colours.run.delete_leftover_volumes && !is_own {
@@ -70,14 +70,13 @@ pub(super) fn made(
             revision,
             image: world.run.target.image.clone(),
         },
-        // An operator leaves those of earlier revisions behind
-        // (`docs/facts/operator.md` P31), in the form of one that serves: a pod
-        // that starts with it joins with a vote.
+        // The operator leaves the ConfigMaps of earlier revisions behind (`docs/facts/operator.md`
+        // P31). They configure a voter, so a pod that used one would join with a vote.
         (Some(_), Some(_)) => Action::DeletePart {
             revision,
             part: ColourPart::ConfigMap,
         },
-        // Without a text to compare with, the act says why there is none.
+        // If green's configuration cannot be derived, the action fails and reports why.
         (None, _) | (_, None) => Action::CreateConfig { revision },
     }))
 }

@@ -1,4 +1,4 @@
-//! The pre-promotion hook: what has to succeed before green gets its first vote.
+//! The pre-promotion hook, a Job that must succeed before any green server is promoted.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::{
     },
 };
 
-/// The next step of the hook; `None` once it has passed, and where there is none.
+/// The next step of the hook. Returns `None` if it has passed or none is configured.
 pub(super) fn passed(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
     if colours.back || colours.run.hook_passed_at.is_some() {
         return None;
@@ -66,9 +66,8 @@ pub(super) fn passed(world: &World<'_>, colours: &Colours<'_>) -> Option<Decisio
     })
 }
 
-/// The deletion of this run's Job, where it is still there: an operator that is
-/// un-paused takes a finished one of that name for its own
-/// (`docs/facts/operator.md` P6).
+/// Deletes this run's Job if it still exists. Once unpaused, the operator would mistake a finished
+/// Job of that name for its own (`docs/facts/operator.md` P6).
 pub(super) fn cleared(world: &World<'_>) -> Option<Decision> {
     match &world.observed.hook {
         Fact::Unknown(why) => Some(Decision::unseen("the pre-promotion hook", why)),

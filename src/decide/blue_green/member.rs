@@ -1,10 +1,9 @@
-//! The one place that decides a change of members.
+//! Decides every Raft membership change of a blue/green run.
 //!
-//! Promotions and demotions are asked for and take effect with autopilot's next
-//! round. So that they take one round together instead of one each
-//! (`docs/facts/openbao.md` O23), the next may be asked for before the last is
-//! seen, where the quorum of the voter list keeps a margin of one node through
-//! every membership in between.
+//! A requested promotion or demotion takes effect in autopilot's next round
+//! (`docs/facts/openbao.md` O23). To fit several changes into one round, the next may be requested
+//! before the previous one is observed, provided that every intermediate membership can still lose
+//! one server without losing quorum.
 
 use std::time::Duration;
 
@@ -26,17 +25,16 @@ use crate::{
     },
 };
 
-/// After this a change that is not seen is asked for again: one of autopilot's
-/// rounds and a half. Of three promotions sent within 0.3 s to a real leader one
-/// was once acknowledged and never carried out.
+/// How long to wait for a change before requesting it again: one and a half autopilot rounds. In
+/// one test, a real leader acknowledged three promotions sent within 0.3 s and dropped one.
 pub(super) const ASK_AGAIN: Duration = Duration::from_secs(15);
 
-/// How long one leader is asked for the same. Under load autopilot finds its members healthy
-/// and not, by turns (`docs/facts/openbao.md` O18).
+/// How long to keep requesting the same change from one leader. Under load, autopilot alternates
+/// between reporting members healthy and unhealthy (`docs/facts/openbao.md` O18).
 const UNHEARD: Duration = Duration::from_secs(5 * 60);
 
-/// Asks for the next of these changes, or waits for them to be seen. `None` when
-/// each is as it should be.
+/// Requests `change` for the next of `pods`, or waits for the requests to take effect. Returns
+/// `None` once no pod needs the change.
 pub(super) fn changed(
     world: &World<'_>,
     colours: &Colours<'_>,
@@ -67,7 +65,7 @@ pub(super) fn changed(
     if !wanted && may_lose_others(world, colours) {
         return Some(Decision::Wait { blockers: pending });
     }
-    // However long ago: without a leader nothing is carried out.
+    // Count requests of any age, because none takes effect while there is no leader.
     let was_asked = |pod: &PodName| {
         let asked = world.history.members_asked.get(pod);
         asked.is_some_and(|asked| asked.change == change)
@@ -76,12 +74,12 @@ pub(super) fn changed(
         left.iter()
             .filter(|other| **other != pod && was_asked(other))
     };
-    // A voter that is down carries nothing: without its vote less is needed.
+    // Demoting a voter that is down costs no margin: it can only lower the quorum.
     let counts = |pod: &PodName| wanted || is_alive(world, pod);
     let changes = asked().chain([&pod]).filter(|pod| counts(pod)).count();
     if !keeps_margin(world, colours, changes, change) {
-        // Those that were asked for before it have to be seen first; without any
-        // the list itself is in the way.
+        // Wait for the earlier requests to take effect. If there are none, the current membership
+        // is the obstacle.
         return Some(match quorum::margin(world, None) {
             Some(blocker) if asked().next().is_none() => Decision::wait(blocker),
             _ => Decision::Wait { blockers: pending },
@@ -90,7 +88,7 @@ pub(super) fn changed(
     Some(unheard(world, pod, change).unwrap_or_else(|| ask(world, colours, pod, change)))
 }
 
-/// The end of a change that one leader was asked for again and again.
+/// Halts if one leader has not applied a change despite repeated requests.
 fn unheard(world: &World<'_>, pod: &PodName, change: MemberChange) -> Option<Decision> {
     let asked = world.history.members_asked.get(pod)?;
     let since_first = asked.unheard_for(change, world.now);
@@ -111,14 +109,14 @@ fn unheard(world: &World<'_>, pod: &PodName, change: MemberChange) -> Option<Dec
     Some(Decision::Halt(halt.about(pod)))
 }
 
-/// Removes the next of these members; none of them votes.
+/// Removes the next outgoing server from Raft, once it is a non-voter.
 pub(super) fn removed(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
     let peer = colours.members_of(&colours.falling).next()?;
     let pod = PodName(peer.id.clone());
     if peer.voter {
         return Some(Decision::wait(Blocker::VotePending { pod, vote: false }));
     }
-    // One without a vote takes none away: all it needs is somebody to ask.
+    // Removing a non-voter does not affect quorum, so it requires only a leader.
     Some(match leadership::leader(world.observed) {
         Ok(leader) => Decision::Act(Action::ChangeMember {
             leader: leader.pod.pod.clone(),
@@ -129,7 +127,7 @@ pub(super) fn removed(world: &World<'_>, colours: &Colours<'_>) -> Option<Decisi
     })
 }
 
-/// The request, once nothing speaks against any change of members.
+/// Requests the change, unless something blocks membership changes.
 fn ask(
     world: &World<'_>,
     colours: &Colours<'_>,
@@ -140,8 +138,7 @@ fn ask(
     if blockers.is_empty() {
         blockers = before_promotion::out_of_step(world, colours);
     }
-    // While the colour that falls leads, whoever of the other has a vote may
-    // have to take over (S2).
+    // While the outgoing side leads, every incoming voter must be able to take over (S2).
     if blockers.is_empty() && change == MemberChange::Demote {
         let unproven = |pod| leader_candidates::unproven(world, pod);
         blockers = colours.rising.pods().iter().filter_map(unproven).collect();
@@ -151,8 +148,8 @@ fn ask(
             node: pending.node.name.clone(),
         });
     }
-    // One that has only begun to lead takes the request as well as any; the old
-    // leader's vote is best taken before it may stand for election again.
+    // Do not wait for the leader to settle. A new leader can handle the request, and the old leader
+    // should be demoted before it can stand for election again.
     match leadership::leader(world.observed) {
         Ok(leader) if blockers.is_empty() => Decision::Act(Action::ChangeMember {
             leader: leader.pod.pod.clone(),
@@ -173,10 +170,10 @@ fn is_asked(world: &World<'_>, pod: &PodName, change: MemberChange) -> bool {
     })
 }
 
-/// Whether demotions that an earlier process asked for may be still to come, and
-/// with these too few voters be left: on the way back they are blue's, without
-/// which green's leave a single voter. Under one leader they are seen after a
-/// round and a half.
+/// Whether demotions requested by an earlier process may still take effect and, together with new
+/// ones, leave too few voters. In a rollback those are blue's demotions, so demoting green too
+/// would leave a single voter. They are visible after one and a half autopilot rounds under the
+/// same leader.
 fn may_lose_others(world: &World<'_>, colours: &Colours<'_>) -> bool {
     let history = world.history;
     let mut asked = history.members_asked.values();
@@ -188,8 +185,8 @@ fn may_lose_others(world: &World<'_>, colours: &Colours<'_>) -> bool {
     seen_leading(world) < ASK_AGAIN && (colours.back || is_one_down)
 }
 
-/// How long this process has seen the present leader lead: what others asked it
-/// for is done after [`ASK_AGAIN`].
+/// How long this process has observed the current leader. Changes that other processes requested
+/// from it have taken effect after [`ASK_AGAIN`].
 pub(super) fn seen_leading(world: &World<'_>) -> Duration {
     let leader_since = world.history.leader.as_ref();
     leader_since.map_or(Duration::ZERO, |leader_since| {
@@ -202,10 +199,10 @@ fn is_alive(world: &World<'_>, pod: &PodName) -> bool {
     node.is_some_and(NodeView::is_unsealed)
 }
 
-/// Whether one more node may fail in each of the memberships that so many of
-/// these changes, seen one after the other, lead through. Where none may fail already, a
-/// vote for a node that is well makes it no worse: on the way back, which is wanted most when
-/// green is not well, that is enough.
+/// Whether the cluster can lose one more server after each of the next `changes` changes.
+///
+/// In a rollback, it is enough that a promotion does not lower the failure tolerance. Rollbacks are
+/// needed most when green is unhealthy, and the tolerance may then be 0 already.
 fn keeps_margin(
     world: &World<'_>,
     colours: &Colours<'_>,
@@ -231,8 +228,8 @@ fn keeps_margin(
     })
 }
 
-/// Whether a majority of so many voters is left when one of those alive fails.
-/// With one or two voters none can be; all of them have to be alive then.
+/// Whether quorum survives the failure of one live voter. That is impossible with one or two
+/// voters, so in that case all of them must be alive.
 fn bears_a_loss(voters: usize, alive: usize) -> bool {
     if voters <= 2 {
         return voters > 0 && alive >= voters;

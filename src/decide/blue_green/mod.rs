@@ -1,9 +1,9 @@
-//! The next step of a blue/green upgrade, and of the way back.
+//! Decides the next step of a blue/green upgrade or its rollback.
 //!
-//! Two colours: one rises, one falls. Forward green rises; on the way back
-//! (`RunRecord::abandoned`) blue does, by the same steps, as many of them as
-//! are left to undo. Nothing remembers which step it was at: the members, the
-//! leader, the Service and the StatefulSets show it.
+//! One side is incoming (`rising`) and the other outgoing (`falling`). In an upgrade, green is
+//! incoming. In a rollback (`RunRecord::abandoned`), blue is, and the same steps undo as much as is
+//! needed. The current step is not stored: it follows from the Raft members, the leader, the
+//! Service and the StatefulSets.
 
 mod after_cutover;
 mod before_promotion;
@@ -40,7 +40,7 @@ use crate::model::{
 pub(super) use self::retention::{disown_commands, must_retain};
 pub(super) use self::unsafe_to_stop::is_changing_over;
 
-/// Decides, once the cluster is this run's to drive.
+/// Decides the next step, once this run controls the cluster.
 #[must_use]
 pub(super) fn next(
     world: &World<'_>,
@@ -57,7 +57,7 @@ pub(super) fn next(
     {
         return decision;
     }
-    // Only the end is left.
+    // Only the final cleanup remains.
     if phase::is_at_rest(&colours) && is_declared(world.run, cluster) {
         return blue_image::restored(world, &colours)
             .or_else(|| blue_image::published(world, &colours))
@@ -83,7 +83,7 @@ pub(super) fn next(
             return decision;
         }
     }
-    // Whatever green lacks, clients do not wait for it.
+    // Route clients to the leader first, even if green is incomplete.
     if let Some(decision) = public_service::led(world, cluster) {
         return decision;
     }
@@ -112,12 +112,12 @@ pub(super) fn next(
     after_cutover::next(world, cluster, &colours)
 }
 
-/// Clients follow a new leader that the others do not name yet, and go ahead of it
-/// once the old one has let go: the member list is not read meanwhile, and writes
-/// fail all that time.
+/// Moves the public Service while the Raft configuration is unavailable: to a new leader that the
+/// other servers do not report yet, or to its side as soon as the old leader has stepped down.
+/// Writes fail until the Service moves.
 fn led_unlisted(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let observed = world.observed;
-    // One that says so alone is alone only among both colours.
+    // Both StatefulSets must be visible to be sure that only one server claims to lead.
     let both = observed.voters.known().and(observed.other_colour.known());
     both?.as_ref()?;
     if let Some(claims) = leadership::sole_claimant(observed) {
@@ -134,13 +134,13 @@ fn led_unlisted(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     public_service::led(world, cluster).filter(|decision| matches!(decision, Decision::Act(_)))
 }
 
-/// The snapshot, then the declaration: from then on green's revision is the one
-/// that the operator would compute.
+/// Takes the snapshot, then writes the target to the spec. From then on, green's revision matches
+/// the one that the operator would compute.
 fn begun(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     preparing::snapshot(world).or_else(|| declared(world, cluster))
 }
 
-/// The declaration of the run's target, where another one stands there.
+/// Writes the run's target version and image to the spec, unless they are already there.
 fn declared(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let target = &world.run.target;
     (!is_declared(world.run, cluster)).then(|| {

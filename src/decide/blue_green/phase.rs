@@ -1,5 +1,5 @@
-//! `status.blueGreen` beside what is done: an operator that is un-paused goes on
-//! from each of these (`docs/facts/operator.md` P32).
+//! Keeps `status.blueGreen` in sync with the run's progress, so that an unpaused operator can
+//! continue from any phase (`docs/facts/operator.md` P32).
 
 use crate::model::{
     action::Action,
@@ -10,10 +10,10 @@ use crate::model::{
 use super::{before_promotion, colours::Colours};
 use crate::decide::{Decision, world::World};
 
-/// The phase of the way forward, written before its first act.
+/// Writes the current phase of an upgrade before the first action of that phase.
 ///
-/// `Cleanup` is not written before blue is to be removed: an operator found in
-/// it would remove blue at once.
+/// `Cleanup` is not written until blue is due for removal, because an operator that sees it removes
+/// blue at once.
 pub(super) fn entered(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
     let phase = present(world, colours);
     if colours.status.phase.as_ref() == Some(&phase)
@@ -24,11 +24,11 @@ pub(super) fn entered(world: &World<'_>, colours: &Colours<'_>) -> Option<Decisi
     Some(write(world, colours, phase))
 }
 
-/// The write of a phase of this run.
+/// The action that writes `phase` and this run's revisions to the status.
 pub(super) fn write(world: &World<'_>, colours: &Colours<'_>, phase: BlueGreenPhase) -> Decision {
     let status = BlueGreenStatus {
         blue_revision: Some(colours.run.blue.clone()),
-        // A cluster that was never upgraded has none there yet.
+        // A cluster that was never upgraded has no `blueImage` yet.
         blue_image: colours
             .status
             .blue_image
@@ -42,8 +42,8 @@ pub(super) fn write(world: &World<'_>, colours: &Colours<'_>, phase: BlueGreenPh
     })
 }
 
-/// How far it is by what is seen, and never less than was written before: what
-/// goes wrong in a phase is told, it does not undo the phase.
+/// The phase that the observation implies, but never one before the stored phase: a problem during
+/// a phase is reported and does not move the phase back.
 fn present(world: &World<'_>, colours: &Colours<'_>) -> BlueGreenPhase {
     let seen = seen(world, colours);
     match &colours.status.phase {
@@ -81,7 +81,8 @@ fn seen(world: &World<'_>, colours: &Colours<'_>) -> BlueGreenPhase {
     }
 }
 
-/// The status at rest with the colour that rose was written.
+/// Whether the status is idle with the incoming revision as blue, and the outgoing side has stopped
+/// and left Raft.
 pub(super) fn is_at_rest(colours: &Colours<'_>) -> bool {
     colours.status.is_idle()
         && colours.status.green_revision.is_none()
@@ -93,9 +94,9 @@ pub(super) fn is_at_rest(colours: &Colours<'_>) -> bool {
 
 /// Whether the StatefulSet was scaled to 0 and has no pod left that Kubernetes would remove.
 ///
-/// Under `OrderedReady` a pod that is not Ready goes only once none below it is not Ready
-/// either (`docs/facts/kubernetes.md` K30). Two such pods stay until their StatefulSet is
-/// deleted, which comes last: the resource names the other colour by then.
+/// With `OrderedReady`, an unready pod is deleted only if all lower pods are Ready
+/// (`docs/facts/kubernetes.md` K30). Two unready pods therefore remain until their StatefulSet is
+/// deleted, which happens last, after the status names the other side.
 pub(super) fn has_stopped(set: &Workload) -> bool {
     let Some(highest) = set.pods.iter().max_by_key(|pod| pod.ordinal) else {
         return set.replicas == 0;

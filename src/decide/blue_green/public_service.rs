@@ -1,5 +1,4 @@
-//! The public Service, through which clients come: it follows the leader's
-//! colour.
+//! Points the public Service, which clients use, at the side that has the leader.
 
 use super::colours::{Colours, Side};
 use crate::{
@@ -12,21 +11,21 @@ use crate::{
     model::{action::Action, blocker::Blocker, cluster::Cluster, names::PodName},
 };
 
-/// Keeps the clients where the leader is.
+/// Keeps the Service on the leader's side.
 ///
-/// Elsewhere they meet standbys whose connection to their leader is gone
-/// (`docs/facts/operator.md` P39), and writes fail. The new leader's own word is
-/// enough, where nobody else says the same of itself: the others name it 14-370
-/// ms later, at 6 of 11 step-downs on real servers, and its member list is not
-/// read before they do.
+/// On the other side, clients reach standbys that have lost their connection to the leader
+/// (`docs/facts/operator.md` P39), and writes fail. The new leader's own claim is enough if no
+/// other server claims to lead. In 6 of 11 step-downs on real servers, the others reported it
+/// 14-370 ms later, and the Raft configuration is not read until they do.
 pub(super) fn led(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let (rising, falling) = world.run.rising_and_falling()?;
     let rising = Side::of(world, cluster, rising);
     let falling = Side::of(world, cluster, falling);
     match leadership::sole_claimant(world.observed) {
         Some(leader) if rising.owns(&leader.pod.name) => moved(world, &rising),
-        // It leads on although clients have gone ahead. Nothing waits for their way
-        // back, least of all to pods that say nothing: whom they meet forwards to it.
+        // The old leader still leads, so move the Service back if it has already moved. Never wait
+        // for that, least of all for unresponsive pods: the incoming standbys forward requests to
+        // this leader.
         Some(leader) if falling.owns(&leader.pod.name) => {
             let open = world.history.pending_step_down().is_some();
             let back = || moved(world, &falling).filter(|next| matches!(next, Decision::Act(_)));
@@ -45,17 +44,17 @@ pub(super) fn led(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     }
 }
 
-/// The last leader of the colour that falls has accepted to step down. From then on
-/// it serves nobody, however long it takes (`docs/facts/openbao.md` O10), and only
-/// the other colour can follow. The endpoints take 45-65 ms to change, which is as
-/// much less without writes where they have by the time that somebody leads.
+/// Whether the outgoing leader has accepted a step-down and no server leads yet. It serves no
+/// requests from then on, however long the step-down takes (`docs/facts/openbao.md` O10), and only
+/// the incoming side can succeed it. Moving the Service now shortens the write outage by the 45-65
+/// ms that the endpoints take to change.
 fn has_let_go(world: &World<'_>, falling: &Side<'_>) -> bool {
     let nobody = leadership::claimants(world.observed).next().is_none();
     let pending = world.history.pending_step_down();
     nobody && pending.is_some_and(|asked| asked.accepted && falling.owns(&asked.node.name))
 }
 
-/// The Service selects this colour, once all of it takes clients.
+/// Points the Service at this side, once all of its pods are ready.
 fn moved(world: &World<'_>, to: &Side<'_>) -> Option<Decision> {
     let parts = world.observed.colour_parts.known()?.as_ref()?;
     let public_service = parts.public_service.as_ref()?;
@@ -76,7 +75,7 @@ fn moved(world: &World<'_>, to: &Side<'_>) -> Option<Decision> {
     })
 }
 
-/// The endpoints are those of the colour that rises, and no others.
+/// Waits until the Service's endpoints are exactly the ready pods of the incoming side.
 pub(super) fn followed(colours: &Colours<'_>) -> Option<Decision> {
     let public_service = colours.parts.public_service.as_ref()?;
     let rising = &colours.rising;
@@ -97,7 +96,7 @@ pub(super) fn followed(colours: &Colours<'_>) -> Option<Decision> {
     (!pods.is_empty()).then(|| Decision::wait(Blocker::EndpointsLag { pods }))
 }
 
-/// What keeps a pod of this name from taking clients.
+/// Why the named pod cannot serve clients, if it cannot.
 fn unready(rising: &Side<'_>, name: &PodName) -> Option<Blocker> {
     let mut pods = rising.pods().iter();
     match pods.find(|pod| pod.pod.name == *name) {

@@ -1,8 +1,8 @@
-//! The read replicas of a blue/green cluster: they have no colour, and are
-//! replaced one at a time as under a rolling upgrade.
+//! Upgrades the read replicas of a blue/green cluster. They are neither blue nor green, and are
+//! replaced one at a time, as in a rolling upgrade.
 //!
-//! Forward before green's first vote, as before the first voter of a rolling
-//! upgrade (`docs/facts/operator.md` P30); on the way back once blue serves
+//! An upgrade replaces them before green's first promotion, just as a rolling upgrade replaces them
+//! before the first voter (`docs/facts/operator.md` P30). A rollback replaces them once blue serves
 //! again.
 
 use crate::{
@@ -10,8 +10,8 @@ use crate::{
     model::names::Pool,
 };
 
-/// Their next step towards the run's target; `None` once each was verified there
-/// in this observation, and without any.
+/// The next step towards the run's target. Returns `None` if this observation verifies every read
+/// replica at the target, or if there are none.
 pub(super) fn moved(world: &World<'_>) -> Option<Decision> {
     match statefulset_step::next(world, Pool::ReadReplicas) {
         statefulset_step::Next::Done => None,
@@ -19,7 +19,8 @@ pub(super) fn moved(world: &World<'_>) -> Option<Decision> {
     }
 }
 
-/// The same, and their StatefulSet as the operator has it at rest.
+/// Like `moved`, and then restores the StatefulSet's update strategy to the operator's idle
+/// setting.
 pub(super) fn at_rest(world: &World<'_>) -> Option<Decision> {
     moved(world).or_else(|| at_rest::unheld(world, Pool::ReadReplicas))
 }

@@ -1,17 +1,19 @@
-//! The one stretch of a blue/green run in which nobody may leave it.
+//! Detects the cutover, the only part of a blue/green run during which it is unsafe to stop.
 
 use crate::{
     decide::facts::leadership,
     model::{observation::Observation, record::RunRecord, revision::Revision},
 };
 
-/// Whether leadership has come to the colour that rises and the rest has not:
-/// clients are led to standbys that cannot forward to their leader any more
-/// (`docs/facts/operator.md` P39), or the other colour still votes, which past
-/// a one-way door cannot lead. And whether the clients have gone ahead of it while the
-/// other colour leads on, and can be sent back.
+/// Whether a cutover is partly done. That is the case if:
 ///
-/// Without a leader, or a view of the resource, nobody is held back.
+/// - The incoming side leads, but the Service still selects standbys that can no longer forward
+///   to the leader (`docs/facts/operator.md` P39).
+/// - The incoming side leads, but the outgoing side still has voters, which cannot lead after
+///   an irreversible upgrade.
+/// - The outgoing side still leads, and the Service has already moved and can be moved back.
+///
+/// Returns false if there is no leader or the OpenBaoCluster cannot be read.
 pub(in crate::decide) fn is_changing_over(run: &RunRecord, observed: &Observation) -> bool {
     let (Some(cluster), Some((rising, falling)), Ok(leader)) = (
         observed.cluster.known(),
@@ -30,10 +32,10 @@ pub(in crate::decide) fn is_changing_over(run: &RunRecord, observed: &Observatio
         let sets = observed.workloads().filter(|it| it.name == set);
         let pods = sets.flat_map(|it| &it.pods);
         let takes_clients = pods.filter(|pod| pod.ready && !pod.terminating).count();
-        // They wait for nobody who is missing, and neither does a request to stop.
+        // The Service does not move back while a pod is missing, so do not delay a stop for that.
         return public_service == Some(rising) && takes_clients == run.target.replicas as usize;
     }
-    // What cannot be seen now will be in a moment.
+    // Assume the worst for now: the missing state will be readable in a moment.
     let (Some(Some(parts)), Some(members)) =
         (observed.colour_parts.known(), observed.membership.known())
     else {
