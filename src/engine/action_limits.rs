@@ -1,4 +1,4 @@
-//! How often one act may be done in a run, and for how long it may be refused.
+//! Limits how often a run repeats an action, and how long it retries one that fails.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -10,37 +10,36 @@ use crate::{
     ports::PortError,
 };
 
-/// How often the very same act is done before it is clear that something undoes
-/// it: this run itself, or somebody else. The hold changes twice for each pod
-/// below the leader, which is six times with seven voters, and once more for
-/// each pod that is lost meanwhile.
+/// How often the same action may succeed before the run concludes that something, possibly the run
+/// itself, keeps undoing it. The hold changes twice for each pod below the leader (six times with
+/// seven voters), and once more for each pod that is lost meanwhile.
 const TIMES: u32 = 40;
 
-/// How long an act may be refused, or left without an answer.
+/// How long an action may keep failing or timing out.
 const REFUSED: Duration = Duration::from_secs(5 * 60);
 
-/// The same for an eviction: a disruption budget may have to wait for a pod of
-/// somebody else's.
+/// The same limit for an eviction. It is longer because a disruption budget may be waiting for an
+/// unrelated pod.
 const EVICTION_REFUSED: Duration = Duration::from_secs(10 * 60);
 
-/// Between two refusals that belong together: an eviction that conflicts is
-/// tried again after two minutes (`AFTER_CONFLICTING_EVICTION`). After a longer
-/// pause the act was not wanted meanwhile: an answer was lost, and it was done.
+/// The longest gap between two failures that count as one streak. A conflicting eviction is retried
+/// after two minutes (`AFTER_CONFLICTING_EVICTION`). A longer gap means that the action was not
+/// needed meanwhile: it had succeeded, and the response was lost.
 const APART: Duration = Duration::from_secs(3 * 60);
 
-/// The acts of one run. Neither other acts nor waits in between clear anything:
-/// only that the act succeeds.
+/// The successes and failures of each action in one run. An action's success clears its failures;
+/// other actions and waits do not.
 #[derive(Debug, Default)]
 pub(super) struct ActionLimits {
     times: BTreeMap<String, u32>,
     /// When each act was first and last refused.
     refused: BTreeMap<String, (Duration, Duration)>,
-    /// Of the release that was refused last: since when it is, and for how long it may be.
+    /// For the pod release that failed last: when its failures began, and their time limit.
     release: Option<(Duration, Duration)>,
 }
 
 impl ActionLimits {
-    /// Takes in that an act was done. A halt, once it was done too often.
+    /// Records a successful action. Returns a halt if it was repeated too often.
     pub(super) fn done(&mut self, action: &Action) -> Option<Halt> {
         let name = action.to_string();
         self.refused.remove(&name);
@@ -57,8 +56,7 @@ impl ActionLimits {
         })
     }
 
-    /// Takes in that an act was refused. A halt with the server's words, once
-    /// that has gone on for too long.
+    /// Records a failed action. Returns a halt that quotes the error if it has failed for too long.
     pub(super) fn refused(
         &mut self,
         action: &Action,
@@ -91,7 +89,7 @@ impl ActionLimits {
         })
     }
 
-    /// For how long the release that was refused last has been, and how much longer it may be.
+    /// For the pod release that failed last: how long it has been failing, and the time left.
     pub(super) fn refused_release(&self, now: Duration) -> Option<(Duration, Duration)> {
         let (since, limit) = self.release?;
         let waited = now.saturating_sub(since);

@@ -1,4 +1,4 @@
-//! What the nodes answer in one look.
+//! Probes the OpenBao servers for one observation.
 
 use std::pin::pin;
 
@@ -13,15 +13,15 @@ use crate::{
     ports::BaoNodes,
 };
 
-/// Why there is no answer of a node that is not waited for.
+/// The reason given when the observation does not wait for a server's response.
 const STEPS_DOWN: &str =
     "it was asked to step down and is responding more slowly than the other servers";
 
-/// The answer of each pod's node, in their order.
+/// The response of each pod's server, in the order of `pods`.
 ///
-/// One that was asked to step down is not waited for longer than the others: it
-/// answers nothing until it has ended being active (650-700 ms on real servers),
-/// and who follows it is seen in that time.
+/// The server that is stepping down gets no more time than the others. It does not respond until it
+/// has stopped being active (650-700 ms on real servers), and its successor can be observed in that
+/// time.
 pub(super) async fn answers<B: BaoNodes>(
     nodes: &B,
     pods: &[&Pod],
@@ -51,8 +51,8 @@ pub(super) async fn connect<B: BaoNodes>(nodes: &B, pods: &[&Pod]) {
     join_all(running.map(|pod| nodes.connect(pod))).await;
 }
 
-/// Asks a pod's node, if there is a process to ask. Dialling a pod whose
-/// container does not run would only cost the API server requests.
+/// Probes a pod's server if its container is running. Connecting to any other pod would only waste
+/// requests to the API server.
 async fn answer<B: BaoNodes>(nodes: &B, pod: &Pod) -> NodeView {
     match why_not_asked(pod) {
         Some(why) => NodeView::unknown(why),

@@ -1,4 +1,4 @@
-//! What an observation has of the colours.
+//! Reads the blue/green resources for an observation.
 
 use crate::{
     model::{
@@ -10,7 +10,8 @@ use crate::{
 
 use super::{Kube, Ports};
 
-/// The other colour's StatefulSet, and what belongs to both beside theirs.
+/// Reads the StatefulSet that the status does not name as blue, and the related resources of both
+/// sides unless they are `known`.
 pub(super) async fn of_run<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     cluster: &Cluster,
@@ -29,7 +30,7 @@ pub(super) async fn of_run<K: Kube, B: BaoNodes, C: Clock>(
     let (other, read) = futures::join!(ports.kube.coloured(cluster, other, freshness), async {
         match known {
             Some(known) => known,
-            // Most looks have no colours, and no room for six requests.
+            // Boxed, so that observations without blue/green do not reserve space for six requests.
             None => Box::pin(parts(ports, cluster, (blue, green)))
                 .await
                 .map(Some)
@@ -55,8 +56,7 @@ pub(super) async fn voters<K: Kube>(
     }
 }
 
-/// The Job of the pre-promotion hook, asked for where a blue/green run has to
-/// do with one.
+/// Reads the Job of the pre-promotion hook, if there is a blue/green run and a hook is configured.
 pub(super) async fn hook<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     cluster: &Cluster,
@@ -68,7 +68,7 @@ pub(super) async fn hook<K: Kube, B: BaoNodes, C: Clock>(
     ports.kube.hook_job(cluster).await
 }
 
-/// What belongs to them beside their StatefulSets.
+/// Reads the public Service, and the ConfigMaps and volume claims of both sides.
 pub(super) async fn parts<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     cluster: &Cluster,
@@ -93,8 +93,8 @@ pub(super) async fn parts<K: Kube, B: BaoNodes, C: Clock>(
     })
 }
 
-/// The resource with the revision that serves: before the first blue/green
-/// upgrade its status does not say it, and the only StatefulSet there is does.
+/// Fills in the cluster's blue revision. The status lacks it before the first blue/green upgrade,
+/// so it is taken from the run record or from the only StatefulSet.
 pub(super) async fn named<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     mut cluster: Cluster,

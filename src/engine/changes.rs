@@ -1,4 +1,4 @@
-//! What two observations in a row show to have happened.
+//! Derives events from the differences between consecutive observations.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -15,21 +15,20 @@ use crate::{
     },
 };
 
-/// The fold from observations to events.
+/// The state needed to turn a sequence of observations into events.
 #[derive(Debug, Default)]
 pub(super) struct Changes {
     before: Option<Before>,
     leader: Option<(PodRef, Duration)>,
     lost: bool,
     caught_up: BTreeSet<String>,
-    /// Names of pods that were there, or should have been.
+    /// The names of the pods that have existed or were expected to exist.
     pods: BTreeSet<PodName>,
     no_return: bool,
 }
 
 impl Changes {
-    /// Takes in one observation, which `history` has taken in before; returns what
-    /// it shows to have changed.
+    /// Returns the events for what changed in this observation. `history` must already include it.
     pub(super) fn observe(
         &mut self,
         observed: &Observation,
@@ -47,7 +46,7 @@ impl Changes {
         }
         if let Some(before) = &self.before {
             for now in observed.workloads() {
-                // By name: a colour may change its place.
+                // Match by name, because blue and green can swap places in the observation.
                 let then = before.sets.iter().find(|then| then.name == now.name);
                 for pod in &now.pods {
                     let change = PodChange {
@@ -63,7 +62,8 @@ impl Changes {
             let seen = observed.workloads().flat_map(|set| &set.pods);
             self.pods.extend(seen.map(|pod| pod.pod.name.clone()));
         } else {
-            // Who is away now comes back; who belongs to a later set comes new.
+            // A pod that is missing now counts as replaced when it appears. Only the pods of a
+            // later StatefulSet count as created.
             let names = observed.workloads().flat_map(Workload::pod_names);
             self.pods = names.collect();
         }
@@ -73,15 +73,15 @@ impl Changes {
 
     fn remember(&mut self, observed: &Observation, steps_down: Option<&PodName>) {
         let before = self.before.get_or_insert_default();
-        // What an API server that is away does not show is as it was.
+        // Keep the previous state while the API server is unavailable.
         let is_seen = observed.voters.known().is_some()
             && observed.read_replicas.known().is_some()
             && observed.other_colour.known().is_some();
         if !is_seen {
             return;
         }
-        // One that does not answer for a moment is as it was, unless it was
-        // restarted: then its end of the seal is news.
+        // A server that briefly does not respond still counts as unsealed, unless it has restarted:
+        // then its unsealing is a new event.
         let pods = observed.workloads().flat_map(|set| &set.pods);
         let unsealed = pods.filter(|pod| {
             let name = &pod.pod.name;
@@ -96,13 +96,13 @@ impl Changes {
         });
         let unsealed = unsealed.map(|pod| pod.pod.name.clone()).collect();
         before.unsealed = unsealed;
-        // Most observations find the sets as they were.
+        // Avoid the clone: in most observations the StatefulSets are unchanged.
         if !before.sets.iter().eq(observed.workloads()) {
             before.sets = observed.workloads().cloned().collect();
         }
     }
 
-    /// Notes nodes that are caught up; returns those that were not before.
+    /// Records which servers are caught up, and returns an event for each that was not before.
     pub(super) fn caught_up(&mut self, pods: Vec<(&Pod, u64)>) -> Vec<EventKind> {
         let mut events = Vec::new();
         let now: BTreeSet<String> = pods.iter().map(|(pod, _)| pod.pod.uid.clone()).collect();
@@ -125,7 +125,8 @@ impl Changes {
         now: Duration,
         events: &mut Vec<EventKind>,
     ) {
-        // By a step-down, or without a token by letting the leader's pod go.
+        // The run moves leadership by a step-down or, without a token, by replacing the leader's
+        // pod.
         let is_ours = |leader: &PodRef| {
             let asked = history.step_downs.last().map(|it| &it.node.name);
             asked == Some(&leader.name) || history.released.contains_key(&leader.uid)
@@ -133,7 +134,7 @@ impl Changes {
         match (leadership::leader(observed), &self.leader) {
             (Ok(leader), before) => {
                 let now_leads = &leader.pod.pod;
-                // Who led before we looked is no change.
+                // The first leader that the run observes is not a change.
                 let other = before.as_ref();
                 let other = other.filter(|(pod, _)| pod.name != now_leads.name);
                 if let Some((from, seen)) = other {
@@ -155,8 +156,8 @@ impl Changes {
                 let from = &from.name;
                 let nobody = observed.voters.known().is_some()
                     && leadership::claimants(observed).next().is_none();
-                // Who cannot be seen, or does not answer for a moment, may lead all
-                // the same.
+                // A leader that cannot be observed, or briefly does not respond, may still be
+                // leading.
                 let answers = observed
                     .node(from)
                     .is_some_and(|node| node.leader.known().is_some());
@@ -173,7 +174,7 @@ impl Changes {
     }
 }
 
-/// As much of an observation as the next one is compared with.
+/// The part of an observation that the next one is compared with.
 #[derive(Debug, Default)]
 struct Before {
     sets: Vec<Workload>,
@@ -187,7 +188,8 @@ impl Before {
     }
 }
 
-/// The first activation of the target in a one-way pair.
+/// Adds an event and returns true if a server at the target version of an irreversible upgrade is
+/// active.
 fn point_of_no_return(
     observed: &Observation,
     members: Option<&Membership>,
@@ -212,7 +214,7 @@ fn point_of_no_return(
                     .iter()
                     .filter(|other| match version(other) {
                         Some(version) => version < active,
-                        // It was asked to step down, and does not answer yet.
+                        // A server that is stepping down does not respond yet, so go by its image.
                         None => other.image.as_ref() != Some(&run.target.image),
                     })
                     .filter(|other| has_vote(members, &other.pod.name))
@@ -226,18 +228,18 @@ fn point_of_no_return(
     false
 }
 
-/// Whether a node votes; without a list any may.
+/// Whether a server is a voter. Assumes that it is if the Raft configuration is unknown.
 fn has_vote(members: Option<&Membership>, pod: &PodName) -> bool {
     members.is_none_or(|list| list.peer(pod).is_some_and(|peer| peer.voter))
 }
 
-/// A pod in two observations.
+/// A pod's state in the current and the previous observation.
 struct PodChange<'a> {
     pod: &'a Pod,
     then: Option<&'a Pod>,
-    /// There has been none of its name.
+    /// No pod of this name has existed before.
     is_first: bool,
-    /// It goes because of this run.
+    /// This run caused the pod's termination.
     is_ours: bool,
 }
 

@@ -7,8 +7,8 @@ use tokio::sync::mpsc;
 
 use crate::event::{Event, EventKind};
 
-/// Numbers and sends events. When nobody listens any more the run does not
-/// fail; it stops at its next safe point.
+/// Numbers and sends events. If the receiver closes, the run does not fail; it stops at its next
+/// safe point.
 #[derive(Debug)]
 pub struct Events {
     sender: mpsc::Sender<Event>,
@@ -16,7 +16,7 @@ pub struct Events {
 }
 
 impl Events {
-    /// A stream with room for a burst.
+    /// Creates an event channel that can buffer a burst of events.
     #[must_use]
     pub fn channel() -> (Self, mpsc::Receiver<Event>) {
         let (sender, receiver) = mpsc::channel(256);
@@ -29,8 +29,8 @@ impl Events {
         )
     }
 
-    /// Sends one; waits while the listener is behind, for a lost step event
-    /// would be a gap in the record.
+    /// Sends an event. Waits if the channel is full, because a lost step event would leave a gap in
+    /// the record.
     pub async fn emit(&self, at: Timestamp, event: EventKind) {
         self.seq.set(self.seq.get() + 1);
         let seq = self.seq.get();
@@ -39,7 +39,8 @@ impl Events {
         }
     }
 
-    /// Sends one if there is room: progress of which the latest counts.
+    /// Sends an event, or drops it if the channel is full. Use it for progress updates, where only
+    /// the latest matters.
     pub fn offer(&self, at: Timestamp, event: EventKind) {
         if let Ok(room) = self.sender.try_reserve() {
             self.seq.set(self.seq.get() + 1);
@@ -51,20 +52,20 @@ impl Events {
         }
     }
 
-    /// Sends, if there is room, what is drawn and not kept. It has no number: the
-    /// record has no gaps.
+    /// Sends a display-only event, or drops it if the channel is full. It gets no sequence number,
+    /// so that the recorded events have no gaps.
     pub fn show(&self, at: Timestamp, event: EventKind) {
         if let Ok(room) = self.sender.try_reserve() {
             room.send(Event { seq: 0, at, event });
         }
     }
 
-    /// Resolves once nobody listens any more.
+    /// Resolves once the receiver has closed.
     pub async fn closed(&self) {
         self.sender.closed().await;
     }
 
-    /// Nobody listens any more.
+    /// Whether the receiver has closed.
     #[must_use]
     pub fn is_closed(&self) -> bool {
         self.sender.is_closed()

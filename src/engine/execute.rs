@@ -1,4 +1,4 @@
-//! Performs one action: thin, conditional, repeatable.
+//! Performs one action, as a thin layer over the ports. Writes are conditional and safe to repeat.
 
 use std::{path::Path, pin::pin, time::Duration};
 
@@ -32,26 +32,26 @@ use super::{
     stop::{Stop, unless},
 };
 
-/// How long the record of a snapshot is tried for.
+/// How long to retry adding a snapshot to the run record.
 const RECORDED: Duration = Duration::from_secs(2 * 60);
 
-/// What an action is performed with.
+/// The context needed to perform an action.
 pub(super) struct Act<'a, K, B, C> {
     pub(super) ports: Ports<'a, K, B, C>,
     pub(super) events: &'a Events,
     pub(super) step_down: StepDownVia,
-    /// The lease its writes are under; `None` for what is only tried.
+    /// The Lease that guards the writes; `None` for a dry run.
     pub(super) ownership: Option<&'a Ownership>,
-    /// Requests to stop, for what takes long.
+    /// Stop requests, which cancel long actions.
     pub(super) stop: &'a Stop,
-    /// The pause request that the start of the run answers.
+    /// The pause request that this run clears when it begins.
     pub(super) answers: Option<&'a PauseRequest>,
     pub(super) supplement: SharedSupplement,
 }
 
 impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
-    /// Performs an action that was decided on `observed`. Returns the record as
-    /// it is afterwards when the action changed it.
+    /// Performs an action that was decided on `observed`. Returns the new run record if the action
+    /// changed it.
     #[expect(clippy::too_many_lines, reason = "one arm for each action")]
     pub(super) async fn perform(
         &self,
@@ -161,8 +161,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                 current_partition,
                 completed_pods,
             } => {
-                // The operator gives an upgrade 60 s for its step-downs, from its start
-                // (`docs/facts/operator.md` P26): this is when its own begins.
+                // The operator allows step-downs only for 60 s after an upgrade's start time
+                // (`docs/facts/operator.md` P26), so set that time to now.
                 let progress = Progress {
                     started_at: self.ports.clock.wall(),
                     ..progress_of(run, *current_partition, completed_pods)
@@ -187,8 +187,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
         let pod = pod(observed, node)?;
         match self.step_down {
             StepDownVia::Direct => nodes.step_down(pod).await,
-            // The executor's own limit is 10 min; a Job that cannot even start
-            // shows in a fraction of it.
+            // The executor's own limit is 10 min, but a Job that cannot start is detected much
+            // sooner.
             StepDownVia::Job => kube.step_down_job(cluster, &node.name).await,
         }
     }
@@ -215,8 +215,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
         let given_up = async {
             select(pin!(self.stop.asked()), pin!(self.events.closed())).await;
         };
-        // The download alone: a file that is there and not recorded would be refused by
-        // the next run.
+        // Only the download can be cancelled. A finished file must be recorded, or the next run
+        // would refuse it.
         let Some(taken) = unless(download, given_up).await else {
             let why = "cancelled because the run is stopping";
             return Err(PortError::Other(why.to_owned()));
@@ -244,14 +244,14 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
         Ok(record)
     }
 
-    /// Records a snapshot that is there: for as long as an API server may be busy or away,
-    /// since the run would halt without it, and take another.
+    /// Records a downloaded snapshot, retrying while the API server is busy or unavailable. Without
+    /// the record, the run would halt and have to take another snapshot.
     async fn record(&self, record: &RunRecord, cluster: &Cluster) -> Result<(), PortError> {
         let Ports { kube, clock, .. } = self.ports;
         let began = clock.monotonic();
         loop {
-            // The download may have outlasted the lease, and the view of the
-            // resource.
+            // During the download, the Lease may have expired and the cluster resource may have
+            // changed.
             self.renewed().await?;
             let cluster = kube
                 .cluster(Freshness::Fresh)
@@ -278,7 +278,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
 }
 
 impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
-    /// Waits until the lease is renewed, as long as a run waits for that at most.
+    /// Waits for the Lease to be renewed, for at most `UNRENEWED`.
     async fn renewed(&self) -> Result<(), PortError> {
         let Some(ownership) = self.ownership else {
             return Ok(());
@@ -304,7 +304,8 @@ fn progress_of(run: &RunRecord, current_partition: u32, completed_pods: &[u32]) 
     }
 }
 
-/// The record with the image that was stored in answer to the one asked for.
+/// Returns the record with `admitted_image` set if the API server stored a different image than the
+/// one requested.
 pub(super) fn admitted(run: &RunRecord, stored: String) -> RunRecord {
     let mut run = run.clone();
     run.target.admitted_image = (stored != run.target.image).then_some(stored);

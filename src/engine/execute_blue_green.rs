@@ -1,4 +1,4 @@
-//! Performs the acts that only a blue/green run has.
+//! Performs the actions that are specific to blue/green runs.
 
 use crate::{
     model::{
@@ -22,7 +22,7 @@ use super::{
 };
 
 impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
-    /// Performs it. Returns the record as it is afterwards when it changed.
+    /// Performs a blue/green action. Returns the new run record if the action changed it.
     #[expect(clippy::too_many_lines, reason = "one arm for each action")]
     pub(super) async fn execute_blue_green(
         &self,
@@ -135,7 +135,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
         Ok(None)
     }
 
-    /// Green's StatefulSet, made from blue's as it is stored.
+    /// Builds green's StatefulSet from the stored manifest of blue's.
     async fn green(
         &self,
         cluster: &Cluster,
@@ -144,7 +144,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
         (revision, image): (&Revision, &str),
         run: &RunRecord,
     ) -> Result<serde_json::Value, PortError> {
-        // Before the ConfigMap is made only its text is known.
+        // If green's ConfigMap does not exist yet, derive its contents.
         let config = match &parts.green_config {
             Some(config) => config.text.clone(),
             None => green_config(cluster, colours, parts)?,
@@ -201,8 +201,7 @@ fn set_of<'a>(
     known(set, "the StatefulSet")
 }
 
-/// Nothing is guessed about a cluster that does not look as the operator makes
-/// it.
+/// Rejects a cluster whose resources differ from what the operator creates, rather than guessing.
 fn unlike(error: &GreenError) -> PortError {
     PortError::Invalid(error.to_string())
 }

@@ -1,5 +1,5 @@
-//! The fence in front of every write: the lease is this process's, and the
-//! record on the resource is this run's.
+//! The checks before every write: this process must hold the Lease, and the stored run record must
+//! belong to this run.
 
 use std::{pin::pin, time::Duration};
 
@@ -21,25 +21,25 @@ use crate::{
 /// may be written meanwhile.
 pub(super) const UNRENEWED: Duration = Duration::from_secs(300);
 
-/// How long the last word of a run, or an act under way, waits for the lease.
+/// How long a run's final writes, or an action in progress, wait for the Lease to be renewed.
 const LAST_WORD: Duration = Duration::from_secs(10);
 
-/// How often the lease is looked at while a write waits for it.
+/// How often to check the Lease while a write waits for it.
 const LOOK: Duration = Duration::from_millis(500);
 
-/// Whose the resource is.
+/// Which run controls the cluster.
 pub(super) enum Claim {
-    /// This run's, as it is now.
+    /// This run does. Holds the freshly read cluster resource.
     Ours(Box<Cluster>),
-    /// Another driver's.
+    /// Another run or lock holder does.
     Another(Halt),
-    /// No run's.
+    /// No run does: there is no run record.
     Nobodys,
-    /// That cannot be seen now.
+    /// Ownership cannot be determined at the moment.
     Unseen(PortError),
 }
 
-/// Waits for the lease to be renewed, for so long; or what is still in the way.
+/// Waits up to `patience` for the Lease to be renewed. On failure, returns why writes are blocked.
 pub(super) async fn in_hand<C: Clock>(
     ownership: &Ownership,
     clock: &C,
@@ -58,8 +58,7 @@ pub(super) async fn in_hand<C: Clock>(
 }
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Why the run is over, whatever it is at: its lease is another's, or was
-    /// not renewed for too long.
+    /// Returns a halt if another process holds the Lease, or renewals have failed for too long.
     pub(super) fn disowned(&self, ownership: &Ownership) -> Option<Halt> {
         match ownership.fenced(self.ports.clock)? {
             Fence::Lost(halt) => Some(halt),
@@ -75,15 +74,15 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    /// The record on the resource, as last seen, is this run's.
+    /// Whether the observed run record belongs to this run.
     pub(super) fn is_recorded(&self, observed: &Observation) -> bool {
         observed.cluster.known().is_some_and(
             |cluster| matches!(&cluster.run, Fact::Known(Some(stored)) if stored.id == self.run.id),
         )
     }
 
-    /// What has to be true before each of the last writes of a run, and again
-    /// before it is tried again.
+    /// Checks who controls the cluster. Call it before each of a run's final writes, and before
+    /// each retry.
     pub(super) async fn claim(&self, ownership: &Ownership) -> Claim {
         if let Err(claim) = self.lease_in_hand(ownership).await {
             return claim;
@@ -116,7 +115,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    /// Waits for the lease to be renewed, as long as it may be.
+    /// Waits up to `LAST_WORD` for the Lease to be renewed.
     async fn lease_in_hand(&self, ownership: &Ownership) -> Result<(), Claim> {
         in_hand(ownership, self.ports.clock, LAST_WORD)
             .await
@@ -128,8 +127,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             })
     }
 
-    /// Lets an act go on for only as long as the lease is not known to be
-    /// another's: some consist of more than one write, or wait between them.
+    /// Runs an action, and cancels it if another process takes the Lease. Some actions make several
+    /// writes, or wait between them.
     pub(super) async fn while_ours<T>(
         &self,
         ownership: &Ownership,
@@ -138,9 +137,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         unless_lost(ownership, ownership.while_writing(act)).await
     }
 
-    /// The same for an act of which nothing may be sent before the lease was renewed. Where
-    /// the machine was suspended between two requests it is given up: another run may be at
-    /// work, and what it was decided on is long ago.
+    /// Like `while_ours`, but also suspends the action while the Lease is close to expiry. If the
+    /// machine was suspended between two requests, the action is cancelled: another run may be
+    /// active, and the observation behind the action is stale.
     pub(super) async fn while_held<T>(
         &self,
         ownership: &Ownership,
@@ -148,7 +147,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     ) -> Result<T, PortError> {
         let clock = self.ports.clock;
         let held = || !ownership.may_be_anothers(clock);
-        // Given up in the middle, it counts as a write that may still arrive.
+        // If the action is cancelled midway, it counts as a write that may still arrive.
         let mut act = Box::pin(ownership.while_writing(act));
         let act = async {
             loop {

@@ -1,4 +1,4 @@
-//! How the cluster stands when a run has ended.
+//! Observes the state of the cluster after a run has ended.
 
 use std::time::Duration;
 
@@ -16,16 +16,17 @@ use crate::{
     ports::{BaoNodes, Clock, Freshness, within_or},
 };
 
-/// How long a halt waits for an election that nobody planned: the slowest
-/// measured one took 18.9 s (`docs/facts/openbao.md` O30). Whoever is told that
-/// the cluster is at risk gets up at night.
+/// How long a halt waits for an unplanned election. The slowest one measured took 18.9 s
+/// (`docs/facts/openbao.md` O30). The wait avoids paging someone with a false report that the
+/// cluster is at risk.
 const ELECTION: Duration = Duration::from_secs(20);
 
-/// Between two looks.
+/// The interval between observations.
 const PAUSE: Duration = Duration::from_secs(1);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Looks once more, and for a while where a leader may be on its way.
+    /// Observes the cluster once more, and keeps polling for a while if an election may be under
+    /// way.
     pub(super) async fn final_observation(
         &mut self,
         end: &End,
@@ -51,7 +52,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             if !may_be_electing(end, &health) || waited > ELECTION {
                 return (health, last);
             }
-            // Whoever wants to leave need not wait for it.
+            // A stop request ends the wait.
             if unless(clock.sleep(PAUSE), self.stop.asked())
                 .await
                 .is_none()
@@ -61,8 +62,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    /// A run that halted tells who leads since, and whether that passed the point of no
-    /// return.
+    /// After a halt, this observation also emits events for a change of leader, and for the point
+    /// of no return if that change passed it.
     async fn last_observation(&mut self, end: &End, run_state: &mut RunState) -> Observation {
         let clock = self.ports.clock;
         let timeout = end.last_timeout(run_state.ends_quickly);
@@ -81,7 +82,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     }
 }
 
-/// How the cluster stood when it was last seen, for somebody who does not wait.
+/// The last known health, for a run that exits without waiting for a final observation.
 pub(super) fn not_looked<C: Clock>(
     clock: &C,
     run_state: &RunState,
@@ -95,7 +96,8 @@ pub(super) fn not_looked<C: Clock>(
     (health, last)
 }
 
-/// Nobody leads, and that is not what the run halted for.
+/// Whether the run halted for a reason other than `NoLeader`, and the cluster now has a quorum but
+/// no leader.
 fn may_be_electing(end: &End, health: &ClusterHealth) -> bool {
     let waits = matches!(end, End::Halted(halt) if halt.reason != HaltReason::NoLeader);
     waits && health.unseen.is_none() && health.leader.is_none() && health.serving >= health.quorum

@@ -1,4 +1,4 @@
-//! One action under the lease, and what its refusal means.
+//! Performs one action under the Lease, and handles its failure.
 
 use std::time::Duration;
 
@@ -23,12 +23,12 @@ use crate::{
     ports::{BaoNodes, Clock, Freshness, PortError, WriteMode},
 };
 
-/// Conflicts in a row after which somebody is clearly fighting the run.
+/// The number of consecutive conflicts after which another writer is clearly competing with the
+/// run.
 const CONFLICTS: u32 = 40;
 
-/// Acts in a row, with nothing to wait for between them, after which they
-/// clearly undo each other, or somebody undoes them. A run begins with about
-/// ten.
+/// The number of consecutive actions without a wait after which they are clearly being undone, by
+/// each other or by another writer. A run begins with about ten.
 const IN_A_ROW: u32 = 40;
 
 /// How long a forbidden write is tried again.
@@ -38,9 +38,8 @@ const FORBIDDEN: Duration = Duration::from_secs(10);
 const CORRECTIONS: u32 = 3;
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Performs an action under the lease. Its state is on the heap, and made
-    /// here: within a pass it would take the same room again on the stack, in
-    /// every look.
+    /// Performs an action under the Lease. The future is boxed here, because inlining it would take
+    /// the same space again on the stack in every pass.
     pub(super) fn act<'s>(
         &'s mut self,
         run_state: &'s mut RunState,
@@ -84,7 +83,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         })
         .await;
         let began = clock.monotonic();
-        // Whoever reads the events may have kept this run waiting.
+        // A slow event receiver may have delayed the run, so check the Lease again.
         if ownership.fenced(clock).is_some() {
             let error = "the Lease must be renewed first".to_owned();
             self.emit(EventKind::ActionFailed { action, error }).await;
@@ -92,17 +91,18 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
         run_state.parts = None;
         if action == Action::Relinquish && self.driver_change == DriverChange::ToOperator {
-            // Whoever had paused it before: it is to go on now.
+            // Unpause even if the cluster was paused before the run: the operator must finish the
+            // upgrade.
             self.run.paused_before = None;
         }
-        // On the heap, since it is handed on: each hand would have room for it.
+        // Boxed, because each wrapper below would otherwise reserve space for the future.
         let act = self.under(ownership, run_state.supplement.clone());
         let perform = act
             .perform(&action, observed, &self.run, WriteMode::Real)
             .instrument(debug_span!("act", %action));
         let perform = Box::pin(perform);
         let result = if matches!(action, Action::TakeSnapshot { .. }) {
-            // The download may outlast the lease, and waits itself until it is renewed.
+            // The download may outlast the Lease. The action waits for a renewal before it writes.
             self.while_ours(ownership, perform).await
         } else {
             let perform = self.while_held(ownership, perform);
@@ -180,7 +180,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         Ok(())
     }
 
-    /// What performs the acts of a run that holds this lease.
+    /// The context for performing actions under this Lease.
     pub(super) fn under<'s>(
         &'s self,
         ownership: &'s Ownership,
@@ -197,7 +197,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    /// What a refused action means: look again, wait, or stop.
+    /// Handles a failed action: returns `Ok` to retry in a later pass, possibly after a wait, or a
+    /// halt.
     async fn refused(
         &self,
         run_state: &mut RunState,
@@ -257,8 +258,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 .await;
                 Ok(())
             }
-            // It may have happened: the next pass looks. A step-down is taken
-            // as accepted, so that a second one is never sent on top of it.
+            // The action may have succeeded, which the next pass checks. Treat a step-down as
+            // accepted, so that a second one is never sent on top of it.
             PortError::NoAnswer(_) => {
                 run_state.history.unanswered(action, now);
                 self.pause(Duration::from_secs(1)).await;

@@ -1,5 +1,5 @@
-//! The end of a run that must stop: the word on the resource, and the resource
-//! given back where nothing was changed yet.
+//! Halts a run: records the halt in the cluster, and releases the cluster if nothing was changed
+//! yet.
 
 use std::time::Duration;
 
@@ -30,25 +30,25 @@ use crate::{
     ports::{BaoNodes, Clock, PortError, WriteMode},
 };
 
-/// How long the operator's status controller takes to answer a write.
+/// How long the operator's status controller takes to react to a write.
 const SETTLE: Duration = Duration::from_millis(700);
 
-/// Looks in a row at which the halt must still be there: with three clusters on two
-/// cores the controller wrote over one that had stayed for 1.4 s.
+/// How many consecutive reads must still show the halt. With three clusters on two cores, the
+/// controller overwrote a halt after 1.4 s.
 const LOOKS: u32 = 5;
 
-/// Looks in all, and writes.
+/// The limit on attempts, each of which reads the halt and rewrites it if needed.
 const TRIES: u32 = 12;
 
-/// How long a halt waits for an API server that fails only now. A restart took 17 s.
+/// How long a halt waits for an API server that has only just begun to fail. A restart took 17 s.
 const API_PATIENCE: Duration = Duration::from_secs(30);
 
 /// How long a halt may still take after a request to stop, or if the API server had failed before.
 const GRACE: Duration = Duration::from_secs(10);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Completes a halt and ends the run with it. A run that finds meanwhile
-    /// that the cluster is another's ends with that.
+    /// Adds evidence to a halt, records it and ends the run. If another run has taken over the
+    /// cluster meanwhile, that becomes the halt reason instead.
     pub(super) fn halt<'s>(
         &'s mut self,
         run_state: &'s mut RunState,
@@ -75,7 +75,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let leave = Box::pin(self.leave(run_state, ownership));
         let mut held = unless(leave, cutoff.clone()).await.flatten();
         if let Some(held) = &mut held {
-            // Who could lead is asked before a step-down alone.
+            // Keep these: servers are asked whether they could lead only before a step-down.
             held.candidates.clone_from(&observed.candidates);
         }
         let observed = held.as_ref().unwrap_or(observed);
@@ -117,11 +117,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    /// Writes the halt, and looks whether it stayed: a paused status
-    /// controller that `status.upgrade`, or a change of the spec, has woken
-    /// writes Degraded=False/Paused over it (`docs/facts/operator.md` P19), on a
-    /// loaded machine seconds later. Conditions alone do not wake it, so a later
-    /// write lasts.
+    /// Writes the halt to the status, and checks that it persists. A change to `status.upgrade` or
+    /// the spec wakes the paused status controller, which overwrites the halt with
+    /// Degraded=False/Paused (`docs/facts/operator.md` P19), seconds later on a loaded machine. A
+    /// change to the conditions alone does not wake it, so a later write persists.
     async fn publish(
         &self,
         ownership: &Ownership,
@@ -132,7 +131,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let act = self.under(ownership, SharedSupplement::default());
         let action = Action::PublishHalt {
             halt: Box::new(halt.clone()),
-            // One time for all tries: a new one would wake the controller again.
+            // Use one timestamp for all attempts: a new one would wake the controller again.
             at: clock.wall(),
         };
         let mut stayed = 0;
@@ -222,10 +221,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    /// Nothing was changed but ownership: hand the resource back at once.
+    /// Releases the cluster at once, for a run that has changed nothing but ownership.
     async fn give_back(&self, ownership: &Ownership, observed: &Observation) -> Result<(), Halt> {
         let act = self.under(ownership, SharedSupplement::default());
-        // At rest on what it came from.
+        // Leave the status idle at the original version.
         let mut run = self.run.clone();
         run.target.version = run.from.clone();
         for _ in 0..5 {
@@ -270,7 +269,7 @@ async fn cutoff(clock: &impl Clock, stop: Stop, is_unreachable: bool) {
     }
 }
 
-/// The observation with the resource as it is by now.
+/// A copy of the observation with a newer read of the cluster resource.
 fn with(cluster: Cluster, observed: &Observation) -> Observation {
     Observation {
         cluster: Fact::Known(cluster),
@@ -278,7 +277,7 @@ fn with(cluster: Cluster, observed: &Observation) -> Observation {
     }
 }
 
-/// Whether the resource is this run's to give back after such a halt.
+/// Whether a run that halts for this reason should release an unchanged cluster.
 fn given_back(halt: &Halt) -> bool {
     matches!(
         halt.reason,

@@ -1,5 +1,4 @@
-//! The end of a run that did not finish: the evidence for it, with what to type
-//! next.
+//! Builds the report for a halted run: the evidence, and the commands to run next.
 
 use std::time::Duration;
 
@@ -23,21 +22,21 @@ use crate::{
     ports::{BaoNodes, Clock, Colours, Workloads},
 };
 
-/// Warnings that are shown.
+/// How many Kubernetes warning events to show.
 const EVENTS: usize = 3;
-/// Lines of a pod's log that are shown, and errors before them.
+/// How many of a pod's last log lines to show, and how many earlier errors.
 const LAST_LINES: usize = 5;
 const LAST_ERRORS: usize = 2;
 /// Lines of a failed hook's log that are shown.
 const HOOK_LINES: usize = 10;
 
-/// What a run halted on.
+/// The context of a halt, kept for choosing the next steps.
 #[derive(Debug)]
 pub(super) struct HaltedOn {
-    /// What was seen then.
+    /// The observation at the time of the halt.
     observed: Observation,
-    /// Nothing says that it is another container, or the server's surroundings, that
-    /// fail.
+    /// The image may be at fault: no evidence points to another container or to the server's
+    /// environment.
     image_in_question: bool,
     /// The problem of the cluster that explains the halt.
     cause: Option<Problem>,
@@ -91,7 +90,7 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
                 evidence.events.clear();
             }
             if halt.reason == HaltReason::NotVoter {
-                // Its server is well, and says nothing of it.
+                // The server is healthy, and its log does not explain why it is a non-voter.
                 evidence.log.clear();
                 halt.evidence.extend(why_no_vote(name, observed));
             }
@@ -103,15 +102,15 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
                 halt.message = format!("{}; by its log, {}", halt.message, cause.what);
             }
             image_in_question = blamed.is_none() && cause.is_none();
-            // Who votes is told by the newest of these lines, and not by the last of
-            // this pod's.
+            // Omit the lines that list Raft members: only the newest across all pods is reliable,
+            // and this pod's may be outdated.
             let is_news = |line: &&String| !line.contains(LISTS_MEMBERS);
             let log: Vec<String> = evidence.log.iter().filter(is_news).cloned().collect();
             let lines = telling(&log, cause.map(|cause| cause.line));
             halt.evidence
                 .extend(lines.map(|line| log_evidence(whose, line)));
         } else if let Some(set) = observed.set_of(name) {
-            // Of a pod that could not be made only its StatefulSet tells.
+            // If a pod could not be created, only its StatefulSet's events show why.
             let warnings = kube.warnings(&set.uid).await;
             halt.evidence.extend(events(warnings));
         }
@@ -134,8 +133,8 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
     (halt, halted_on)
 }
 
-/// Adds what to type next, as the cluster is now: while the halt was written somebody
-/// may have been elected. Where it cannot be seen, as it was.
+/// Adds the next steps, based on the current state, because a leader may have been elected while
+/// the halt was written. Falls back to the state at the halt if the cluster cannot be observed.
 pub(super) fn advise(
     halt: &mut Halt,
     on: HaltedOn,
@@ -146,7 +145,7 @@ pub(super) fn advise(
     let was_led = leadership::followed(&on.observed).is_some();
     let observed = if is_seen(&now) && now.cluster.known().is_some() {
         Observation {
-            // Who could lead is asked before a step-down alone.
+            // Keep these: servers are asked whether they could lead only before a step-down.
             candidates: on.observed.candidates,
             ..now
         }
@@ -170,7 +169,8 @@ pub(super) fn advise(
     }
 }
 
-/// Who was demoted is in the leader's list still.
+/// Explains why a pod does not vote. A demoted server is still in the Raft configuration; a removed
+/// one is not.
 fn why_no_vote(name: &PodName, observed: &Observation) -> Option<String> {
     let membership = observed.membership.known()?;
     Some(match membership.peer(name) {
@@ -181,8 +181,8 @@ fn why_no_vote(name: &PodName, observed: &Observation) -> Option<String> {
     })
 }
 
-/// Whether the server's own words can be the reason: one that serves may have
-/// written others long ago.
+/// Whether the server's log can explain this kind of halt. In other cases the server is working,
+/// and errors in its log may be old.
 const fn is_about_the_process(reason: HaltReason) -> bool {
     matches!(
         reason,
@@ -203,8 +203,8 @@ fn events(warnings: Vec<Warning>) -> impl Iterator<Item = String> {
     newest.map(|warning| format!("event: {warning}"))
 }
 
-/// The last lines, before them the last errors, and before those the one that
-/// names the cause: a node that failed and lives on writes other lines since.
+/// Selects the log lines to show: the last lines, plus the last earlier errors and the line that
+/// names the cause. A server that keeps running after a failure goes on logging other lines.
 fn telling<'l>(log: &'l [String], cause: Option<&'l str>) -> impl Iterator<Item = &'l str> {
     let last = log.len().saturating_sub(LAST_LINES);
     let early = || log[..last].iter().map(String::as_str);

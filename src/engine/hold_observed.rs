@@ -1,4 +1,4 @@
-//! The moment that a StatefulSet's controller needs to see a new hold.
+//! Waits briefly for the StatefulSet controller to observe a new hold.
 
 use std::time::Duration;
 
@@ -9,13 +9,13 @@ use crate::{
 
 use super::{Kube, reconcile::Engine, run_state::RunState};
 
-/// How long only the StatefulSet is looked at: its controller sees a change within 10 to
-/// 40 ms. What takes longer is told as a wait, and everything is looked at meanwhile.
+/// How long to poll only the StatefulSet. Its controller sees a change within 10 to 40 ms. A longer
+/// delay is reported as a normal wait, with full observations.
 const MOMENT: Duration = Duration::from_millis(250);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Waits until a hold counts, or for a moment: before, a look at all nodes would only
-    /// find that it does not.
+    /// Waits until the controller has observed the hold, for at most `MOMENT`. Until then, a full
+    /// observation would only find that the hold is not yet in effect.
     pub(super) async fn hold_observed(
         &self,
         run_state: &mut RunState,

@@ -1,4 +1,4 @@
-//! Pods that are late, with the warnings that tell why.
+//! Fetches the Kubernetes warning events that explain why a pod is missing or slow to start.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -14,30 +14,28 @@ use crate::{
     ports::Workloads,
 };
 
-/// A sandbox and a container are made within a second or two; a volume that takes
-/// longer, or cannot be mounted, has been warned of by then.
+/// A sandbox and a container are created within a second or two. After this long, a volume that is
+/// slow or cannot be mounted has caused a warning.
 const NOT_BEGUN: Duration = Duration::from_secs(4);
-/// A pod of the operator's is Ready 6 to 7 s after its creation
-/// (`docs/facts/operator.md` P10).
+/// An operator-managed pod is Ready 6 to 7 s after its creation (`docs/facts/operator.md` P10).
 const NOT_READY: Duration = Duration::from_secs(8);
-/// A pod that is gone is made anew within 30 ms (`docs/facts/kubernetes.md`
-/// K23).
+/// A deleted pod is recreated within 30 ms (`docs/facts/kubernetes.md` K23).
 const MISSING: Duration = Duration::from_secs(2);
-/// How long what was asked for is good.
+/// How long fetched warnings are cached.
 const ASKED_AGAIN: Duration = Duration::from_secs(5);
-/// Warnings stay for an hour, whatever has become of them. One that is older than
-/// the want by more than the clocks may differ is about an earlier one.
+/// The allowance for clock skew. Warnings are kept for an hour even if resolved, so one that
+/// predates the problem by more than this belongs to an earlier problem.
 const CLOCKS_DIFFER: Duration = Duration::from_secs(60);
-/// A controller tries again after 16 min at most (exponential back-off of its
-/// queue): where nobody saw the want begin, a warning may be so old.
+/// A controller's exponential back-off retries after at most 16 min. If the start of the problem
+/// was not observed, a relevant warning can be this old.
 const RETRIED_WITHIN: Duration = Duration::from_secs(1000);
-/// The kubelet says again after 2 min and 3 s that a volume has not come; of one
-/// that has come it says nothing, and its last complaint stays.
+/// The kubelet repeats its warning about a missing volume every 2 min 3 s. It reports nothing once
+/// the volume is mounted, and the last warning remains.
 const SAID_AGAIN: Duration = Duration::from_secs(123);
-/// Most objects asked about at once.
+/// The maximum number of objects whose warnings are fetched at once.
 const MOST: usize = 8;
 
-/// What is late, since when, and what its warnings said last.
+/// The objects that are late, since when, and their latest warnings.
 #[derive(Debug, Default)]
 pub(super) struct Late {
     since: BTreeMap<String, Since>,
@@ -51,18 +49,18 @@ struct Since {
     wall: Timestamp,
 }
 
-/// An object that is not as it should be.
+/// An unready pod, or a StatefulSet that lacks a pod.
 struct Want<'a> {
     uid: &'a str,
-    /// How long that is no reason to ask.
+    /// How long this state is normal. Warnings are fetched only after that.
     usual: Duration,
-    /// Older warnings are about something else; `None` for a StatefulSet, which
-    /// does not say since when it lacks a pod.
+    /// Warnings before this time are unrelated. `None` for a StatefulSet, which does not report
+    /// since when it has lacked a pod.
     oldest: Option<Timestamp>,
 }
 
 impl Late {
-    /// Puts the warnings about what is late into the observation.
+    /// Adds the warnings about late objects to the observation.
     pub(super) async fn explain(
         &mut self,
         kube: &impl Workloads,
@@ -111,8 +109,7 @@ impl Late {
     }
 }
 
-/// Puts the warnings about everything that is not as it should be into an
-/// observation that stands alone.
+/// Adds the warnings about all unready pods and incomplete StatefulSets to a one-off observation.
 pub(super) async fn explain(kube: &impl Workloads, observed: &mut Observation) {
     let retried = observed.at - RETRIED_WITHIN;
     let wanting: Vec<(&str, Timestamp)> = wanting(observed)
@@ -123,7 +120,7 @@ pub(super) async fn explain(kube: &impl Workloads, observed: &mut Observation) {
     fill(observed, &warnings);
 }
 
-/// What is not as it should be.
+/// The unready pods, and the StatefulSets that lack a pod.
 fn wanting(observed: &Observation) -> impl Iterator<Item = Want<'_>> {
     let sets = observed
         .workloads()
@@ -170,7 +167,7 @@ async fn ask(kube: &impl Workloads, about: &[(&str, Timestamp)]) -> BTreeMap<Str
     join_all(asked).await.into_iter().collect()
 }
 
-/// Whether a warning can be about what is the matter now.
+/// Whether a warning is recent enough to concern the current problem.
 fn is_about_now(warning: &Warning, oldest: Timestamp) -> bool {
     warning.last_seen.is_none_or(|seen| seen >= oldest)
 }

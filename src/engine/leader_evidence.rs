@@ -35,7 +35,7 @@ pub(super) async fn log_lines(kube: &impl Workloads, observed: &Observation) -> 
     logs.concat()
 }
 
-/// The newest list of members in the logs of the pods that may be among them.
+/// The newest list of Raft members in the logs of the pods that may be voters.
 pub(super) async fn listed(kube: &impl Workloads, observed: &Observation) -> Option<Listed> {
     let pods = observed.candidates_for_leader();
     let logs = join_all(pods.map(|pod| kube.log_lines(pod, LISTS_MEMBERS))).await;

@@ -18,34 +18,34 @@ use super::{
     lease_state::{DURATION, Fence, LeaseState},
 };
 
-/// How long the API server may be busy or away before the first write.
+/// How long to retry acquiring the Lease while the API server is busy or unavailable.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Tries to give it back.
+/// How many times to try releasing the Lease.
 const RELEASES: u32 = 3;
 
-/// The longest lease of somebody else's whose end is waited for.
+/// The longest duration of another holder's Lease that baoctl waits out.
 const LONGEST: Duration = Duration::from_secs(120);
 
-/// How often it is renewed.
+/// The interval between renewals.
 const RENEW: Duration = Duration::from_secs(5);
 
-/// The lease of this process. Its holder ends in a part that no other process
-/// has: two that resume the same run are still two.
+/// This process's hold on the Lease. The holder name ends in a suffix unique to the process, so two
+/// processes that resume the same run are distinct holders.
 #[derive(Debug)]
 pub(super) struct Ownership {
     holder: String,
     state: RefCell<LeaseState>,
-    /// A write was sent, and what became of it is not known yet.
+    /// A write was sent, and its outcome is not known yet.
     writing: Cell<bool>,
-    /// Told when it is another's.
+    /// Notified when the Lease is lost.
     lost: Notify,
 }
 
 impl Ownership {
-    /// Takes the lease. A holder that renews while we watch is alive, and that
-    /// is the answer; one that does not for its whole duration is dead. Clocks
-    /// of different machines are never compared.
+    /// Acquires the Lease. Fails if another holder renews it while this process watches. A holder
+    /// that does not renew for the whole duration is considered dead. Clocks of different machines
+    /// are never compared.
     pub(super) async fn acquire<L: Leases, C: Clock>(
         kube: &L,
         clock: &C,
@@ -74,9 +74,9 @@ impl Ownership {
                 None => true,
                 Some(lease) => match &lease.holder {
                     None => true,
-                    // Ours: the answer to the write was lost.
+                    // An earlier write succeeded, but its response was lost.
                     Some(other) if *other == holder => true,
-                    // No baoctl writes such a lease, and nobody waits for its end.
+                    // baoctl never sets such a long duration, so do not wait for it to expire.
                     Some(other) if lease.duration > LONGEST => {
                         return Err(Halt::new(
                             HaltReason::LeaseLost,
@@ -134,8 +134,8 @@ impl Ownership {
                         lost: Notify::new(),
                     });
                 }
-                // Somebody was quicker: look at them. Or the server was busy or
-                // away for a moment.
+                // Another process wrote first, or the API server was briefly unavailable. Read the
+                // Lease again.
                 Err(error)
                     if error.may_pass(unwritten.is_some()) && is_young(&mut unwritten, sent) =>
                 {
@@ -164,17 +164,17 @@ impl Ownership {
         self.state.borrow().fenced(clock.monotonic())
     }
 
-    /// Whether another run may have it by the time that a request arrives.
+    /// Whether another run may hold the Lease by the time that a request arrives.
     pub(super) fn may_be_anothers<C: Clock>(&self, clock: &C) -> bool {
         self.state.borrow().may_be_anothers(clock.monotonic())
     }
 
-    /// Whether what an act was decided on is old by now.
+    /// Whether the Lease expired so long ago that a pending action's decision is stale.
     pub(super) fn is_long_over<C: Clock>(&self, clock: &C) -> bool {
         self.state.borrow().is_long_over(clock.monotonic())
     }
 
-    /// Renews for ever.
+    /// Keeps renewing the Lease. Never returns.
     pub(super) async fn keep<L: Leases, C: Clock>(&self, kube: &L, clock: &C) {
         loop {
             let pause = if self.fenced(clock).is_some() {
@@ -186,14 +186,14 @@ impl Ownership {
             if self.state.borrow().lost.is_some() {
                 return std::future::pending().await;
             }
-            // At once again where something of ours was written to it in between.
+            // Retry at once if the renewal conflicted with an earlier write of this process.
             if self.renew(kube, clock).await {
                 self.renew(kube, clock).await;
             }
         }
     }
 
-    /// Renews it; whether it is still ours, and was written meanwhile.
+    /// Renews the Lease. Returns true if the write conflicted but this process still holds it.
     async fn renew<L: Leases, C: Clock>(&self, kube: &L, clock: &C) -> bool {
         let current = self.state.borrow().lease.clone();
         let sent = clock.monotonic();
@@ -250,7 +250,7 @@ impl Ownership {
         self.lost.notify_waiters();
     }
 
-    /// Resolves once the lease is known to be another's.
+    /// Resolves once the Lease is known to be lost.
     pub(super) async fn loss(&self) {
         let told = self.lost.notified();
         if self.state.borrow().lost.is_none() {
@@ -258,7 +258,8 @@ impl Ownership {
         }
     }
 
-    /// Marks the time of a write. One that is given up in it may still arrive.
+    /// Marks a write as in flight while it runs. If it is cancelled, the mark remains, because the
+    /// write may still arrive.
     pub(super) async fn while_writing<T>(&self, write: impl Future<Output = T>) -> T {
         self.writing.set(true);
         let result = write.await;
@@ -266,8 +267,8 @@ impl Ownership {
         result
     }
 
-    /// Gives it back, if it is still ours and no write is on its way. Failure
-    /// only costs the next run its duration.
+    /// Releases the Lease, if this process still holds it and no write is in flight. On failure,
+    /// the next run only has to wait for it to expire.
     pub(super) async fn release<L: Leases, C: Clock>(&self, kube: &L, clock: &C) {
         for _ in 0..RELEASES {
             let current = self.state.borrow().lease.clone();
@@ -285,8 +286,8 @@ impl Ownership {
                 return;
             };
             tracing::debug!(%error, "could not release the Lease");
-            // A renewal may have been on its way when the run ended: what is
-            // stored then is newer than what we know.
+            // A renewal may have been in flight when the run ended, so the stored Lease may be
+            // newer than our copy.
             match within(clock, Duration::from_secs(3), kube.lease()).await {
                 Ok(Some(lease)) if lease.holder.as_deref() == Some(self.holder.as_str()) => {
                     self.state.borrow_mut().lease = lease;
@@ -298,7 +299,7 @@ impl Ownership {
     }
 }
 
-/// Whether a trouble that is there now began within the patience with it.
+/// Records when a failure began, and returns whether that was less than `PATIENCE` ago.
 fn is_young(since: &mut Option<Duration>, now: Duration) -> bool {
     now.saturating_sub(*since.get_or_insert(now)) < PATIENCE
 }

@@ -1,4 +1,4 @@
-//! What this process knows of its lease, and what it may do under it.
+//! Tracks the age of this process's Lease, and decides whether writes are allowed.
 
 use std::time::Duration;
 
@@ -10,40 +10,40 @@ use crate::{
 /// How long a lease is good for without renewal (design 3).
 pub(super) const DURATION: Duration = Duration::from_secs(15);
 
-/// Until a request that is sent has arrived, or never will.
+/// The time after which a request has either arrived or never will.
 const ON_ITS_WAY: Duration = Duration::from_secs(3);
 
-/// How long after its end it is long over.
+/// How long after the Lease expires an action in progress is abandoned.
 const LONG_OVER: Duration = Duration::from_secs(5);
 
-/// The most that one failed renewal adds to the time without any: between two of them the
-/// machine may have been suspended.
+/// The most that one failed renewal adds to `failing`. It is capped because the machine may have
+/// been suspended between two attempts.
 const ONE_FAILURE: Duration = Duration::from_secs(15);
 
-/// The lease, as its last write was answered.
+/// The Lease as of its last successful write, and the renewal failures since.
 #[derive(Debug)]
 pub(super) struct LeaseState {
     pub(super) lease: Lease,
     /// When that write was sent.
     renewed: Duration,
-    /// Who has taken it.
+    /// The new holder, or another reason why the Lease was lost.
     pub(super) lost: Option<String>,
     /// Why the last renewal failed; empty when it did not.
     pub(super) why: String,
-    /// For how long each renewal has failed.
+    /// How long renewals have been failing.
     failing: Duration,
-    /// When the last one was tried.
+    /// When the last renewal was attempted.
     tried: Duration,
 }
 
 /// Why a write must not be sent.
 #[derive(Debug)]
 pub(super) enum Fence {
-    /// The last renewal is too long ago; it may come yet.
+    /// The last renewal is too old, but a later one may still succeed.
     Stale {
-        /// For how long renewals have failed: not at all where the machine was suspended.
+        /// How long renewals have been failing, not counting time that the machine was suspended.
         failing: Duration,
-        /// Why it was not renewed since; empty when nothing was heard.
+        /// The last renewal error; empty if there was none.
         why: String,
     },
     /// Another run has the lease.
@@ -51,7 +51,7 @@ pub(super) enum Fence {
 }
 
 impl LeaseState {
-    /// Ours, by a write that was sent at this moment.
+    /// The state after a successful write that was sent at `sent`.
     pub(super) const fn taken(lease: Lease, sent: Duration) -> Self {
         Self {
             lease,
@@ -63,14 +63,14 @@ impl LeaseState {
         }
     }
 
-    /// A renewal that was sent at this moment has failed.
+    /// Records the failure of a renewal that was sent at `sent`.
     pub(super) fn failed(&mut self, sent: Duration) {
         self.failing += sent.saturating_sub(self.tried).min(ONE_FAILURE);
         self.tried = sent;
     }
 
-    /// Why no act may begin now; `None` when one may. Less than half of the lease's
-    /// life left is too little for an act that may be slow.
+    /// Why no action may begin now; `None` if one may. An action can be slow, so more than half of
+    /// the Lease's duration must remain.
     pub(super) fn fenced(&self, now: Duration) -> Option<Fence> {
         if let Some(other) = &self.lost {
             return Some(Fence::Lost(Halt::new(
@@ -84,14 +84,15 @@ impl LeaseState {
         })
     }
 
-    /// Whether another run may have it by the time that a request arrives. Over a slow
-    /// line a renewal is 11 s old before the next one is answered, and an act goes on.
+    /// Whether another run may hold the Lease by the time that a request arrives. On a slow
+    /// connection, a renewal is 11 s old before the next one completes, and that must not interrupt
+    /// an action.
     pub(super) fn may_be_anothers(&self, now: Duration) -> bool {
         self.lost.is_some() || self.age(now) >= DURATION.saturating_sub(ON_ITS_WAY)
     }
 
-    /// Whether it was renewed so long ago that what an act was decided on is old: the machine
-    /// was suspended, or the API server is away.
+    /// Whether the last renewal is so old that a pending action's decision is stale: the machine
+    /// was suspended, or the API server is unavailable.
     pub(super) fn is_long_over(&self, now: Duration) -> bool {
         self.age(now) >= DURATION.saturating_add(LONG_OVER)
     }

@@ -1,5 +1,5 @@
-//! The last write before a run leaves the cluster alone: a hold that lasts,
-//! whoever un-pauses the operator meanwhile.
+//! The last write before a run stops: a hold that keeps pods from being replaced even if the
+//! operator is unpaused later.
 
 use super::{Kube, lease::Ownership, reconcile::Engine, run_state::RunState};
 use crate::{
@@ -11,12 +11,12 @@ use crate::{
     ports::{BaoNodes, Clock, Freshness},
 };
 
-/// Looks at a hold that others may change at the same moment.
+/// How many times to check the hold, because other writers may change it concurrently.
 const LOOKS: u32 = 5;
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Holds what is not upgraded, if the resource is still this run's. Returns
-    /// what was seen after that.
+    /// Holds back the pods that are not upgraded, if this run still controls the cluster. Returns
+    /// the observation made after that.
     pub(super) async fn leave(
         &mut self,
         run_state: &mut RunState,
@@ -28,7 +28,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let one_way = is_one_way(&self.run.from, &self.run.target.version);
         for _ in 0..LOOKS {
             let fresh = self.observe(run_state, Freshness::Fresh, one_way).await;
-            // Un-paused or not: whoever asks to stop may be overtaken by who un-pauses.
+            // Do this even if the operator is unpaused: an unpause can race with a stop request.
             let ours = fresh
                 .cluster
                 .known()

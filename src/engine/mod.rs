@@ -1,5 +1,5 @@
-//! The loop of a run: observe, decide, act, tell, wait. Commands that only look, or
-//! pause, wait by themselves, and so does `k8s/operator/jobs.rs` for the Job that it makes.
+//! The loop of a run: observe, decide, act, report, wait. Read-only commands and `pause` do their
+//! own waiting, as does `k8s/operator/jobs.rs` for the Job that it creates.
 
 mod action_limits;
 mod answers;
@@ -53,25 +53,25 @@ use std::time::Duration;
 
 use crate::ports::{Checkpoints, Colours, Leases, Workloads};
 
-/// Everything on the Kubernetes side.
+/// All the Kubernetes ports that the engine uses.
 pub trait Kube: Workloads + Colours + Checkpoints + Leases {}
 
 impl<T: Workloads + Colours + Checkpoints + Leases> Kube for T {}
 
-/// The world, by reference: the same three for a whole run, and no call on it
-/// without a deadline.
+/// The engine's access to Kubernetes, OpenBao and the clock. The ports stay the same for a whole
+/// run, and are wrapped to add deadlines to their calls.
 #[derive(Debug)]
 pub struct Ports<'a, K, B, C> {
     /// Workloads, checkpoint and lease.
     pub kube: WithDeadlines<'a, K, C>,
-    /// The nodes.
+    /// The OpenBao servers.
     pub nodes: WithDeadlines<'a, B, C>,
-    /// Time.
+    /// The clock.
     pub clock: &'a C,
 }
 
 impl<'a, K, B, C> Ports<'a, K, B, C> {
-    /// These three; `request` is how long one request to the API server may take.
+    /// Wraps the ports. `request` is the timeout for one request to the API server.
     pub const fn new(kube: &'a K, nodes: &'a B, clock: &'a C, request: Duration) -> Self {
         Self {
             kube: WithDeadlines::new(kube, clock, request),

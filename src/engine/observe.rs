@@ -23,11 +23,11 @@ use crate::{
     ports::{BaoNodes, Checkpoints, Clock, Freshness, PortError, Workloads},
 };
 
-/// How old the pods of a look may be. Only a silent node makes the others' answers wait so
-/// long, and meanwhile their pods can be drained.
+/// How old the pod data in an observation may be before it is read again. Only an unresponsive
+/// server delays an observation this long, and other pods can be drained meanwhile.
 const PODS_AGE: Duration = Duration::from_secs(1);
 
-/// Observes everything once, and why what is not as it should be is not.
+/// Observes the cluster once, including the warnings that explain missing or unready pods.
 pub async fn observe<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     freshness: Freshness,
@@ -50,12 +50,12 @@ pub(super) async fn observe_explained<K: Kube, B: BaoNodes, C: Clock>(
     observed
 }
 
-/// What a look does not ask for.
+/// What an observation can skip, and what it waits for.
 #[derive(Debug, Default)]
 pub(super) struct Known<'a> {
-    /// What belongs to the colours, where it was read lately.
+    /// The blue/green resources, if they were read recently.
     pub parts: Option<Fact<Option<ColourParts>>>,
-    /// The node that ends being active: its answer is not waited for.
+    /// The server that is stepping down. The observation does not wait for its response.
     pub steps_down: Option<&'a PodName>,
     /// Connections get time of their own to open. A run does not need this: it finds a slow
     /// connection open in a later pass, and must not wait for a server that hangs.
@@ -124,16 +124,17 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
     }
     if let Ok(leader) = leader {
         if known.steps_down == Some(&leader.pod.name) {
-            // It still says that it leads. With its list the look would take until it does
-            // not (0.7 s on real servers), and clients wait for their way to its successor.
+            // The leader still claims to lead, but a request for its Raft configuration would block
+            // until it has stepped down (0.7 s on real servers). That would delay routing clients
+            // to its successor.
             observed.membership = Fact::Unknown("the leader was asked to step down".to_owned());
             return observed;
         }
-        // A voter whose pod is away is that pod all the same, and no stranger.
+        // Include missing pods, so that their voters are not mistaken for orphaned peers.
         let expected: Vec<PodName> = observed.workloads().flat_map(Workload::pod_names).collect();
         let members = nodes.membership(&leader, &expected);
         observed.membership = if coloured {
-            // Who is about to lose its vote stands in autopilot's state alone (O24).
+            // Only the autopilot state shows which voters are about to be demoted (O24).
             futures::try_join!(members, nodes.autopilot(&leader))
                 .map(|(members, autopilot)| Membership {
                     autopilot: Some(autopilot),
@@ -164,7 +165,7 @@ fn there(voters: Result<Option<Workload>, PortError>) -> Fact<Workload> {
     voters.and_then(|found| found.ok_or_else(missing)).into()
 }
 
-/// Reads the voters' pods once more, and forgets what the nodes of those that are gone said.
+/// Reads the voters' pods again, and discards the responses of those that no longer exist.
 async fn read_voters_again<K: Kube>(kube: &K, freshness: Freshness, observed: &mut Observation) {
     let Fact::Known(cluster) = &observed.cluster else {
         return;
@@ -204,7 +205,7 @@ pub(super) async fn candidates<K: Kube, B: BaoNodes, C: Clock>(
     join_all(answers).await.into_iter().collect()
 }
 
-/// An observation of nothing.
+/// An observation in which everything is unknown, for the reason `why`.
 pub(super) fn blind<C: Clock>(clock: &C, why: String) -> Observation {
     Observation {
         at: clock.wall(),

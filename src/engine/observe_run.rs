@@ -19,16 +19,16 @@ use crate::{
     ports::{BaoNodes, Clock, Freshness},
 };
 
-/// How old what belongs to the colours may be in a look: no watch tells of it,
-/// and each reading is six requests. It is read anew after each act and before
-/// each that must be decided twice.
+/// How long to cache the blue/green resources. No watch covers them, and reading them takes six
+/// requests. They are read again after each action, and before each action that is confirmed by a
+/// second decision.
 const PARTS_AGE: Duration = Duration::from_secs(10);
 
 /// The same while the Service's endpoints are waited for.
 const ENDPOINTS_AGE: Duration = Duration::from_millis(250);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Observes, folds what was seen into the state of the run, and tells what changed.
+    /// Observes the cluster, updates the run's state, and emits events for what changed.
     pub(super) async fn observe(
         &mut self,
         run_state: &mut RunState,
@@ -44,11 +44,12 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let pending = run_state.history.pending_step_down();
         let known = Known {
             parts: parts.as_ref().map(|(_, parts)| parts.clone()),
-            // Clients are waiting to be sent to whoever follows: for as long as a
-            // step-down takes, and where somebody else can answer.
+            // During a cutover, clients are waiting to be routed to the next leader. So do not wait
+            // for the old one, as long as the step-down is not overdue and another server can
+            // respond.
             steps_down: pending
                 .filter(|step_down| {
-                    // How the cluster stands in the end, everybody is asked.
+                    // The final observation after a halt waits for every server.
                     let cuts_over = run_state.halted_on.is_none()
                         && self.run.kind().changes_membership()
                         && self.run.target.replicas > 1

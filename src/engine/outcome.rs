@@ -12,47 +12,46 @@ use crate::{
 
 use super::stop::StopReason;
 
-/// The end of a run with what there is to report.
+/// The result of a run, with the data for its report.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outcome {
     /// How it ended.
     pub end: End,
-    /// How the cluster stood.
+    /// The health of the cluster at the end.
     pub health: ClusterHealth,
-    /// The run.
+    /// The run record.
     pub run: RunRecord,
-    /// Whether there is anything of it on the cluster: it was resumed, or has
-    /// written something.
+    /// Whether the run may have left state in the cluster: it was resumed, or attempted a write.
     pub begun: bool,
-    /// Times leadership moved.
+    /// The number of leader changes.
     pub leader_moves: u32,
-    /// Seconds it took.
+    /// The duration of the run, in seconds.
     pub seconds: u64,
-    /// Each pod that was upgraded, with where its time went.
+    /// Each upgraded pod, with a breakdown of its upgrade time.
     pub pods: Vec<(PodName, PodTimings)>,
     /// Warnings that came up.
     pub warnings: Vec<String>,
 }
 
-/// The kinds of end.
+/// The ways in which a run can end.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum End {
-    /// Done.
+    /// The run completed.
     Finished,
-    /// Stopped because somebody asked.
+    /// The run stopped on request.
     Stopped {
-        /// Why.
+        /// The reason for the stop.
         why: StopReason,
-        /// At a safe point; false when it was at once.
+        /// Whether the run stopped at a safe point rather than immediately.
         safe: bool,
     },
-    /// Stopped because it had to.
+    /// The run halted because it could not continue.
     Halted(Halt),
 }
 
 impl End {
-    /// How long each of the last things of a run may take: whoever wants to
-    /// leave at once does not wait for them.
+    /// The timeout for each of the run's final steps. It is short if the user asked to stop
+    /// immediately.
     pub(super) const fn last_timeout(&self, quickly: bool) -> Duration {
         let at_once = matches!(self, Self::Stopped { safe: false, .. });
         Duration::from_secs(if at_once {

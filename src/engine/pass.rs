@@ -1,4 +1,4 @@
-//! One pass of a run: look, decide, then act, wait, or end.
+//! One pass of a run: observe, decide, then act, wait or end.
 
 use std::{ops::ControlFlow, pin::pin, time::Duration};
 
@@ -33,17 +33,17 @@ use crate::{
     ports::{BaoNodes, Clock, Freshness, MountProbe, Workloads},
 };
 
-/// How often a direct read replaces the watches' copy while the run waits: a
-/// lost event costs seconds, never the run.
+/// How often a waiting run reads from the API server instead of the watch cache, so that a lost
+/// watch event delays the run only by seconds.
 const REPOLL: Duration = Duration::from_secs(10);
 
-/// How long what was seen may be acted on. A leader that hangs takes 5 s not to answer when
-/// the others are asked whether they could lead.
+/// How old an observation may be when the run acts on it. Asking the servers whether they could
+/// lead takes 5 s if the leader hangs.
 const STILL_TRUE: Duration = Duration::from_secs(2);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Looks, decides, and acts or waits, once. Goes on with how fresh the next look has
-    /// to be.
+    /// Observes, decides, and acts or waits, once. `Continue` holds the freshness that the next
+    /// observation requires.
     pub(super) async fn pass(
         &mut self,
         run_state: &mut RunState,
@@ -53,7 +53,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     ) -> ControlFlow<End, Freshness> {
         let clock = self.ports.clock;
         let one_way = is_one_way(&self.run.from, &self.run.target.version);
-        // After a conflict the watches' copy is known to be behind.
+        // After a conflict, the watch cache is known to be stale.
         let freshness = if run_state.last_fresh.is_zero() {
             Freshness::Fresh
         } else {
@@ -86,8 +86,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if let Decision::Act(action) = &decision
             && (is_old || action.is_disruptive() && freshness == Freshness::Watched)
         {
-            // Decided on the watches' copy, or on what may be over; it must be decided
-            // again on what the API server says now.
+            // The decision used the watch cache or an old observation. Confirm it with a fresh read
+            // from the API server.
             let mut fresh = self.observe(run_state, Freshness::Fresh, one_way).await;
             let again = self.decide(run_state, mounts, &mut fresh).await;
             if matches!(&again, Decision::Act(second) if second == action) {
@@ -153,8 +153,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         ControlFlow::Break(end)
     }
 
-    /// Leaves the cluster where it was asked to. That is no safe point where nobody saw that
-    /// un-pausing the operator would move no pod.
+    /// Stops the run as requested. The stop counts as safe only if the run could confirm that
+    /// unpausing the operator would replace no pod.
     async fn stopped(
         &mut self,
         run_state: &mut RunState,
@@ -168,8 +168,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         ControlFlow::Break(End::Stopped { why, safe })
     }
 
-    /// Stops before what cannot be undone. The last thing is to record that: whoever resumes
-    /// it then goes through.
+    /// Stops before the irreversible step. Then clears `until_no_return` in the run record, so that
+    /// a resumed run continues past this point.
     async fn stop_at_the_door(
         &mut self,
         run_state: &mut RunState,
@@ -268,7 +268,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         decision
     }
 
-    /// Grants a request to stop when it may be granted.
+    /// Returns the end of the run if a stop was requested and can be honored now.
     async fn asked_to_stop(
         &self,
         run_state: &mut RunState,
@@ -296,13 +296,13 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
         let cluster = observed.cluster.known();
         if run_state.history.begun && cluster.is_some_and(|it| it.run == Fact::Known(None)) {
-            // It has given the resource back, and is done.
+            // The run has already released the cluster and is about to finish.
             return None;
         }
         if safe_point::safe_point(&self.run, observed, &run_state.history, one_way) {
             return Some(End::Stopped { why, safe: true });
         }
-        // The next safe point lies behind a command that was interrupted.
+        // The next safe point comes after the `--verify` command, which the signal cancels.
         let is_signal = matches!(
             why,
             StopReason::Interrupted | StopReason::Terminated | StopReason::HungUp
@@ -314,8 +314,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if is_urgent && safe_point::is_out_of_reach(&self.world(run_state, observed)) {
             return Some(End::Stopped { why, safe: false });
         }
-        // A process before this one has left it so. To go on to a safe point would be to
-        // begin, which is what whoever asks does not want.
+        // An earlier process left the cluster in this state. Reaching a safe point would mean
+        // starting work, which the user does not want.
         let is_locked = |cluster| is_only_locked(&self.run, cluster);
         if !run_state.history.begun && !cluster.is_some_and(is_locked) {
             return Some(End::Stopped { why, safe: false });
@@ -334,7 +334,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         None
     }
 
-    /// Waits for a change, a request to stop, or the time to look again.
+    /// Waits for a watch event, a new stop request, or until `recheck` has passed.
     pub(super) async fn pause(&self, recheck: Duration) {
         let wake = pin!(async {
             select(pin!(self.ports.kube.changed()), pin!(self.stop.news())).await;
@@ -343,8 +343,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     }
 }
 
-/// These are written for the sake of the act that follows, which is decided on what the
-/// API server says: looking at the watches' copy first would put it off.
+/// The freshness of the observation after `action`. Some writes only prepare the next action, which
+/// requires a fresh read, so reading the watch cache first would delay it.
 const fn freshness_after(action: &Action) -> Freshness {
     match action {
         Action::Record { .. } => Freshness::Fresh,
@@ -353,7 +353,7 @@ const fn freshness_after(action: &Action) -> Freshness {
     }
 }
 
-/// The pool that an action lets nobody but an eviction replace.
+/// The pool that an action switches to `OnDelete`, so that only an eviction replaces its pods.
 const fn pool_on_delete(action: &Action) -> Option<Pool> {
     match action {
         Action::Hold {

@@ -1,4 +1,4 @@
-//! What a run tells while it looks and waits.
+//! Emits progress events and warnings while a run observes and waits.
 
 use std::time::Duration;
 
@@ -15,11 +15,11 @@ use crate::{
     ports::{BaoNodes, Clock, WriteMode},
 };
 
-/// How often a wait is told again.
+/// How often an ongoing wait is reported again.
 const HEARTBEAT: Duration = Duration::from_secs(30);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Tells once that the operator has stopped.
+    /// Reports, once, that the operator has stopped reconciling.
     pub(super) async fn operator_quiet(&self, run_state: &mut RunState, observed: &Observation) {
         if run_state.history.operator_quiet
             || !run_state.history.begun
@@ -43,7 +43,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    /// Tells of pods that are verified now and were not before.
+    /// Reports the pods that have been verified since the last observation.
     pub(super) async fn tell_done(
         &self,
         run_state: &mut RunState,
@@ -73,7 +73,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    /// Tells a wait when it is another than before, and again every 30 s.
+    /// Reports a wait when its blockers change, and again every 30 s.
     pub(super) async fn tell_wait(
         &self,
         run_state: &mut RunState,
@@ -81,12 +81,12 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         left: Option<Duration>,
     ) {
         let now = self.ports.clock.monotonic();
-        // Each try of an eviction begins a new wait, and all of them have one limit.
+        // Each eviction attempt starts a new wait, but all attempts share one time limit.
         let is_refused = matches!(blockers, [Blocker::EvictionRefused { .. }]);
         let (waited, left) = match run_state.action_limits.refused_release(now) {
             Some((waited, left)) if is_refused => (waited, Some(left)),
             _ => {
-                // The longest of them: others may have come and gone beside it.
+                // Report the longest wait, because other blockers may have come and gone meanwhile.
                 let waits = run_state.history.waits(now).map(|(_, waited)| waited);
                 (waits.max().unwrap_or_default(), left)
             }
@@ -118,7 +118,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             let pod = blocker.pod()?.clone();
             Some((pod, blocker.trouble()?.to_owned()))
         });
-        // Each once: a process that keeps exiting runs in between.
+        // Report each problem once, although a crash-looping container alternates between states.
         let mut news = false;
         for trouble in troubles {
             news |= run_state.troubles.insert(trouble);
@@ -145,7 +145,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 blockers: blockers.to_vec(),
             });
         }
-        // One that has happened, and nobody leads since, is another wait.
+        // Warn only while the step-down is pending. A missing leader afterwards is a different
+        // wait.
         let steps_down = blockers
             .iter()
             .any(|blocker| matches!(blocker, Blocker::SteppingDown { .. }));
@@ -178,8 +179,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    /// On an idle cluster nothing shows whether a node is sent entries; one is
-    /// made, at most one a second.
+    /// Commits a Raft entry, at most once a second. On an idle cluster, nothing else shows whether
+    /// a server receives entries.
     pub(super) async fn touch(
         &self,
         run_state: &mut RunState,
@@ -211,7 +212,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    /// Tells once that somebody has made pods old again that were done.
+    /// Warns, once per revision, that a change to the pod template has made upgraded pods outdated.
     pub(super) async fn tell_old_again(&self, run_state: &mut RunState, observed: &Observation) {
         let told = run_state.old_again.clone();
         let world = self.world(run_state, observed);
@@ -237,9 +238,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         self.emit(EventKind::Warning { message }).await;
     }
 
-    /// The new version leads before its time: until the rest is upgraded the
-    /// old voters cannot take over, whatever autopilot says
-    /// (`docs/facts/openbao.md` O1).
+    /// Warns that the new version became leader early. Until the old voters are upgraded they
+    /// cannot take over, whatever autopilot reports (`docs/facts/openbao.md` O1).
     pub(super) async fn warn_of_tolerance(&self, run_state: &mut RunState, older: usize) {
         let message = format!(
             "the leader runs the new version, and old voters ({older}) cannot become leader, so \

@@ -1,4 +1,4 @@
-//! One run: pass after pass until it is done, has to stop, or is asked to.
+//! Runs passes until the run finishes, halts, or is asked to stop.
 
 use std::{ops::ControlFlow, pin::pin, time::Duration};
 
@@ -33,39 +33,39 @@ use crate::{
 /// One run of an upgrade.
 #[derive(Debug)]
 pub struct Engine<'a, K, B, C> {
-    /// The world.
+    /// Access to Kubernetes, OpenBao and the clock.
     pub ports: Ports<'a, K, B, C>,
     /// Where events go.
     pub events: Events,
     /// Requests to stop.
     pub stop: Stop,
-    /// The run: as stored, or as it will be.
+    /// The run record, either loaded from the cluster or not yet stored.
     pub run: RunRecord,
-    /// The run record on the resource when that was decided.
+    /// The run record that the cluster had when this run was chosen.
     pub record_before: Fact<Option<RunRecord>>,
     /// An earlier run's record was found on the resource.
     pub resumed: bool,
-    /// Whether another driver's lock may be taken, or the operator is to finish.
+    /// Whether the run takes over another holder's lock, or hands the upgrade to the operator.
     pub driver_change: DriverChange,
     /// How long a new pod may take to be Ready, to answer and to catch up.
     pub start_timeout: Duration,
-    /// The pause request that the start of this run answers.
+    /// The pause request that this run clears when it begins.
     pub answers: Option<PauseRequest>,
     /// How leaders are stepped down.
     pub step_down: StepDownVia,
-    /// A part of the lease's holder that no other process has.
+    /// A suffix that makes the Lease's holder name unique to this process.
     pub nonce: String,
 }
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Runs to an end. Emits every event of the run, the terminal one last.
+    /// Runs until the run ends. Emits every event of the run, the terminal one last.
     pub async fn run(self) -> Outcome {
         let supplement = SharedSupplement::default();
         self.run_with(None, None, None, STEP_DOWN_TIMEOUT, supplement)
             .await
     }
 
-    /// The same, with the inputs that the public [`Engine`] cannot gain.
+    /// Like `run`, with extra inputs that cannot be added to the public [`Engine`] struct.
     pub(crate) async fn run_with(
         mut self,
         verifier: Option<Verifier>,
@@ -103,7 +103,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 Either::Right((why, _)) => Err(End::Stopped { why, safe: true }),
             }
         };
-        // Whoever wants to leave once it is over need not wait for what follows.
+        // A stop request that arrives after the run has ended skips the final steps.
         let mut asked = stop.requested();
         let mut end = match acquired {
             Err(end) => end,
@@ -117,7 +117,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                             Either::Right(((), passes)) => passes.await,
                         }
                     });
-                    // Wherever it is: what was sent, the next run looks for.
+                    // An immediate stop cancels the pass at any point. The next run observes the
+                    // effect of any write that was sent.
                     match select(kept, pin!(stop.insisted())).await {
                         Either::Left((end, _)) => end,
                         Either::Right((why, _)) => End::Stopped { why, safe: false },

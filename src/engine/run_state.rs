@@ -1,4 +1,4 @@
-//! What one run keeps in mind between its passes.
+//! The in-memory state that a run keeps between passes.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -31,7 +31,7 @@ pub(super) struct RunState {
     pub(super) pods: Vec<(PodName, PodTimings)>,
     pub(super) warnings: Vec<String>,
     pub(super) told: Vec<Blocker>,
-    /// What was told to be the matter with pods, in the present wait.
+    /// The pod problems already reported during the current wait.
     pub(super) troubles: BTreeSet<(PodName, String)>,
     pub(super) last_heartbeat: Duration,
     pub(super) last_fresh: Duration,
@@ -39,28 +39,28 @@ pub(super) struct RunState {
     pub(super) services_read: Duration,
     pub(super) action_limits: ActionLimits,
     pub(super) conflicts: u32,
-    /// Acts that were done since the run last had to wait.
+    /// The number of actions performed since the run last waited.
     pub(super) in_a_row: u32,
     /// Since when every write has been forbidden.
     pub(super) forbidden_since: Option<Duration>,
     pub(super) slow_step_down_told: bool,
     /// The next observation confirms the eviction of a hung leader, and does not wait for it.
     pub(super) skips_hung_leader: bool,
-    /// The revision that was told to have made pods old again.
+    /// The template revision that was last reported to have made upgraded pods outdated.
     pub(super) old_again: Option<String>,
     pub(super) stopping_told: bool,
     pub(super) changed: bool,
     /// Something was written in this process, or may have been.
     pub(super) wrote: bool,
-    /// What belongs to the colours, and when it was read.
+    /// The cached blue/green resources, and when they were read.
     pub(super) parts: Option<(Duration, Fact<Option<ColourParts>>)>,
-    /// How the cluster stood when it could last be seen.
+    /// The cluster's health at the last successful observation, and the time of that observation.
     pub(super) last_seen: Option<(Timestamp, ClusterHealth)>,
     /// What was waited for at the last decision, and since when.
     pub(super) last_wait: Option<(Vec<Blocker>, Duration)>,
-    /// What the halt is about, once there is one.
+    /// The context of the halt, if the run has halted.
     pub(super) halted_on: Option<HaltedOn>,
-    /// The halt ran out of time, so the steps after it get little.
+    /// The halt ran out of time, so the steps after it get short timeouts.
     pub(super) ends_quickly: bool,
     /// The `--verify` command, if one was given.
     pub(super) verifier: Option<Verifier>,

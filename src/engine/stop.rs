@@ -22,16 +22,16 @@ pub enum StopReason {
     Paused,
     /// A blue/green run has come as far as it was asked to go.
     Reached(Until),
-    /// The next act may let the new version lead, which cannot be undone.
+    /// The next action may let the new version lead, which is irreversible.
     AtTheDoor,
-    /// The rest is the operator's.
+    /// The operator finishes the upgrade.
     HandedOver,
-    /// Nobody reads the events any more.
+    /// The receiver of the events has closed.
     Unwatched,
 }
 
 impl StopReason {
-    /// The exit code it leads to.
+    /// The process's exit code for this reason.
     #[must_use]
     pub const fn exit_code(self) -> ExitCode {
         match self {
@@ -43,7 +43,7 @@ impl StopReason {
         }
     }
 
-    /// For people.
+    /// A description for the user.
     #[must_use]
     pub const fn text(self) -> &'static str {
         match self {
@@ -63,27 +63,27 @@ impl StopReason {
     }
 }
 
-/// The request, seen from the run.
+/// The receiving end of stop requests, held by the run.
 #[derive(Debug, Clone)]
 pub struct Stop {
     receiver: watch::Receiver<Option<(StopReason, bool)>>,
 }
 
-/// The end that asks.
+/// The sending end of stop requests.
 #[derive(Debug)]
 pub struct Stopper {
     sender: watch::Sender<Option<(StopReason, bool)>>,
 }
 
 impl Stop {
-    /// A pair of ends.
+    /// Creates a connected sender and receiver.
     #[must_use]
     pub fn new() -> (Stopper, Self) {
         let (sender, receiver) = watch::channel(None);
         (Stopper { sender }, Self { receiver })
     }
 
-    /// The reason, and whether it is to be at once.
+    /// The current request, if any: its reason, and whether to stop immediately.
     #[must_use]
     pub fn requested(&self) -> Option<(StopReason, bool)> {
         *self.receiver.borrow()
@@ -94,7 +94,7 @@ impl Stop {
         self.once(|request| request.map(|(why, _)| why)).await
     }
 
-    /// Resolves with the reason once it is to be at once.
+    /// Resolves with the reason once an immediate stop is requested.
     pub async fn insisted(&self) -> StopReason {
         self.once(|request| request.filter(|(_, now)| *now).map(|(why, _)| why))
             .await
@@ -115,13 +115,13 @@ impl Stop {
         }
     }
 
-    /// Resolves when the request is another one than now. A request that stands is no
-    /// news: a run on its way to a safe point waits as ever.
+    /// Resolves when the request changes. An existing request does not count, so a run that is
+    /// heading for a safe point still waits normally.
     pub async fn news(&self) {
         self.other_than(self.requested()).await;
     }
 
-    /// Resolves when the request is another one than that.
+    /// Resolves when the request differs from `before`.
     pub(super) async fn other_than(&self, before: Option<(StopReason, bool)>) {
         let mut receiver = self.receiver.clone();
         if receiver
@@ -134,8 +134,7 @@ impl Stop {
     }
 }
 
-/// The outcome of some work, unless something else comes first: then the work is
-/// given up where it stands.
+/// Returns the result of `work`, or cancels it and returns `None` if `other` completes first.
 pub(super) async fn unless<T, U>(
     work: impl Future<Output = T>,
     other: impl Future<Output = U>,
@@ -146,8 +145,7 @@ pub(super) async fn unless<T, U>(
     }
 }
 
-/// The outcome of some work that is let go on only for as long as this holds: it is asked
-/// each time that there is something to go on with.
+/// Polls `work` while `holds` is true, checking before each poll. Returns `None` once it is false.
 pub(super) async fn as_long_as<T>(
     holds: impl Fn() -> bool,
     work: impl Future<Output = T>,
@@ -164,11 +162,12 @@ pub(super) async fn as_long_as<T>(
 }
 
 impl Stopper {
-    /// Asks to stop at the next safe point; asked again by a signal, to stop now.
+    /// Requests a stop at the next safe point. A further SIGINT or SIGTERM requests an immediate
+    /// stop.
     ///
-    /// A terminal that is closed never insists: shell and kernel say so within a
-    /// millisecond, and what looks after services sends SIGTERM and SIGHUP at once,
-    /// which arrive in either order.
+    /// SIGHUP never counts towards an immediate stop. When a terminal closes, the shell and the
+    /// kernel both send it within a millisecond, and service managers send SIGTERM and SIGHUP
+    /// together, in either order.
     pub fn ask(&self, reason: StopReason) {
         let insists = matches!(reason, StopReason::Interrupted | StopReason::Terminated);
         self.sender.send_if_modified(|request| {

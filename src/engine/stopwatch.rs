@@ -1,5 +1,4 @@
-//! Where the time of each pod's upgrade went, folded from what the run did and
-//! saw.
+//! Breaks down the time of each pod's upgrade, from the run's actions and events.
 
 use std::time::Duration;
 
@@ -13,10 +12,11 @@ use crate::{
 #[derive(Debug, Default)]
 pub(super) struct Stopwatch {
     begin: Option<Duration>,
-    /// The step-down before this pod, and when its rule of 12 s was over.
+    /// When the step-down before this pod began, and when the new leader's 12 s settling time
+    /// ended.
     step_down: Option<Duration>,
     settled: Option<Duration>,
-    /// Waits before the release, by what was waited for.
+    /// The time spent waiting before the pod's release, by cause.
     settle: Duration,
     budget: Duration,
     catch_up: Duration,
@@ -28,7 +28,7 @@ pub(super) struct Stopwatch {
 }
 
 impl Stopwatch {
-    /// Notes an act that took from `began` to `now`.
+    /// Records an action that ran from `began` to `now`.
     pub(super) fn acted(&mut self, action: &Action, began: Duration, now: Duration) {
         match action {
             Action::Release { pod, .. } => {
@@ -42,7 +42,7 @@ impl Stopwatch {
                 self.step_down.get_or_insert(began);
                 self.settled = None;
             }
-            // Preparing is no pod's time; the first one's begins after it.
+            // Preparation is not counted: the first pod's time begins after it.
             Action::SetImage { .. } => {
                 *self = Self {
                     begin: Some(now),
@@ -90,7 +90,7 @@ impl Stopwatch {
         if self.released.is_some() || self.step_down.is_some() {
             return;
         }
-        // The wait in which the pod before this one became done is that pod's.
+        // Time before `begin` belongs to the previous pod.
         let lasted = now.saturating_sub(since.max(begin));
         let any = |code: &[&str]| {
             blockers
@@ -118,7 +118,7 @@ impl Stopwatch {
         }
     }
 
-    /// Notes what was seen.
+    /// Records the time of an observed event.
     pub(super) fn saw(&mut self, event: &EventKind, now: Duration) {
         match event {
             EventKind::LeaderChanged { .. } if self.step_down.is_some() => {
@@ -136,7 +136,7 @@ impl Stopwatch {
         }
     }
 
-    /// A pod was verified: its account, and the next pod's time begins.
+    /// Returns the timings of a pod that was just verified, and starts timing the next pod.
     pub(super) fn done(&mut self, pod: &PodName, now: Duration) -> PodTimings {
         let account = std::mem::take(self);
         self.begin = Some(now);
@@ -147,7 +147,7 @@ impl Stopwatch {
             (Some(from), Some(to)) => to.saturating_sub(from),
             _ => Duration::ZERO,
         };
-        // The rule's 12 s and the move itself, not what the run took to notice.
+        // Count the leader change and the 12 s settling time, but not the run's delay in noticing.
         let settle = match account.step_down {
             Some(_) => between(account.step_down, account.settled.min(account.release)),
             None => account.settle,

@@ -1,5 +1,5 @@
-//! Gathers what preflight judges: reads, access reviews and dry runs, all at
-//! once, none of which changes anything. Only a token is made or renewed.
+//! Gathers the data for preflight with concurrent reads, access reviews and dry runs. The only
+//! change that it makes is to create or renew a token.
 
 use std::{collections::BTreeSet, path::Path};
 
@@ -39,7 +39,7 @@ use crate::{
     },
 };
 
-/// Gathers it.
+/// Gathers the data that the preflight checks evaluate.
 pub async fn survey<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     observed: Observation,
@@ -137,7 +137,7 @@ pub async fn survey<K: Kube, B: BaoNodes, C: Clock>(
     }
 }
 
-/// What was tried with the token.
+/// The results of the requests made with the OpenBao token.
 struct Token {
     login: Result<Login, PortError>,
     idle_entry: Fact<bool>,
@@ -207,8 +207,8 @@ async fn servers<K: Kube, B: BaoNodes, C: Clock>(
     })
 }
 
-/// Logs in, and tries what no list of capabilities tells: a batch token that may
-/// renew itself cannot.
+/// Logs in and tests the token with real requests. Its capabilities are not enough: a batch token
+/// cannot renew itself even if its policy allows that.
 async fn token<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     observed: &Observation,
@@ -229,7 +229,7 @@ async fn token<K: Kube, B: BaoNodes, C: Clock>(
     };
     let login = ports.nodes.login(&leader, &needs.paths()).await;
     let idle_entry = match &login {
-        // It is refused; nothing is written with it.
+        // Preflight rejects a root token, so write nothing with it.
         Ok(login) if login.is_root() => Fact::Unknown("the token is a root token".to_owned()),
         Ok(_) => match ports.nodes.touch(&leader).await {
             Ok(()) => Fact::Known(true),
@@ -266,7 +266,7 @@ async fn token<K: Kube, B: BaoNodes, C: Clock>(
     }
 }
 
-/// Writes through each standby that answers.
+/// Sends a write through each unsealed standby, to test request forwarding.
 async fn forwards<B: BaoNodes>(
     nodes: &B,
     observed: &Observation,
@@ -299,12 +299,13 @@ pub(crate) async fn is_locked_by_admission<K: Kube, B: BaoNodes, C: Clock>(
     matches!(tried, Err(PortError::Denied { .. }))
 }
 
-/// Does what had to wait until the login's account exists.
+/// Completes the parts of the survey that were postponed until the login's ServiceAccount existed.
 pub async fn catch_up<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     survey: &mut Survey,
 ) {
-    // What was read for the planned colours: no record names them yet.
+    // Keep the planned blue/green resources: no run record names them yet, so a new observation
+    // would omit them.
     let before = &survey.observed;
     let (read, hook) = (before.colour_parts.clone(), before.hook.clone());
     survey.observed = observe(ports, Freshness::Fresh).await;
@@ -324,7 +325,7 @@ pub async fn catch_up<K: Kube, B: BaoNodes, C: Clock>(
     survey.login_deferred = false;
 }
 
-/// What is left for green, before it is made.
+/// The resource quota left for green, if green has not been created yet.
 async fn room<K: Colours>(
     kube: &K,
     run: &RunRecord,
@@ -333,7 +334,7 @@ async fn room<K: Colours>(
     let (Some(planned), Some(cluster)) = (&run.blue_green, observed.cluster.known()) else {
         return Ok(None);
     };
-    // Once green is made blue may be gone.
+    // Once green exists, blue's pods may be gone.
     if run.abandoned.is_some() || observed.has_green(&planned.green) {
         return Ok(None);
     }
@@ -343,7 +344,7 @@ async fn room<K: Colours>(
     }
 }
 
-/// What the disk has left for a snapshot that is still to be taken.
+/// The free disk space for the snapshot, if one is still to be taken.
 fn free_bytes(run: &RunRecord, access: &Access) -> Fact<Option<u64>> {
     let Some(file) = run.pending_snapshot().filter(|_| access.keeps_files) else {
         return Fact::Known(None);
@@ -356,7 +357,7 @@ fn free_bytes(run: &RunRecord, access: &Access) -> Fact<Option<u64>> {
     }
 }
 
-/// The pods that the run makes.
+/// The green pods that the run creates.
 fn made(observed: &Observation, run: &RunRecord) -> Vec<PodName> {
     match (&run.blue_green, observed.cluster.known()) {
         (Some(colours), Some(cluster)) if run.abandoned.is_none() => colours
@@ -377,8 +378,7 @@ async fn certificate<B: BaoNodes>(
     }
 }
 
-/// Tries every planned write with `dryRun=All`, through the very code that will
-/// make it.
+/// Tries every planned write with `dryRun=All`, using the same code as the real run.
 async fn dry_runs<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     observed: &Observation,
@@ -409,8 +409,8 @@ async fn dry_runs<K: Kube, B: BaoNodes, C: Clock>(
                         .await
                         .map(drop);
                     let answer = match result {
-                        // The budget or another writer was in the way this instant; the
-                        // write itself is allowed.
+                        // The disruption budget or another writer blocked the write for the moment,
+                        // but the write itself is allowed.
                         Err(PortError::TooManyRequests(_) | PortError::Conflict { .. }) => {
                             DryRun::Accepted
                         }

@@ -1,4 +1,4 @@
-//! The un-pause that cannot wait for an answer.
+//! Interrupts a pending write when the operator is unpaused, so that the run can react in time.
 
 use std::time::Duration;
 
@@ -19,18 +19,17 @@ use super::{Kube, reconcile::Engine};
 const URGENT: Duration = Duration::from_secs(2);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Resolves once somebody un-pauses the operator while `OnDelete` is the hold:
-    /// within 2 s it lets the StatefulSet controller replace every pod that is old
-    /// (`docs/facts/operator.md` P20), and a write whose answer is lost would keep
-    /// the run from seeing it for as long as that write may take. If the unpause was already
-    /// seen, resolves once the hold that counters it should be sent again.
+    /// Resolves if the operator is unpaused while the hold is `OnDelete`. Within 2 s, the operator
+    /// then lets the StatefulSet controller replace every old pod (`docs/facts/operator.md` P20). A
+    /// write whose response is lost would otherwise hide the unpause until it times out. If the
+    /// unpause was already observed, resolves when the hold that counters it should be sent again.
     pub(super) async fn unpaused(&self, action: &Action, observed: &Observation) {
         let is_unpaused = observed.cluster.known().is_some_and(|it| !is_paused(it));
         if is_unpaused && matches!(action, Action::Hold { .. }) {
             return self.ports.clock.sleep(URGENT).await;
         }
         let voters = observed.voters.known();
-        // It may be this very write that makes it so, and has long been done.
+        // This write may set `OnDelete`, and can take effect long before its response arrives.
         let becomes = matches!(
             action,
             Action::Hold {
@@ -41,9 +40,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let holds = voters.is_some_and(|voters| voters.strategy == UpdateStrategy::OnDelete);
         let endangered = (holds || becomes)
             && observed.cluster.known().is_some_and(is_paused)
-            // The operator itself gives its colours this strategy.
+            // For blue/green StatefulSets, the operator itself uses `OnDelete`.
             && self.run.kind().replaces_pods()
-            // Giving the resource back un-pauses it.
+            // These actions unpause the operator on purpose.
             && !matches!(action, Action::Relinquish | Action::Unpause);
         if !endangered {
             return std::future::pending().await;

@@ -143,7 +143,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                     return Decision::Halt(failed(&point, &format!("could not start: {error}")));
                 }
             },
-            // The next step asks for a new log entry again once the command has passed.
+            // Only a new Raft entry is awaited. The next step requests one again after the command
+            // passes.
             None if awaits_only_an_entry(&decision) => {}
             None => return decision,
         }

@@ -43,15 +43,15 @@ use crate::{
     },
 };
 
-/// The executor's own limit is 10 min; a Job that cannot even start shows in a
-/// fraction of it.
+/// The deadline for a step-down Job. The executor's own limit is 10 min, but a Job that cannot
+/// start is evident much sooner.
 const JOB: Duration = Duration::from_secs(120);
 
 /// Opening a port-forward and TLS takes about seven round trips through the API server.
 const CONNECT: Duration = Duration::from_secs(10);
 
-/// One node's own answers. A node of 2.6 that steps down hangs for 0.5-0.7 s
-/// (`docs/facts/openbao.md` O13), a wedged one for ever.
+/// The deadline for a request that a server handles locally. A 2.6 server hangs for 0.5-0.7 s when
+/// it steps down (`docs/facts/openbao.md` O13), and a stuck server hangs forever.
 const PROBE: Duration = Duration::from_secs(2);
 
 /// A request that the node may have to forward or to sign.
@@ -70,7 +70,7 @@ pub struct WithDeadlines<'a, P, C> {
 }
 
 impl<'a, P, C> WithDeadlines<'a, P, C> {
-    /// Puts the deadlines on; `request` is that of one request to the API server.
+    /// Wraps `port`. `request` is the timeout for one request to the API server.
     pub const fn new(port: &'a P, clock: &'a C, request: Duration) -> Self {
         Self {
             port,
