@@ -1,4 +1,4 @@
-//! Which blue/green run this is: a new one, the unfinished one, or the way back.
+//! Chooses the blue/green run: a new one, the unfinished one, or its rollback.
 
 use serde_json::json;
 
@@ -24,7 +24,7 @@ use crate::{
     },
 };
 
-/// Looks at the unfinished run, where there is one, and decides.
+/// Chooses the run for a blue/green goal. `stored` is the unfinished run, if there is one.
 pub(super) fn chosen(
     goal: &ColourGoal,
     stored: Option<&RunRecord>,
@@ -67,7 +67,7 @@ fn continued(
     let Some(colours) = &run.blue_green else {
         return match goal {
             ColourGoal::Rollback if run.is_restart() => Err(unfinished_run(run, reference)),
-            // Preflight refuses it where the new version has led across a one-way pair.
+            // Preflight refuses the rollback if the upgrade has passed its point of no return.
             ColourGoal::Rollback if back => Ok(RunChoice::resumed(run.clone())),
             ColourGoal::Rollback => Ok(RunChoice::resumed(rolled_back(
                 run,
@@ -146,8 +146,8 @@ fn continued(
     }
 }
 
-/// There is no record. A run that was killed before it wrote one may have left
-/// its lock.
+/// The refusal for a cluster without a run record. A run that was killed before writing its record
+/// may have left the operation lock behind.
 pub(super) fn none_under_way(cluster: &Cluster) -> Refusal {
     let error = Refusal::new("this cluster has no unfinished upgrade");
     let reference = &cluster.reference;
@@ -172,7 +172,7 @@ fn is_going(beginning: &Beginning<'_>, colours: &BlueGreenRun) -> bool {
     status.is_some_and(|status| status.removes_blue(&colours.green))
 }
 
-/// Why a run does not stop where it is asked to, if it is past that already.
+/// Refuses a request to stop before promotion if promotion has already started.
 fn behind_the_gate(
     goal: &ColourGoal,
     (beginning, colours): (&Beginning<'_>, &BlueGreenRun),
@@ -192,7 +192,7 @@ fn behind_the_gate(
     })
 }
 
-/// Whether green's first vote was about to be asked for, by the phase that was written.
+/// Whether the stored phase shows that green's promotion has started.
 pub(super) fn is_promoting(beginning: &Beginning<'_>) -> bool {
     let status = beginning.cluster.status.blue_green.as_ref();
     let phase = status.and_then(|status| status.phase.as_ref());
@@ -207,8 +207,8 @@ pub(super) fn is_promoting(beginning: &Beginning<'_>) -> bool {
     })
 }
 
-/// Whether green may have a vote: by the leader's list, or because it was asked
-/// for. What cannot be seen may be.
+/// Whether green may have a voter: the Raft configuration shows one, or promotion has started. If
+/// the configuration is unknown, the phase alone decides.
 pub(crate) fn has_votes(beginning: &Beginning<'_>, colours: &BlueGreenRun) -> bool {
     let begun = is_promoting(beginning);
     let prefix = format!(

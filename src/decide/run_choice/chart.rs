@@ -95,9 +95,9 @@ fn has_become_an_upgrade(run: &RunRecord, beginning: &Beginning<'_>) -> bool {
         || voters.is_some_and(|it| run.target.revision.as_ref() != Some(&it.update_revision))
 }
 
-/// Why the run is not gone on with, where the StatefulSet and every node that answers are
-/// another cluster's. Its snapshot, its waivers and the versions that have led say nothing of
-/// this one. Nor is it dropped unasked: the nodes may have lost their volumes.
+/// Refuses to resume a run if the StatefulSet and all responding servers belong to a different
+/// cluster. The record's snapshot, waivers and leader history do not apply to this cluster. The
+/// record is not discarded automatically, because the servers may only have lost their volumes.
 fn of_another_cluster(run: &RunRecord, beginning: &Beginning<'_>) -> Option<Refusal> {
     let cluster = beginning.cluster;
     if cluster.uid == run.target.cluster_uid {
@@ -130,7 +130,7 @@ fn is_at_its_template(beginning: &Beginning<'_>) -> bool {
     })
 }
 
-/// What such a cluster has in its place.
+/// Refuses a command that needs the operator, and suggests the Helm chart equivalent.
 fn needs_operator(
     goal: &ColourGoal,
     stored: Option<&RunRecord>,

@@ -1,4 +1,4 @@
-//! What a request comes to.
+//! The result of choosing a run for a command.
 
 use super::{new_run::Beginning, pause::pause_to_end, refusal::Refusal};
 use crate::{
@@ -9,19 +9,19 @@ use crate::{
     },
 };
 
-/// What a request comes to.
+/// What a command will do.
 #[derive(Debug)]
 pub enum RunChoice {
-    /// There is something to do.
+    /// Start or resume a run.
     Run {
-        /// This run.
+        /// The run's record.
         run: Box<RunRecord>,
-        /// The resource has it already.
+        /// Whether the run is already recorded in the cluster.
         resumed: bool,
     },
-    /// There is nothing to do; why.
+    /// There is nothing to do, for the given reason.
     Nothing(String),
-    /// Nothing is unfinished, but a pause is in force.
+    /// No run is unfinished, and the command ends this pause.
     EndPause(PauseRequest),
 }
 
@@ -100,7 +100,7 @@ impl RunChoice {
         }
     }
 
-    /// This run, which the resource has already.
+    /// A run that is already recorded in the cluster.
     pub(super) fn resumed(run: RunRecord) -> Self {
         Self::Run {
             run: Box::new(run),

@@ -1,10 +1,10 @@
-//! What the user wants of a cluster.
+//! The goal that the user's command specifies for a cluster.
 
 use std::time::Duration;
 
 use crate::model::{blue_green_run::Until, intent::DriverChange, version::Version};
 
-/// What the user wants of the cluster.
+/// The goal that the user's command specifies.
 #[derive(Debug, Clone)]
 pub enum Goal {
     /// `upgrade rolling --to`.
@@ -16,7 +16,7 @@ pub enum Goal {
     },
     /// `upgrade rolling --set-image`.
     SetImage {
-        /// Where to.
+        /// The target version.
         version: Version,
         /// `--image`.
         image: Option<String>,
@@ -27,15 +27,16 @@ pub enum Goal {
     Colours(ColourGoal),
     /// `resume`.
     Resume {
-        /// Who is to finish what is unfinished.
+        /// Whether to take the unfinished upgrade over from the operator, or hand it to the
+        /// operator.
         driver_change: DriverChange,
-        /// `--end-pause`: whoever asked for the pause.
+        /// `--end-pause`: end the pause even if another user requested it.
         end_pause: bool,
     },
 }
 
 impl Goal {
-    /// Whether it may begin an upgrade, and not only go on with one.
+    /// Whether the goal can start a new upgrade, rather than only continue one.
     #[must_use]
     pub const fn may_begin(&self) -> bool {
         match self {
@@ -47,7 +48,7 @@ impl Goal {
         }
     }
 
-    /// Whether the upgrade changes hands.
+    /// Whether the upgrade is taken over from, or handed to, the operator.
     #[must_use]
     pub const fn driver_change(&self) -> DriverChange {
         match self {
@@ -57,12 +58,12 @@ impl Goal {
     }
 }
 
-/// What the user wants of the colours.
+/// The goal of a blue/green command.
 #[derive(Debug, Clone)]
 pub enum ColourGoal {
     /// `upgrade bluegreen`.
     To {
-        /// Where to.
+        /// The target version.
         version: Version,
         /// `--image`.
         image: Option<String>,
@@ -78,7 +79,7 @@ pub enum ColourGoal {
     },
     /// `upgrade promote`.
     Promote {
-        /// Where it stops again.
+        /// The point at which the run stops next.
         until: Until,
     },
     /// `upgrade abort`.
@@ -90,13 +91,13 @@ pub enum ColourGoal {
 /// The flags of `upgrade bluegreen`.
 #[derive(Debug, Clone, Copy)]
 pub struct ColourOptions {
-    /// Where it stops; without it as the resource says.
+    /// The point at which the run stops. If `None`, the spec's `autoPromote` decides.
     pub until: Option<Until>,
-    /// How long green is watched before blue goes.
+    /// How long to monitor green before removing blue.
     pub soak: Duration,
-    /// Blue's volumes go with it.
+    /// Delete blue's volumes along with blue.
     pub delete_blue_volumes: bool,
-    /// Volumes that an earlier green has left are deleted first.
+    /// First delete the volumes left over from an earlier green.
     pub delete_leftover_volumes: bool,
 }
 

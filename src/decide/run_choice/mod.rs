@@ -1,5 +1,4 @@
-//! Which run a command is about: a new one, an unfinished one, or an unfinished one
-//! with another target.
+//! Chooses the run for a command: a new run, or the unfinished one, possibly with a new target.
 
 mod blue_green;
 mod chart;
@@ -37,10 +36,10 @@ use crate::model::{
     record::RunRecord,
 };
 
-/// Looks at the resource and decides.
+/// Chooses the run for `goal`, based on the cluster's state.
 ///
 /// # Errors
-/// Why nothing of what is asked for may be done, and what to type in its place.
+/// If the request is not allowed. The refusal gives the reason and the commands to run instead.
 pub fn choose(goal: &Goal, beginning: &Beginning<'_>) -> Result<RunChoice, Refusal> {
     choose_with(goal, goal.driver_change(), beginning)
 }

@@ -1,4 +1,4 @@
-//! The record of a run that begins.
+//! Builds the record of a new run.
 
 use jiff::Timestamp;
 
@@ -20,18 +20,18 @@ use crate::{
     },
 };
 
-/// What a run begins from.
+/// The inputs for choosing a run and building its record.
 #[derive(Debug, Clone, Copy)]
 pub struct Beginning<'a> {
-    /// The resource.
+    /// The cluster resource.
     pub cluster: &'a Cluster,
-    /// All else that was seen.
+    /// The full observation of the cluster.
     pub observed: &'a Observation,
-    /// Who begins it.
+    /// The user who starts the run.
     pub user: &'a str,
-    /// When.
+    /// The current time.
     pub now: Timestamp,
-    /// The id it would have.
+    /// The ID to give a new run.
     pub id: &'a str,
 }
 
@@ -42,7 +42,8 @@ impl Beginning<'_> {
         Command::baoctl(subcommand, &self.cluster.reference).args(take_over)
     }
 
-    /// The step that changes the template of a Helm chart cluster, at its owner.
+    /// The next step that tells the user to change the image in the tool that manages a Helm chart
+    /// cluster's template.
     pub(super) fn change_to(&self, target: impl std::fmt::Display) -> NextStep {
         let owner = self.cluster.template_owner();
         let owner = owner.map_or_else(|| "the StatefulSet".to_owned(), ToString::to_string);
@@ -86,8 +87,8 @@ impl Beginning<'_> {
         image.unwrap_or_default()
     }
 
-    /// The version that an upgrade leaves; `None` where the cluster is at rest on the one
-    /// that is asked for.
+    /// The version that the upgrade starts from. Returns `None` if the cluster is idle and already
+    /// at the requested version.
     pub(super) fn leaves(
         &self,
         version: &Version,
@@ -109,7 +110,7 @@ impl Beginning<'_> {
         Ok((!there).then(|| running.cloned().unwrap_or(from)))
     }
 
-    /// A rolling upgrade that nobody has begun.
+    /// The record of a new rolling upgrade.
     pub(super) fn run(&self, from: Version, version: Version, image: String) -> RunRecord {
         let Self {
             cluster,

@@ -1,14 +1,15 @@
-//! A pause that is all there is to resume.
+//! Decides whether `resume` may end a pause when no run is unfinished.
 
 use crate::model::{cluster::Cluster, command::Command, pause::PauseRequest};
 
 use super::refusal::Refusal;
 
-/// The pause that `resume` ends where no upgrade is unfinished. It is ended by who
-/// asked for it, or by name; and not under somebody who relies on a paused operator.
+/// The pause that `resume` ends if no upgrade is unfinished. Only the user who requested the pause
+/// may end it, and not while a lock holder other than the operator relies on it. `by_name`
+/// (`--end-pause`) overrides both rules.
 ///
 /// # Errors
-/// Whose pause it is, or who relies on it.
+/// If another user requested the pause, or another operation holds the lock.
 pub fn pause_to_end(
     cluster: &Cluster,
     user: &str,

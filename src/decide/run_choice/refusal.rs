@@ -1,4 +1,4 @@
-//! Why there is nothing that a command may do.
+//! The reasons for refusing a command before a run starts.
 
 use crate::decide::diagnosis::restore_path;
 use crate::model::{
@@ -10,16 +10,16 @@ use crate::model::{
     version::Version,
 };
 
-/// What stands in the way, and what to do about it.
+/// Why a command is refused, and what to do about it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refusal {
-    /// A lowercase fragment.
+    /// The reason, as a lowercase sentence fragment.
     pub message: String,
-    /// What to type next.
+    /// The next steps, as lines of text.
     pub hints: Vec<String>,
     /// The same hints as steps.
     pub next_steps: Vec<NextStep>,
-    /// It is what was typed that says too little.
+    /// Whether this is a usage error, caused by the command line rather than the cluster.
     pub is_usage: bool,
 }
 
@@ -58,7 +58,7 @@ impl Refusal {
     }
 }
 
-/// An unfinished run of one strategy is no run of the other.
+/// Refuses a command because the unfinished run uses a different upgrade strategy.
 pub(super) fn of_other_strategy(run: &RunRecord, cluster: &ClusterRef) -> Refusal {
     let strategy = if run.kind().changes_membership() {
         "blue/green"
@@ -73,7 +73,7 @@ pub(super) fn of_other_strategy(run: &RunRecord, cluster: &ClusterRef) -> Refusa
     refusal
 }
 
-/// Another run has to end first.
+/// Refuses a command because another run must finish first.
 pub(super) fn unfinished_run(run: &RunRecord, cluster: &ClusterRef) -> Refusal {
     let what = if run.is_restart() {
         format!(", a restart on {},", run.target.version)
@@ -84,7 +84,7 @@ pub(super) fn unfinished_run(run: &RunRecord, cluster: &ClusterRef) -> Refusal {
         .run("To finish it", run.resume_command(cluster))
 }
 
-/// A version that somebody else has written.
+/// Parses a version read from the cluster. `what` names its source for the error.
 pub(super) fn parse(what: &str, text: &str) -> Result<Version, Refusal> {
     let parsed = text.parse();
     parsed.map_err(|error| Refusal::new(format!("{what} cannot be read: {error}")))

@@ -1,4 +1,4 @@
-//! Which restart this is: a new one, or the unfinished one.
+//! Chooses the restart run: a new one, or the unfinished one.
 
 use super::{
     new_run::Beginning,
@@ -46,7 +46,7 @@ pub(super) fn begun(
     })?;
     let asked = &cluster.spec.version;
     let running = cluster.status.current_version.as_ref().unwrap_or(asked);
-    // An image that goes by its digest does not say it, and its server does.
+    // An image pinned by digest does not show its version, so fall back to what a server reports.
     let told = observed.nodes.values().find_map(NodeView::version);
     let version = match (version, running.parse::<Version>(), told) {
         (Some(version), ..) | (_, Err(_), Some(version)) => version.clone(),
@@ -72,7 +72,7 @@ fn pods(observed: &Observation) -> impl Iterator<Item = (&Workload, &Pod)> {
         .flat_map(|workload| workload.pods.iter().map(move |pod| (workload, pod)))
 }
 
-/// What is under way already, or was never finished.
+/// Describes the upgrade or rollout that is in progress or unfinished, if there is one.
 fn not_at_rest(cluster: &Cluster, observed: &Observation) -> Option<String> {
     if let Some(upgrade) = &cluster.status.upgrade {
         let (from, to) = (&upgrade.from_version, &upgrade.target_version);

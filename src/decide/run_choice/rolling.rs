@@ -1,4 +1,4 @@
-//! Which rolling upgrade this is: a new one, or the unfinished one.
+//! Chooses the rolling upgrade: a new one, or the unfinished one.
 
 use crate::model::{node::NodeView, record::RunRecord, version::Version};
 
@@ -12,7 +12,7 @@ use super::{
     way_forward::turned_forward,
 };
 
-/// Decides by the unfinished run, where there is one.
+/// Continues the unfinished run if there is one, and otherwise creates a new run.
 pub(super) fn chosen(
     version: &Version,
     image: Option<&str>,
@@ -55,7 +55,8 @@ fn retarget(
     if same {
         let mut changed = run.clone();
         changed.target.ask_for(image.unwrap_or_default().to_owned());
-        // The image is no longer the operator's: it has to be declared.
+        // The image now differs from the one in the operator's upgrade, so the run must write it to
+        // the spec.
         if changed.took_over && !changed.cr_only {
             changed.superseded.get_or_insert_with(|| version.clone());
         }

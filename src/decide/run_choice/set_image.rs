@@ -1,5 +1,5 @@
-//! Which run puts an image into a template that no operator writes, and brings the pods to
-//! it.
+//! Chooses the run for `--set-image`, which writes the image to a Helm chart cluster's pod template
+//! and then replaces the pods.
 
 use super::{
     choice::RunChoice,
@@ -19,7 +19,7 @@ use crate::{
     },
 };
 
-/// Decides by who else writes the template, and by the unfinished run where there is one.
+/// Chooses the run, taking into account the template's owner and any unfinished run.
 pub(super) fn chosen(
     version: &Version,
     image: Option<&str>,
@@ -47,7 +47,7 @@ pub(super) fn chosen(
     if let Some(run) = stored.filter(|run| is_overruled(run, voters)) {
         return Err(overruled(run, voters, reference));
     }
-    // What a tag that is no version should become has to be said.
+    // If the current tag is not a version, no image can be derived and the user must specify one.
     let present = cluster.spec.version.parse::<Version>().ok();
     let image = image.map(ToOwned::to_owned).or_else(|| {
         let present = present.as_ref()?;
@@ -76,8 +76,8 @@ pub(super) fn chosen(
     })
 }
 
-/// Somebody has put another image into the template since the run was left unfinished.
-/// Whoever types the same command again, a pipeline above all, need not know of it.
+/// Whether another client has changed the template's image since the run stopped. A user or
+/// pipeline that repeats the same command may be unaware of that change.
 fn is_overruled(run: &RunRecord, voters: &Workload) -> bool {
     run.target.revision.as_ref() != Some(&voters.update_revision)
         && !run.target.is_image(voters.image.as_deref())

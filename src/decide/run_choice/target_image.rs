@@ -1,4 +1,4 @@
-//! Which image a cluster runs, and which one it is to run.
+//! Determines a cluster's current image and derives its target image.
 
 use crate::model::{
     cluster::Cluster, image::is_reference, observation::Observation, version::Version,
@@ -27,8 +27,7 @@ pub(super) fn in_current_variant(goal: &Goal, cluster: &Cluster) -> Goal {
     goal
 }
 
-/// The image of the pods that are not of the template's revision, or of all
-/// where they are of one.
+/// The image of the first outdated pod, or of the first pod if all match the template.
 pub(super) fn old_image(observed: &Observation) -> Option<String> {
     let voters = observed.voters.known()?;
     voters
@@ -40,9 +39,9 @@ pub(super) fn old_image(observed: &Observation) -> Option<String> {
         .clone()
 }
 
-/// The present image with the target's tag and its own vendor suffix, when its tag is the present
-/// version; `None` for anything else, a digest above all, and where no tag can say the
-/// target: `2.7.2+hsm` is one.
+/// Derives the target image by replacing the version in the current image's tag, keeping its vendor
+/// suffix. Returns `None` if the tag is not the current version, if the image has a digest, or if
+/// the target is not valid in a tag, such as `2.7.2+hsm`.
 pub(super) fn derive(
     cluster: &Cluster,
     observed: &Observation,

@@ -1,5 +1,5 @@
-//! Which run brings the pods to a template that others write: a new one, or the
-//! unfinished one with the template as it is now.
+//! Chooses the run that updates the pods to a template managed outside baoctl: a new run, or the
+//! unfinished one retargeted to the current template.
 
 use std::collections::BTreeSet;
 
@@ -18,8 +18,8 @@ use crate::{
     },
 };
 
-/// Decides by the template, and by the unfinished run where there is one. `asked` says
-/// which version the template's image holds, where its tag does not.
+/// Chooses the run from the template and any unfinished run. `asked` is the version of the
+/// template's image, for when its tag does not show it.
 pub(super) fn chosen(
     asked: Option<&Version>,
     image: Option<&str>,
@@ -64,8 +64,8 @@ pub(super) fn chosen(
             let remedy = beginning.change_to(&target.version);
             return RunChoice::there_already(beginning, &target.version, remedy);
         }
-        // Who asks whether all is done is not told so while a pod is away: it may never
-        // come back.
+        // Do not report that there is nothing to do while a pod is missing or unready: it may never
+        // recover.
         None => (target.version.clone(), voters.image.clone()),
     };
     let run = begun((from, from_image), target, beginning);
@@ -93,7 +93,7 @@ pub(super) fn voters<'a>(beginning: &Beginning<'a>) -> Result<&'a Workload, Refu
         .hint("Check that kube-controller-manager is running, then run the command again"))
 }
 
-/// What is aimed at from the template as it is now.
+/// The run's target, pinned to the template's current revision.
 pub(super) fn target(
     version: Version,
     image: String,
@@ -111,7 +111,7 @@ pub(super) fn target(
     }
 }
 
-/// A run that nobody has begun.
+/// The record of a new run.
 pub(super) fn begun(
     (from, from_image): (Version, Option<String>),
     target: PinnedTarget,
@@ -128,14 +128,14 @@ pub(super) fn begun(
     run
 }
 
-/// The template is as the run found it, and its own image does not stand there yet.
+/// Whether the run has not written its image yet, and the template is otherwise unchanged.
 fn has_yet_to_set_its_image(run: &RunRecord, voters: &Workload) -> bool {
     run.template_image == Some(TemplateImage::Pending)
         && run.target.revision.as_ref() == Some(&voters.update_revision)
         && !run.target.is_image(voters.image.as_deref())
 }
 
-/// The version that the template's image holds.
+/// The OpenBao version of the template's image.
 fn version(
     (asked, stored): (Option<&Version>, Option<&RunRecord>),
     voters: &Workload,
@@ -144,7 +144,7 @@ fn version(
     let image = voters.image.as_deref().unwrap_or_default();
     let observed = beginning.observed;
     let contradiction = |version| image_version::contradiction(image, version, observed);
-    // What was said of this image once need not be said again.
+    // Reuse the version recorded for this image, so that the user need not specify it again.
     let said = stored.and_then(|run| said_before(run, voters.image.as_deref()));
     let known = asked.or(said.filter(|said| contradiction(said).is_none()));
     let known = known.map(Version::without_vendor_suffix);
@@ -170,8 +170,8 @@ fn version(
     }
 }
 
-/// The version that an unfinished run knows this very image by. Of another image it says
-/// nothing, and a one-way door may lie between the two.
+/// The version that an unfinished run recorded for exactly this image. It must not be assumed for
+/// another image, because the upgrade between the two may be irreversible.
 fn said_before<'a>(run: &'a RunRecord, image: Option<&str>) -> Option<&'a Version> {
     if run.target.is_image(image) {
         Some(&run.target.version)
@@ -182,12 +182,12 @@ fn said_before<'a>(run: &'a RunRecord, image: Option<&str>) -> Option<&'a Versio
     }
 }
 
-/// The oldest version among the pods that are to be replaced, and its image; `None` without
-/// any. Where one of them is newer than what comes, it is that one: what the run would do is
-/// a downgrade then.
+/// The oldest version among the pods to be replaced, with its image; `None` if there are no such
+/// pods. If a pod is newer than `to`, returns the newest version instead, so that the run is
+/// recognized as a downgrade.
 ///
 /// # Errors
-/// One of them does not say what it runs, and nor does its image.
+/// If neither a pod's server nor its image shows its version.
 pub(super) fn leaves<'a>(
     pods: impl Iterator<Item = &'a Pod>,
     to: &Version,
@@ -209,7 +209,7 @@ pub(super) fn leaves<'a>(
     Ok(newest.or_else(|| versions.first()).cloned())
 }
 
-/// Every pod is there and Ready.
+/// Whether every pod exists and is Ready.
 fn serves_whole(voters: &Workload) -> bool {
     let ready = voters
         .pods
@@ -218,9 +218,8 @@ fn serves_whole(voters: &Workload) -> bool {
     ready.count() == voters.replicas as usize
 }
 
-/// The unfinished run with the template as it is by now. It may ask for the version that
-/// the run came from, which is the way back; any other that is older than what pods were
-/// brought to would be a downgrade of theirs.
+/// Retargets the unfinished run to the current template. The run's original version makes it a
+/// rollback. Any other version older than what the pods may already run is refused as a downgrade.
 pub(super) fn aimed_at(
     run: &RunRecord,
     target: PinnedTarget,
@@ -245,7 +244,7 @@ pub(super) fn aimed_at(
         });
     }
     changed.abandoned = (target.version < *newest).then(|| newest.clone());
-    // What others have written since is theirs.
+    // If another client has changed the image since, the run no longer manages it.
     let is_its_own = run.target.is_image(Some(&target.image));
     let written = run.template_image.filter(|_| is_its_own);
     changed.template_image = written.map(|_| TemplateImage::Written);

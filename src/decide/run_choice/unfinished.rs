@@ -1,4 +1,4 @@
-//! What `baoctl resume` goes on with: a run of baoctl's, an upgrade of the operator's, or a
+//! Chooses what `baoctl resume` acts on: a baoctl run, an upgrade that the operator started, or a
 //! pause.
 
 use super::{
@@ -23,7 +23,7 @@ use crate::{
     },
 };
 
-/// Decides by who began what is unfinished, and who is to finish it.
+/// Chooses based on who started the unfinished upgrade and who should finish it.
 pub(super) fn chosen(
     driver_change: DriverChange,
     end_pause: bool,
@@ -33,7 +33,7 @@ pub(super) fn chosen(
     let cluster = beginning.cluster;
     if let Some(run) = stored {
         let mut run = run.clone();
-        // Whoever may write more finishes it so.
+        // A full take-over lifts the `--cr-only` restriction of the earlier run.
         run.cr_only &= driver_change != DriverChange::FromOperator;
         let asked = driver_change == DriverChange::FromOperatorLater;
         let is_recorded = cluster.run != Fact::Known(None);
@@ -70,7 +70,7 @@ pub(super) fn chosen(
             "the operator already owns the unfinished upgrade".to_owned(),
         )),
         None if is_started => Err(take_over::required(beginning, "resume")),
-        // Killed before it had recorded itself.
+        // A run was killed after taking the lock, but before writing its record.
         None if is_locked_by_baoctl(cluster) => Err(blue_green::none_under_way(cluster)),
         None => Ok(RunChoice::Nothing(
             "there is no unfinished upgrade and no pause to end".to_owned(),

@@ -1,4 +1,4 @@
-//! An unfinished run that turns back.
+//! Turns an unfinished run into a rollback.
 
 use crate::{
     decide::operator::rendering,
@@ -8,15 +8,15 @@ use crate::{
 /// The rollback of a rolling upgrade.
 pub(super) fn rolled_back(run: &RunRecord, image: Option<&str>, cluster: &Cluster) -> RunRecord {
     let mut back = turned_back(run, image);
-    // The operator's refusal forced this waiver. It does render the old version, and admission
-    // may require the digest that it pins.
+    // This waiver was needed only because the operator refused to render the target. It does render
+    // the old version, and admission may require the digest that it pins.
     if rendering::is_refused(run, cluster) {
         back.waivers.retain(|waiver| *waiver != rendering::waiver());
     }
     back
 }
 
-/// The run on its way back to where it came from.
+/// The run, retargeted to its original version.
 pub(super) fn turned_back(run: &RunRecord, image: Option<&str>) -> RunRecord {
     let mut changed = run.clone();
     changed.abandoned = Some(run.target.version.clone());

@@ -1,4 +1,4 @@
-//! An unfinished run on its way back that cannot get there any more: it finishes forward.
+//! Turns a rollback that can no longer succeed back into the original upgrade.
 
 use super::{new_run::Beginning, target_image::derive};
 use crate::{
@@ -9,8 +9,8 @@ use crate::{
     },
 };
 
-/// The run, forward again towards the version that it gave up. `None` if the rollback is
-/// known to be possible, or if another version is requested.
+/// The run, retargeted to the version that its rollback abandoned. Returns `None` if the rollback
+/// is known to be possible, or if another version is requested.
 pub(super) fn turned_forward(
     run: &RunRecord,
     version: &Version,
@@ -31,7 +31,8 @@ pub(super) fn turned_forward(
     }
     let mut changed = run.clone();
     changed.abandoned = None;
-    // The rollback withdrew the consent. The logs can still show that none is needed.
+    // Starting the rollback withdrew the consent to an irreversible upgrade. The logs may still
+    // show that the point of no return has passed, so that none is needed.
     if goes.is_none() && !is_too_late {
         changed.waivers.retain(|it| *it != Waiver::AcceptOneWay);
     }
@@ -46,7 +47,7 @@ pub(super) fn turned_forward(
     Some(changed)
 }
 
-/// The image that the run gave up with the version: its way back recorded another.
+/// Reconstructs the image of the abandoned version, which the rollback overwrote in the record.
 fn given_up(run: &RunRecord, version: &Version, beginning: &Beginning<'_>) -> Option<String> {
     let Beginning {
         cluster, observed, ..
@@ -64,7 +65,7 @@ fn given_up(run: &RunRecord, version: &Version, beginning: &Beginning<'_>) -> Op
         .into_iter()
         .filter_map(|present| derive(cluster, observed, present, version))
         .chain(theirs.filter_map(|pod| pod.image.clone()));
-    // Another image would be another green.
+    // Green's name is derived from its image, so only the image that gives the same name fits.
     let is_green = |image: &String| {
         let green = Revision::of(&version.to_string(), image, run.target.replicas);
         run.blue_green
