@@ -87,7 +87,7 @@ fn admission(preflight: &Preflight<'_>) -> Finding {
     let mut untried = Vec::new();
     let mut policies = Vec::new();
     for (action, answer) in &preflight.survey.dry_runs {
-        // A write that only the other order would make need not be possible.
+        // Reverse-ordinal order never makes these writes, so they need not be allowed.
         let other_order = matches!(
             (preflight.run.order, action),
             (
@@ -154,8 +154,8 @@ fn admission(preflight: &Preflight<'_>) -> Finding {
     )
 }
 
-/// The two ways through the operator's admission lock, with the least rights
-/// each needs (`docs/facts/operator.md` P14).
+/// Describes the two ways to pass the operator's admission lock, with the minimum permissions for
+/// each (`docs/facts/operator.md` P14).
 fn ways_through(preflight: &Preflight<'_>) -> String {
     let mut ways = Vec::new();
     if !preflight.as_operator {

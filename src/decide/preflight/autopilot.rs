@@ -1,4 +1,4 @@
-//! Checks of what autopilot says and does.
+//! Checks of autopilot's state and configuration.
 
 use super::{Preflight, Supplement, deferred};
 use crate::{
@@ -116,9 +116,9 @@ fn health(preflight: &Preflight<'_>) -> Finding {
     }
 }
 
-/// Neither removing a member nor wiping its volume takes its id off the list of
-/// permanent non-voters: the next server of that name joins, and never votes
-/// (`docs/facts/openbao.md` O24).
+/// Neither removing a member nor wiping its volume takes its ID off the list of permanent
+/// non-voters. The next server with that ID joins but is never promoted (`docs/facts/openbao.md`
+/// O24).
 fn non_voter_list(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::RAFT_NON_VOTER_LIST;
     if let Some(finding) = deferred(preflight, ID) {
@@ -137,7 +137,7 @@ fn non_voter_list(preflight: &Preflight<'_>) -> Finding {
             );
         }
     };
-    // A run of this kind puts ids on the list, and takes them off.
+    // A blue/green run itself adds IDs to this list and removes them.
     if preflight.run.kind().changes_membership() && preflight.resuming {
         return Finding::skipped(ID, "the unfinished upgrade is changing the voters");
     }

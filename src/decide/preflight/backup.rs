@@ -1,4 +1,4 @@
-//! Checks of what there would be to go back to.
+//! Checks of the snapshots and backups that a restore would need.
 
 use std::path::Path;
 
@@ -16,11 +16,11 @@ use crate::{
     },
 };
 
-/// Hours after which the last backup is told of: every schedule that people
-/// write for a cluster of secrets is daily or closer.
+/// The age in hours at which the last backup causes a warning. In practice, a secrets store is
+/// backed up at least daily.
 const OLD_HOURS: i64 = 25;
 
-/// MiB below which the disk is called small where the size is not known.
+/// The free space in MiB below which to warn if the snapshot's size is unknown.
 const SMALL_MIB: u64 = 256;
 
 pub(super) fn check(
@@ -39,9 +39,8 @@ pub(super) fn check(
     findings.push(space(preflight));
 }
 
-/// A snapshot that is being downloaded holds back every step-down for as long as
-/// it lasts (`docs/facts/openbao.md` O10). The run waits for the operator's;
-/// nothing shows those of others.
+/// A snapshot download blocks every step-down until it finishes (`docs/facts/openbao.md` O10). The
+/// run waits for the operator's backups, but cannot detect other downloads.
 fn in_progress(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::RAFT_SNAPSHOT_IN_PROGRESS;
     let jobs = &preflight.survey.observed.active_jobs;
@@ -120,7 +119,7 @@ fn snapshot(preflight: &Preflight<'_>) -> Finding {
             });
     let waived = preflight.intent.waives(&Waiver::AllowNoSnapshot)
         || preflight.run.waivers.contains(&Waiver::AllowNoSnapshot);
-    // Its file is not taken from the record: that is for whoever resumes to say.
+    // The path is not taken from the run record: the user who resumes must specify it again.
     let begun_with = preflight.run.snapshot_wanted.is_some();
     let demand = if demanded {
         "spec.upgrade.preUpgradeSnapshot requires a snapshot"
@@ -208,8 +207,8 @@ fn last_backup(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     Finding::pass(ID, message)
 }
 
-/// A snapshot is as large as the operator's backup of it. One that does not fit
-/// is seen while it is taken, too, before anything is disrupted.
+/// Estimates the snapshot's size from the operator's last backup. A full disk is also detected
+/// during the download, before anything is disrupted.
 fn space(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::BACKUP_SPACE;
     let cluster = preflight.survey.observed.cluster.known();
@@ -240,7 +239,7 @@ fn space(preflight: &Preflight<'_>) -> Finding {
         mib(free),
         mib(needed)
     );
-    // What has been written since comes on top.
+    // Allow 25% for data written since that backup.
     if free < needed.saturating_add(needed / 4) {
         Finding::fail(ID, message).remedy("Pass --snapshot a path on a disk with more free space")
     } else {

@@ -106,7 +106,7 @@ pub(super) fn link(preflight: &Preflight<'_>, findings: &mut [Finding]) {
     if survey.login.known().is_some_and(Login::is_root) {
         block(check_id::AUTH_NOT_ROOT, &needs_login);
     }
-    // With a leader and a login, these two still need the standbys.
+    // Even with a leader and a login, these two checks need a response from the standbys.
     if let Some(cause) = servers.filter(|_| survey.idle_entry.known().is_some()) {
         block(cause, &|id: &str| id == check_id::BAO_STANDBY_FORWARDS);
     }

@@ -1,4 +1,4 @@
-//! Checks of what a blue/green run needs beside the rest.
+//! The additional checks of a blue/green run.
 
 use crate::model::{
     blue_green_run::BlueGreenRun, check_id, command::Command, fact::Fact, finding::Finding,
@@ -7,7 +7,7 @@ use crate::model::{
 
 use super::{Preflight, judge, room};
 
-/// Every check's id with one line of what it asks.
+/// The ID and a one-line description of each blue/green check.
 pub const CHECKS: &[(&str, &str)] = &[
     (
         check_id::COLOURS_BLUE,
@@ -126,7 +126,7 @@ fn hook(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
     })
 }
 
-/// Green's pods present the certificate that blue's present.
+/// Green's pods use the same certificate as blue's, so it must cover their names.
 fn certificate(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::COLOURS_CERTIFICATE;
     if preflight.run.abandoned.is_some() {

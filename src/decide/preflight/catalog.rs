@@ -91,7 +91,7 @@ const CATALOG: &[(&str, Scope, &str)] = &[
     (check_id::BACKUP_SPACE, All, "there is enough disk space for the snapshot"),
 ];
 
-/// Every check's id with one line of what it asks, in the order of the report.
+/// The ID and a one-line description of each check, in the order of the report.
 pub const CHECKS: &[(&str, &str)] = &{
     let mut checks = [("", ""); CATALOG.len()];
     let mut at = 0;

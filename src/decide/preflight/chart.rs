@@ -1,4 +1,4 @@
-//! Checks of what a run that follows others' template needs beside the rest.
+//! The additional checks of a run on a Helm chart cluster.
 
 use crate::model::{
     chart::TemplateOwner,
@@ -12,7 +12,7 @@ use crate::model::{
 
 use super::{Preflight, judge};
 
-/// Every check's id with one line of what it asks.
+/// The ID and a one-line description of each Helm chart check.
 pub const CHECKS: &[(&str, &str)] = &[
     (
         check_id::CHART_STRATEGY,
@@ -46,8 +46,8 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     findings.push(of_set(check_id::CHART_BEHIND, behind));
 }
 
-/// Under `RollingUpdate` Kubernetes replaces the pods itself, as soon as each is Ready, and
-/// below a partition every pod comes back as it was.
+/// Requires `OnDelete`. With `RollingUpdate`, Kubernetes replaces each pod as soon as the previous
+/// one is Ready, and recreates pods below the partition from the old template.
 fn strategy(_: &Preflight<'_>, set: &Workload) -> Finding {
     const ID: &str = check_id::CHART_STRATEGY;
     match set.strategy {
@@ -74,8 +74,8 @@ fn owner(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Finding {
     }
 }
 
-/// Whoever writes the template has another image for it than `--set-image`. Those that would
-/// put it back meanwhile are refused before this.
+/// Fails if `--set-image` would bypass the tool that manages the template. Tools that would revert
+/// the image during the run were already refused when the run was chosen.
 fn not_overruled(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Finding {
     const ID: &str = check_id::CHART_OWNER;
     let Some(owner) = owner else {
@@ -93,8 +93,8 @@ fn not_overruled(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Fi
     ))
 }
 
-/// From the moment the template changes each pod that is lost comes back new: one may
-/// lead by now (`docs/facts/chart.md` H2).
+/// Once the template changes, any deleted pod is recreated from the new template, and may already
+/// be the leader (`docs/facts/chart.md` H2).
 fn behind(preflight: &Preflight<'_>, set: &Workload) -> Finding {
     const ID: &str = check_id::CHART_BEHIND;
     if preflight.run.template_image == Some(TemplateImage::Pending) {

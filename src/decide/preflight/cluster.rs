@@ -1,4 +1,4 @@
-//! Checks of the resource.
+//! Checks of the cluster resource.
 
 use super::{Preflight, judge, of_cluster};
 use crate::{
@@ -42,7 +42,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
         if cluster.status.initialized {
             Finding::pass(check_id::CLUSTER_INITIALIZED, "status.initialized")
         } else if preflight.resuming && nodes.any(is_initialized) {
-            // Somebody has cleared the status, and a paused operator writes none.
+            // The status was cleared, and a paused operator does not rewrite it.
             Finding::warn(
                 check_id::CLUSTER_INITIALIZED,
                 "status.initialized is not true, but the servers report that they are initialized",
@@ -300,8 +300,8 @@ fn lease(preflight: &Preflight<'_>) -> Finding {
         &preflight.survey.lease_holder,
         |holder| match holder {
             None => Finding::pass(check_id::CLUSTER_LEASE, "free"),
-            // Whether its holder is alive is decided by watching it, when the run
-            // starts.
+            // Only warn: when the run starts, it watches the Lease to find out whether the holder
+            // is alive.
             Some(holder) => Finding::warn(
                 check_id::CLUSTER_LEASE,
                 format!("the Lease was last held by {holder}"),

@@ -1,4 +1,4 @@
-//! What the checks of the servers' configuration share, and the list of differences.
+//! Helpers for the checks of the server configuration, and the check that lists its changes.
 
 use super::Preflight;
 use crate::{

@@ -1,5 +1,5 @@
-//! The checks before the first change. All run; none stops another; what could
-//! not be evaluated counts as failed.
+//! The checks that run before the first change. Every check runs, even if another fails. A check
+//! that cannot be evaluated counts as failed.
 
 mod access;
 mod audit;
@@ -58,31 +58,31 @@ use crate::model::{
     waiver::Waiver,
 };
 
-/// What the checks judge.
+/// The inputs of the checks.
 #[derive(Debug, Clone, Copy)]
 pub struct Preflight<'a> {
     /// What the user asked for.
     pub intent: &'a Intent,
-    /// The run as it would be recorded; for an unfinished one, as it is.
+    /// The run record: the planned one for a new run, or the stored one for an unfinished run.
     pub run: &'a RunRecord,
-    /// The run was found unfinished on the resource.
+    /// Whether the run is an unfinished one found in the cluster.
     pub resuming: bool,
-    /// What was seen.
+    /// The data gathered from the cluster.
     pub survey: &'a Survey,
-    /// The identity for locked writes is in use.
+    /// Whether writes that the admission lock guards impersonate the operator (`--as-operator`).
     pub as_operator: bool,
-    /// The maintenance annotation goes into locked writes.
+    /// Whether those writes carry the maintenance annotation (`--maintenance-override`).
     pub maintenance: bool,
-    /// Who wants to run it.
+    /// The user who runs the command.
     pub invoker: Invoker<'a>,
 }
 
-/// Who runs a command.
+/// The user who runs a command.
 #[derive(Debug, Clone, Copy)]
 pub struct Invoker<'a> {
-    /// As the API server knows them.
+    /// The user's name, as the API server reports it.
     pub user: &'a str,
-    /// They are asked before anything is changed.
+    /// Whether the user is prompted for confirmation before any change.
     pub asked: bool,
 }
 
@@ -149,9 +149,9 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
     findings
 }
 
-/// Whether a door that opens one way has still to be passed. Who leads beyond it
-/// already is seen, where the record does not tell: after the operator's own
-/// upgrade.
+/// Whether the upgrade is irreversible and has not passed its point of no return. This also
+/// considers the observed leader, because the record does not cover an upgrade that the operator
+/// started.
 fn is_before_point_of_no_return(preflight: &Preflight<'_>) -> bool {
     irreversible::is_ahead(preflight.run, &preflight.survey.observed)
 }
@@ -163,9 +163,9 @@ pub fn only_unknown(findings: &[Finding]) -> bool {
     stopping().next().is_some() && stopping().all(|finding| finding.verdict == Verdict::Unknown)
 }
 
-/// Whether an unfinished run waits for it anyway, before each of its steps: in
-/// the middle of an upgrade a node may well be down, sealed or leaderless, and
-/// refusing to go on would leave it so.
+/// Whether an unfinished run waits for this condition before each step anyway. During an upgrade, a
+/// server may well be down or sealed, or there may be no leader, and refusing to continue would
+/// leave the cluster in that state.
 fn is_waited_for(finding: &Finding) -> bool {
     let waits = |ids: &[&str]| ids.contains(&finding.id.as_str());
     match finding.verdict {
@@ -186,8 +186,8 @@ fn is_waited_for(finding: &Finding) -> bool {
     }
 }
 
-/// A finding that needs a login that cannot be made without writing: judged
-/// again when the run has begun, before its first change.
+/// Skips a check if logging in first requires creating the ServiceAccount. The check runs again
+/// after the run has begun, before its first change.
 fn deferred(preflight: &Preflight<'_>, id: &str) -> Option<Finding> {
     preflight.survey.login_deferred.then(|| {
         Finding::skipped(
@@ -243,7 +243,7 @@ fn of_cluster(
     })
 }
 
-/// A fact as a finding: judged when known, unknown otherwise.
+/// Evaluates a check on a fact, or returns an unknown finding if the fact could not be read.
 fn judge<T>(id: &str, what: &str, fact: &Fact<T>, judge: impl FnOnce(&T) -> Finding) -> Finding {
     match fact {
         Fact::Known(value) => judge(value),

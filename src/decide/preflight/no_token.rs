@@ -1,4 +1,4 @@
-//! What a run without a token gives up, said once.
+//! Adjusts the findings for a run without a token, reporting each limitation once.
 
 use super::Preflight;
 use crate::{
@@ -6,7 +6,7 @@ use crate::{
     model::{check_id, finding::Finding, waiver::Waiver},
 };
 
-/// Checks that ask what only a token may.
+/// The checks that require a token.
 const NEEDS_ONE: [&str; 8] = [
     check_id::AUTH_NOT_ROOT,
     check_id::AUTH_LIFETIME,
@@ -20,7 +20,7 @@ const NEEDS_ONE: [&str; 8] = [
 
 pub(super) fn check(preflight: &Preflight<'_>, findings: &mut [Finding]) {
     let run = preflight.run;
-    // A resumed run may have been given one.
+    // A run that started without a token may be resumed with one.
     if !run.waivers.contains(&Waiver::NoToken) || preflight.survey.login.known().is_some() {
         return;
     }

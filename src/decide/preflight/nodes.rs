@@ -1,4 +1,4 @@
-//! Checks of what each node says of itself.
+//! Checks of the status that each server reports.
 
 use std::collections::BTreeSet;
 
@@ -27,7 +27,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     findings.push(standby_forwards(preflight));
 }
 
-/// Every pod the cluster should have, with its node's answers.
+/// Every pod that the cluster should have, with its server's responses.
 fn nodes<'a>(preflight: &Preflight<'a>) -> Vec<(PodName, Option<&'a NodeView>)> {
     let observed = &preflight.survey.observed;
     [
@@ -44,7 +44,7 @@ fn nodes<'a>(preflight: &Preflight<'a>) -> Vec<(PodName, Option<&'a NodeView>)> 
     .collect()
 }
 
-/// The nodes that did not answer, each with why; `None` when all did.
+/// Lists the servers that did not respond, with the reasons; `None` if all responded.
 pub(super) fn silent(preflight: &Preflight<'_>) -> Option<String> {
     let errors = nodes(preflight).into_iter().filter_map(|(name, node)| {
         let why = match node {
@@ -126,7 +126,7 @@ fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
     }
 }
 
-/// Where people unseal each new pod, it has to be left running until they have.
+/// With manual unsealing, the liveness probe must not restart a new pod while it is sealed.
 fn by_people(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::BAO_AUTO_UNSEAL;
     let voters = preflight.survey.observed.workload(Pool::Voters);
@@ -253,8 +253,8 @@ fn one_cluster_id(preflight: &Preflight<'_>) -> Finding {
     }
 }
 
-/// Whether a server's setup has succeeded shows by a read that it answers itself. Where that
-/// is switched off each standby looks as if it could not lead (O20).
+/// A standby proves that its setup succeeded by serving a read itself. If standby reads are
+/// disabled, every standby appears unable to lead (O20).
 fn standby_reads(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = STANDBY_READS_CHECK;
     let run = preflight.run;
@@ -279,7 +279,7 @@ fn standby_reads(preflight: &Preflight<'_>) -> Finding {
         return Finding::pass(ID, "standbys serve reads");
     }
     if preflight.resuming {
-        // The way back may need none.
+        // Only warn, because a rollback may not need this verification.
         return Finding::warn(ID, told);
     }
     Finding::fail(ID, told).remedy(format!(
@@ -288,8 +288,8 @@ fn standby_reads(preflight: &Preflight<'_>) -> Finding {
     ))
 }
 
-/// A standby that cannot reach its leader answers every question as a healthy
-/// one does, and clients' writes through it fail (openbao#3676, openbao#3899).
+/// A standby that cannot reach its leader reports a healthy status, but client writes through it
+/// fail (openbao#3676, openbao#3899).
 fn standby_forwards(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::BAO_STANDBY_FORWARDS;
     if let Some(finding) = deferred(preflight, ID) {
@@ -298,7 +298,7 @@ fn standby_forwards(preflight: &Preflight<'_>) -> Finding {
     let survey = preflight.survey;
     match &survey.idle_entry {
         Fact::Known(true) => {}
-        // `auth.idle-entry` fails, and says what to do.
+        // `auth.idle-entry` reports this failure and its remedy.
         Fact::Known(false) => return Finding::skipped(ID, "the token cannot make a test write"),
         Fact::Unknown(why) => {
             return Finding::unknown(ID, format!("no test write was made: {why}"));

@@ -1,4 +1,4 @@
-//! Checks of who else decides about the resource.
+//! Checks for restores, claims and policy reconciliation, which also control the cluster.
 
 use crate::model::{check_id, cluster::Cluster, command::Command, finding::Finding};
 
@@ -52,8 +52,8 @@ fn claim(cluster: &Cluster) -> Finding {
     }
 }
 
-/// The operator starts no upgrade of its own while one of its policies differs;
-/// baoctl's rights stand in a policy of their own.
+/// The operator starts no upgrade while one of its OpenBao policies is out of sync. This is only a
+/// warning, because baoctl's permissions are in a separate policy.
 fn policies(cluster: &Cluster) -> Finding {
     const ID: &str = check_id::CLUSTER_POLICIES;
     const CONDITION: &str = "PolicyReconciliationReady";

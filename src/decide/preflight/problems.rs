@@ -1,4 +1,4 @@
-//! Gives the health checks their causes and remedies from the cluster's assessment.
+//! Adds causes and remedies from the cluster's assessment to the findings of the health checks.
 
 use super::Preflight;
 use crate::model::{
@@ -24,7 +24,7 @@ const fn check_of(id: ProblemId) -> Option<&'static str> {
         ProblemId::StaleAddress => check_id::RAFT_ADDRESSES,
         ProblemId::NotReplicating => check_id::RAFT_IN_SYNC,
         ProblemId::VoterWithoutPod => check_id::RAFT_NO_STRANGERS,
-        // Their checks report these by themselves.
+        // The corresponding checks already report these.
         ProblemId::Unavailable | ProblemId::NamespaceSealed => return None,
     })
 }

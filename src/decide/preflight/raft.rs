@@ -1,4 +1,4 @@
-//! Checks of the raft cluster.
+//! Checks of the Raft cluster.
 
 use super::{Preflight, deferred, judge, per_pod};
 use crate::{
@@ -21,8 +21,8 @@ use crate::{
     },
 };
 
-/// Entries a standby may trail the leader by in one reading, taken within the
-/// same second: one client writing every millisecond.
+/// How many entries a standby may lag behind the leader. The indexes are read within the same
+/// second, so this allows for one write per millisecond.
 const LAG: u64 = 1000;
 
 pub(super) fn check(
@@ -52,8 +52,7 @@ fn one_leader(preflight: &Preflight<'_>) -> Finding {
     }
 }
 
-/// The pods that kubelet calls Ready and that did not answer, with the reason:
-/// whether they serve is not known.
+/// The Ready pods whose servers did not respond, with the reason. They may or may not be serving.
 fn unheard(observed: &Observation) -> impl Iterator<Item = (String, String)> {
     let voters = observed.voters.known().into_iter();
     voters
@@ -87,7 +86,7 @@ fn addresses(preflight: &Preflight<'_>, details: &[ServerDetails]) -> Finding {
             })
             .map(String::as_str)
             .collect();
-        // Standbys go on naming a leader whose pod is gone until another leads.
+        // Standbys keep reporting a deleted pod as the leader until another is elected.
         if !foreign.is_empty() && !observed.nodes.values().any(NodeView::is_active) {
             let gone = foreign.join(", ");
             return Finding::unknown(
@@ -132,8 +131,8 @@ fn addresses(preflight: &Preflight<'_>, details: &[ServerDetails]) -> Finding {
     })
 }
 
-/// Raft never updates the address of a member, so the leader cannot reach a server that restarts
-/// with another one. A single server needs no address.
+/// Finds servers that Raft addresses by pod IP. Raft never updates a member's address, so the
+/// leader cannot reach a server that restarts with another IP. A single server needs no address.
 fn short_lived(
     preflight: &Preflight<'_>,
     workload: &Workload,
@@ -191,7 +190,7 @@ fn voters_are_pods(preflight: &Preflight<'_>) -> Finding {
     })
 }
 
-/// Judges the leader's list beside the pods, where both were seen.
+/// Evaluates a check on the Raft configuration and the StatefulSet, if both could be read.
 fn listed(
     preflight: &Preflight<'_>,
     id: &str,
@@ -244,8 +243,7 @@ fn compare(preflight: &Preflight<'_>, membership: &Membership, workload: &Worklo
     )
 }
 
-/// A voter that is no pod counts for the quorum and never answers again: no run
-/// waits for it.
+/// A voter without a pod counts towards quorum but never responds, so waiting cannot help.
 fn no_strangers(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::RAFT_NO_STRANGERS;
     if let Some(finding) = deferred(preflight, ID) {
@@ -271,8 +269,7 @@ fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::RAFT_QUORUM_MARGIN;
     let observed = &preflight.survey.observed;
     judge(ID, "the StatefulSet", &observed.voters, |workload| {
-        // Of the leader's list, where it could be read: a voter that is no pod
-        // counts as well.
+        // Prefer the Raft configuration, because a voter without a pod also counts.
         let voters = observed
             .membership
             .known()
@@ -283,7 +280,7 @@ fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
             let node = observed.node(&pod.pod.name);
             node.is_some_and(NodeView::is_unsealed)
         };
-        // Under blue/green those of either colour vote.
+        // During a blue/green upgrade, the voters can be in either StatefulSet.
         let serving = match observed.membership.known() {
             Some(members) if members.voters().next().is_some() => {
                 quorum::alive(members, observed).count()

@@ -1,4 +1,4 @@
-//! What only callers of earlier releases use.
+//! Compatibility items for callers of earlier releases.
 
 pub use super::blue_green as colours;
 use super::{Finding, Preflight, Supplement, check_with};

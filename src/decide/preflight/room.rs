@@ -1,8 +1,7 @@
-//! Whether the namespace's quotas have room for green's pods.
+//! Checks that the namespace's resource quotas allow green's pods.
 //!
-//! What they forbid would keep a pod of green's from being made, with the reason on
-//! its StatefulSet alone. Whether a node has room is the scheduler's to say: a green
-//! that finds none is told as such and has cost nobody anything.
+//! A quota would prevent a pod's creation, and only the StatefulSet's events would show why. Node
+//! capacity is left to the scheduler: an unschedulable green pod is reported and does no harm.
 
 use crate::model::{
     check_id,

@@ -126,7 +126,8 @@ fn capabilities(preflight: &Preflight<'_>) -> Finding {
         if unverified.is_empty() {
             return Finding::pass(ID, "the token has the required capabilities");
         }
-        // The snapshot precedes every change, and no planned leader move precedes the step-down.
+        // A denial is safe: the snapshot comes before every change, and the step-down is the first
+        // planned leader change.
         let paths = unverified.join(" and ");
         Finding::warn(
             ID,
@@ -148,7 +149,8 @@ fn is_needed(preflight: &Preflight<'_>, login: &Login, need: &PathNeed) -> bool 
             .iter()
             .any(|it| it.path == CONFIGURATION && grants(login, it) == Some(true)),
         SNAPSHOT => preflight.intent.snapshot.is_some(),
-        // A cluster that was initialized under RollingUpdate lacks the rest.
+        // Only blue/green needs the other paths. A cluster initialized with RollingUpdate does not
+        // grant them.
         _ => preflight.run.kind().changes_membership(),
     }
 }
@@ -164,8 +166,8 @@ fn grants(login: &Login, need: &PathNeed) -> Option<bool> {
     Some(has("root") || need.capabilities.iter().all(|wanted| has(wanted)))
 }
 
-/// On an idle cluster, only such an entry shows that a restarted server replicates. Without one,
-/// the run would wait for its first pod until it halts.
+/// Checks that the token can commit a no-op Raft entry. On an idle cluster, nothing else shows that
+/// a restarted server replicates, so the run would wait for its first pod until it halts.
 fn idle_entry(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::AUTH_IDLE_ENTRY;
     let what = "the result of the no-op write";
@@ -240,7 +242,8 @@ fn lifetime(preflight: &Preflight<'_>) -> Finding {
     )
 }
 
-/// Steps that need only `kubectl exec` and an administrator's token.
+/// The steps to create a suitable token, which need only `kubectl exec` and an administrator's
+/// token.
 fn creation(preflight: &Preflight<'_>) -> Vec<NextStep> {
     let Ok(leader) = leadership::leader(&preflight.survey.observed) else {
         return Vec::new();

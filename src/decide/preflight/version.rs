@@ -1,4 +1,4 @@
-//! Checks of the pair of versions.
+//! Checks of the current and target versions.
 
 use super::{
     Preflight, Supplement, config::judge_replaced, is_before_point_of_no_return, plugins, seal,
@@ -48,8 +48,8 @@ pub(super) fn check(
     let first = findings.len();
     let run = preflight.run;
     let (from, to) = (&run.from, &run.target.version);
-    // Going back to the version a run came from is its own way out, for as long
-    // as no node of the target was ever active.
+    // A rollback to the run's original version is allowed as long as no server of the newer version
+    // has been active.
     let back = run.abandoned.is_some() && from == to;
     findings.push(Finding::pass(
         check_id::VERSION_SEMVER,
@@ -99,7 +99,7 @@ pub(super) fn check(
             finding.message = format!("{} ({data})", finding.message);
         }
     }
-    // A server may say any number.
+    // Saturate, because a server can report any version number.
     let steps = to.line().1.saturating_sub(from.line().1);
     findings.push(if to.major() == from.major() && steps > 1 {
         Finding::warn(
@@ -125,7 +125,8 @@ pub(super) fn check(
     });
 }
 
-/// A rollback is not discouraged, but its result names what the version lacks.
+/// Warns about known vulnerabilities in the target. A rollback passes, but its message still lists
+/// the missing fixes.
 fn vulnerable(data: &VersionData, to: &Version, is_rollback: bool) -> Finding {
     const ID: &str = check_id::VERSION_VULNERABLE;
     let (message, remedy) = match missing_fixes(data, to) {
@@ -216,9 +217,9 @@ fn image_tag(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
     }
 }
 
-/// An irreversible step that only the user's file knows. A run delays and records only the
-/// built-in steps, and a `resume` without the file would not know of this one, so a run that could
-/// pass it in either direction is refused.
+/// Handles an irreversible upgrade that only the `--version-data` file describes. A run delays and
+/// records only the built-in irreversible steps, and a `resume` without the file would not know
+/// about this one. So a run that could cross it in either direction is refused.
 fn added_irreversible_step(preflight: &Preflight<'_>, data: &VersionData) -> Option<Finding> {
     const ID: &str = check_id::VERSION_ONE_WAY_PAIR;
     let run = preflight.run;
@@ -309,7 +310,7 @@ fn one_way(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
     }
 }
 
-/// Forward to what was given up, or by a snapshot.
+/// The options after the point of no return: finish the upgrade, or restore a snapshot.
 fn after_point_of_no_return(
     preflight: &Preflight<'_>,
     supplement: &RecordSupplement,
@@ -320,8 +321,8 @@ fn after_point_of_no_return(
     steps
 }
 
-/// The data is not backward compatible: an older version gets that of a
-/// snapshot, or none.
+/// The steps to return to an older version. The data is not backward compatible, so that requires
+/// restoring a snapshot.
 fn by_snapshot(
     preflight: &Preflight<'_>,
     supplement: &RecordSupplement,
@@ -337,8 +338,8 @@ fn by_snapshot(
     )
 }
 
-/// Whether a check is not waived by its id: it has a flag of its own, or there
-/// is no way on at all.
+/// Whether `--ignore-check` cannot waive this finding, because the check has its own flag or the
+/// run cannot safely continue at all.
 pub(super) fn is_not_waived_by_id(
     preflight: &Preflight<'_>,
     data: &VersionData,

@@ -32,7 +32,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
         let allowed = preflight.intent.waives(&Waiver::AllowDowntime)
             || preflight.run.waivers.contains(&Waiver::AllowDowntime);
         match (workload.replicas, allowed) {
-            // Green serves before blue goes.
+            // Green takes over before blue is removed.
             _ if preflight.run.kind().changes_membership() => {
                 Finding::pass(check_id::WORKLOAD_DOWNTIME, "the cluster stays available")
             }
@@ -89,7 +89,8 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
         )
         .remedy("Wait for the scaling to finish");
     }
-    // Where pods go by eviction alone they go one at a time.
+    // Without the operator, pods are replaced only by eviction, one at a time, so the policy does
+    // not matter.
     if !workload.ordered_ready && preflight.run.kind().replaces_operator() {
         return Finding::fail(
             ID,
@@ -121,7 +122,8 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
             "updateStrategy.rollingUpdate.maxUnavailable is larger than 1",
         )
         .remedy("Set maxUnavailable to 1. Otherwise, one step would replace several pods at once"),
-        // So the operator makes every StatefulSet of a colour.
+        // The operator creates every blue/green StatefulSet with `OnDelete`, and Helm chart runs
+        // require it.
         UpdateStrategy::OnDelete if has_colours || !preflight.run.kind().replaces_operator() => {
             Finding::pass(ID, format!("{}, OnDelete", workload.name))
         }
@@ -224,9 +226,8 @@ fn revisions_clean(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
 
 fn grace(_: &Preflight<'_>, workload: &Workload) -> Finding {
     const ID: &str = check_id::WORKLOAD_TERMINATION_GRACE;
-    // A node that stepped down exits up to 10 s after SIGTERM
-    // (`docs/facts/openbao.md` O6); baoctl waits those out, so a shorter grace
-    // is no danger by itself.
+    // A server that has stepped down can take 10 s to exit after SIGTERM (`docs/facts/openbao.md`
+    // O6). baoctl waits out that time, so a shorter grace period is not dangerous in itself.
     if workload.grace_seconds >= 30 {
         Finding::pass(ID, format!("{} s", workload.grace_seconds))
     } else {
@@ -241,8 +242,8 @@ fn grace(_: &Preflight<'_>, workload: &Workload) -> Finding {
     }
 }
 
-/// An upgrade beside a drain would be two who take pods away, and a pod whose
-/// volume is on a cordoned node has nowhere to come back to.
+/// A drain during an upgrade would remove pods at the same time as the run. Also, a pod whose
+/// volume is bound to a cordoned node cannot be rescheduled.
 fn node_drain(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::WORKLOAD_NODE_DRAIN;
     let survey = preflight.survey;
@@ -302,12 +303,12 @@ fn node_drain(preflight: &Preflight<'_>) -> Finding {
     })
 }
 
-/// A claim that was deleted under a running pod goes when the pod does, and the
-/// pod that comes after it starts without data.
+/// A claim that was deleted while its pod runs disappears with the pod, so the replacement pod
+/// starts without data.
 fn volumes(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::WORKLOAD_VOLUMES;
     let survey = preflight.survey;
-    // Whose volumes they are must be known.
+    // The claims to check depend on the StatefulSet's pods.
     if let Fact::Unknown(why) = &survey.observed.voters {
         return Finding::unknown(ID, format!("the StatefulSet could not be read: {why}"));
     }
@@ -377,8 +378,8 @@ fn why_claims_are_required(preflight: &Preflight<'_>) -> Option<&'static str> {
         .then_some("if the only server's claim was deleted, replacing its pod loses all data")
 }
 
-/// Whether the one server there is has yet to be replaced: what its volume holds is nowhere
-/// else.
+/// Whether the cluster has a single server that is still to be replaced, so that its volume holds
+/// the only copy of the data.
 fn is_the_only_copy(preflight: &Preflight<'_>) -> bool {
     let observed = &preflight.survey.observed;
     observed.voters.known().is_some_and(|voters| {
