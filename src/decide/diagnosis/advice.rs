@@ -32,7 +32,7 @@ use crate::{
     },
 };
 
-/// The least that is suggested for a pod that did not start in time.
+/// The minimum `--start-timeout` to suggest for a pod that did not start in time.
 const LONGER: Duration = Duration::from_secs(30 * 60);
 
 const AFTER_THE_FIX: &str = "Fix the error above, then run";
@@ -100,13 +100,13 @@ impl Halted<'_> {
             observed,
             ..
         } = *self;
-        // The next run would stop at these, whatever this one halted for.
+        // These obstacles would stop the next run, whatever the reason for this halt.
         let mut steps = if halt.is_by_another() {
             Vec::new()
         } else {
             obstacles(halt.pod.as_ref(), run, observed)
         };
-        // Without a pod, it is the wait for a client's write that timed out.
+        // If the halt names no pod, the run timed out waiting for a client write.
         if halt.reason == HaltReason::NotCaughtUp
             && halt.pod.is_none()
             && idle::cannot_write(observed)
@@ -138,7 +138,8 @@ impl Halted<'_> {
         steps
     }
 
-    /// If the record was removed, `resume` would exit 0 and do nothing.
+    /// The command that continues the run. If the record was removed, it starts the upgrade again,
+    /// because `resume` would exit 0 and do nothing.
     fn resume(&self) -> Command {
         let stored = self.observed.cluster.known().map(|cluster| &cluster.run);
         if matches!(stored, Some(Fact::Known(None))) {
@@ -434,7 +435,8 @@ impl Halted<'_> {
         steps
     }
 
-    /// Every server is old, and none can lead because a new one has led before.
+    /// The steps for a cluster in which every server is old, and none can lead because a new one
+    /// has led before.
     fn no_old_leader(&self) -> Vec<NextStep> {
         let Self {
             halt,
@@ -550,7 +552,7 @@ impl Halted<'_> {
             ..
         } = *self;
         let mut steps = Vec::new();
-        // Kubernetes knows nothing about voters.
+        // Skip `NotVoter`: kubectl shows nothing about Raft voters.
         if let Some(pod) = halt
             .pod
             .as_ref()
@@ -567,7 +569,8 @@ impl Halted<'_> {
             };
             steps.push(NextStep::run("For details", command));
         }
-        // The operator's own strategy holds every pod of a blue/green cluster.
+        // Blue/green runs are excluded, because the operator's own update strategy keeps their pods
+        // from being replaced.
         let seen = observed.cluster.known().zip(observed.voters.known());
         if run.kind().uses_partition()
             && seen

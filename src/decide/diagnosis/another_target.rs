@@ -1,4 +1,4 @@
-//! What to type for an unfinished run to aim at something else.
+//! The next steps that change the target of an unfinished run.
 
 use crate::{
     decide::{facts::versions::is, safety::irreversible},
@@ -8,14 +8,14 @@ use crate::{
     },
 };
 
-/// The newest version that pods may have been brought to.
+/// The newest version that the run may have deployed to a pod.
 pub(crate) fn newest(run: &RunRecord) -> &Version {
     let to = &run.target.version;
     run.abandoned.as_ref().map_or(to, |left| left.max(to))
 }
 
-/// Whether an unfinished run may go on towards a version that others ask for: at least the
-/// one that pods may run by now, or the one it came from. Any other would be a downgrade.
+/// Whether an unfinished run may switch to `version`. It must be the run's original version, or at
+/// least the newest version that pods may run. Any other would be a downgrade.
 pub(crate) fn is_on_the_way(run: &RunRecord, version: &Version) -> bool {
     version >= newest(run) || *version == run.from
 }
@@ -79,7 +79,8 @@ pub(crate) fn forward(run: &RunRecord, cluster: &ClusterRef) -> Vec<NextStep> {
     run.abandoned.iter().map(step).collect()
 }
 
-/// Back, where the resource asks for the version that the run came from and that can lead.
+/// The rollback step, if the spec now names the run's original version and that version can still
+/// lead.
 pub(crate) fn as_asked_for(
     run: &RunRecord,
     observed: &Observation,
@@ -93,7 +94,7 @@ pub(crate) fn as_asked_for(
     (is_back && is_open).then(|| back(run, cluster, " to the version that the spec now names"))
 }
 
-/// When a run that somebody has given another target may go on.
+/// Describes what to do before resuming a run whose target was changed outside baoctl.
 pub(crate) fn when_to_go_on(run: &RunRecord, observed: &Observation) -> String {
     let asked = observed.cluster.known();
     let asked = asked.and_then(|cluster| cluster.spec.version.parse().ok());

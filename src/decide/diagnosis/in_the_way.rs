@@ -1,4 +1,4 @@
-//! What else stops the next command, whatever this run ended for.
+//! Finds the obstacles that would stop the next command, whatever ended this run.
 
 use crate::{
     decide::{
@@ -26,7 +26,8 @@ pub(crate) fn obstacles(
         return Vec::new();
     };
     let mut lines = Vec::new();
-    // What others ask for is what such a run goes on to.
+    // Only a run that writes the spec needs it restored. A run that follows the template adopts the
+    // new target.
     if run.kind().target_source() == TargetSource::Spec
         && pinned_target::asks_for_another(run, cluster)
     {
@@ -40,7 +41,7 @@ pub(crate) fn obstacles(
     }
     if let Some(membership) = observed.membership.known() {
         lines.extend(quorum::removal_steps(membership, observed));
-        // The colours have and lose their votes by the run itself.
+        // A blue/green run promotes and demotes servers itself.
         if run.kind().replaces_pods() {
             lines.extend(without_vote(observed).map(|pod| promotion(&pod, Some(membership))));
         }
@@ -61,7 +62,7 @@ pub(crate) fn obstacles(
     lines
 }
 
-/// The pods whose nodes serve, and are in the leader's list without a vote.
+/// The pods whose servers are unsealed but are unexpectedly non-voters.
 fn without_vote(observed: &Observation) -> impl Iterator<Item = PodName> {
     let membership = observed.membership.known();
     observed.possible_voters().filter(move |pod| {

@@ -24,8 +24,8 @@ pub(crate) fn restorable(run: &RunRecord, supplement: &RecordSupplement) -> RunR
     run
 }
 
-/// The first line says what is lost. `docs/facts/openbao.md` O28 and O35 give the reasons, and the
-/// real scenario `restored` follows the steps.
+/// The restore steps, starting with what data is lost. `docs/facts/openbao.md` O28 and O35 give the
+/// reasons, and the real-cluster scenario `restored` tests the steps.
 pub(crate) fn next_steps(
     older: &dyn Display,
     snapshot: Option<&SnapshotRecord>,
