@@ -1,5 +1,5 @@
-//! The plan for people: what will happen, in order. A projection that nothing
-//! is driven by.
+//! Builds the plan shown to the user: the expected steps, in order. It is only a forecast, and the
+//! run does not execute it.
 
 use super::outline_blue_green;
 use crate::{
@@ -81,7 +81,7 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str, kept_claims: &[St
         .into_iter()
         .filter_map(|kind| Some((kind, observed.workload(kind)?)))
         .filter(|(_, workload)| {
-            // Once the image is set, the partition is what moves.
+            // Once the image is set, the partition releases the pods, so it needs no hold.
             let begun = run.target.is_image(workload.image.as_deref());
             workload.replicas > 0 && !is_held(workload) && !begun
         })
@@ -155,7 +155,7 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str, kept_claims: &[St
     }
 }
 
-/// Where the record of a run lies that has no resource.
+/// The location of the run record for a cluster that has no OpenBaoCluster.
 fn on_lease(cluster: &ClusterRef) -> String {
     let annotation = RunRecord::ANNOTATION;
     format!(
@@ -164,7 +164,7 @@ fn on_lease(cluster: &ClusterRef) -> String {
     )
 }
 
-/// A plan as it grows.
+/// A plan under construction.
 struct Draft<'a> {
     run: &'a RunRecord,
     observed: &'a Observation,
@@ -231,8 +231,8 @@ impl Draft<'_> {
         }
     }
 
-    /// Whether leadership is brought to ordinal 0 first. Once the target is declared, the
-    /// leader stays until it is the last.
+    /// Whether the run first moves leadership to ordinal 0. Once the target is in the spec, the
+    /// leader stays until it is the last old voter.
     fn leads_first(&self) -> bool {
         let run = self.run;
         let voters = self.observed.workload(Pool::Voters);
@@ -273,7 +273,7 @@ impl Draft<'_> {
         }
         let alone = kind == Pool::Voters && workload.replicas == 1;
         let ordinals = self.ordinals(kind, workload);
-        // A leader that runs the target stays: nobody is stepped down any more.
+        // A leader that already runs the target needs no step-down.
         let is_led_by_the_new = self.leader.is_some_and(|leader| self.is_done(leader));
         let last = ordinals
             .last()
@@ -336,8 +336,9 @@ impl Draft<'_> {
         }
     }
 
-    /// Whether a voter goes by eviction: past the leader above it, or last where
-    /// new pods below it must not come back old.
+    /// Whether a voter is replaced by eviction rather than by the partition. That applies to voters
+    /// below the old leader and, in an irreversible upgrade, to the leader itself, because upgraded
+    /// pods below it must not be recreated at the old version.
     fn is_passed_over(&self, ordinal: u32) -> bool {
         let one_way = is_one_way(&self.run.from, &self.run.target.version);
         let passes = |leader: &&Pod| {
@@ -347,7 +348,7 @@ impl Draft<'_> {
         !self.leads_first() && old.as_ref().is_some_and(passes)
     }
 
-    /// The order of a pool's ordinals: whoever leads by then is the last.
+    /// A pool's ordinals in replacement order. The expected leader comes last.
     fn ordinals(&self, kind: Pool, workload: &Workload) -> Vec<u32> {
         let mut ordinals: Vec<u32> = (0..workload.replicas).rev().collect();
         let name = |ordinal| PodName::of(&workload.name, ordinal);
@@ -364,7 +365,8 @@ impl Draft<'_> {
         ordinals
     }
 
-    /// Before the last old voter goes, leadership moves to the new version.
+    /// Adds the step that moves leadership to the new version before the last old voter is
+    /// replaced.
     fn last_voter(&mut self, pod: &PodName, alone: bool) {
         let one_way = is_one_way(&self.run.from, &self.run.target.version);
         if one_way {

@@ -1,4 +1,4 @@
-//! The plan of a blue/green run for people.
+//! Builds the plan of a blue/green run that is shown to the user.
 
 use crate::{
     decide::{
@@ -23,7 +23,7 @@ use crate::{
     },
 };
 
-/// Lays out what is left to do.
+/// Lists the remaining steps of a blue/green run.
 pub(crate) fn outline(
     run: &RunRecord,
     colours: &BlueGreenRun,
@@ -84,11 +84,11 @@ pub(crate) fn outline(
     }
 }
 
-/// A plan as it grows.
+/// A plan under construction.
 struct Draft<'a> {
     run: &'a RunRecord,
     observed: &'a Observation,
-    /// The colour that rises leads.
+    /// Whether the incoming side already has the leader.
     led: bool,
     colours: &'a BlueGreenRun,
     replicas: Option<&'a Workload>,
@@ -230,7 +230,7 @@ impl<'a> Draft<'a> {
         self.say("step down the blue leader; only a green server can take over".to_owned());
     }
 
-    /// The StatefulSet of this name is there with its pods.
+    /// Whether the named StatefulSet exists and has at least one replica.
     fn is_made(&self, name: &str) -> bool {
         let mut sets = self.observed.workloads();
         sets.any(|set| set.name == name && set.replicas > 0)

@@ -1,4 +1,4 @@
-//! The verbs a run needs, for preflight's access reviews.
+//! The Kubernetes permissions that a run needs, for preflight's access reviews.
 
 use crate::model::{
     action::ReleaseBy,
@@ -9,16 +9,16 @@ use crate::model::{
     survey::Permission,
 };
 
-/// How the run reaches the cluster: what it needs rights for.
+/// How the run accesses the cluster, which determines the permissions that it needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(
     clippy::struct_excessive_bools,
     reason = "independent switches of the command line"
 )]
 pub struct Access {
-    /// Locked writes are sent as this `(namespace, name)` ServiceAccount.
+    /// Writes that the admission lock guards impersonate this `(namespace, name)` ServiceAccount.
     pub as_operator: Option<(String, String)>,
-    /// The nodes are reached by port-forward.
+    /// The servers are reached by port-forward.
     pub port_forward: bool,
     /// The token comes from a TokenRequest and a JWT login.
     pub jwt: bool,
@@ -26,9 +26,9 @@ pub struct Access {
     pub ca_from_secret: bool,
     /// Leaders are stepped down by the operator's Job.
     pub step_down_job: bool,
-    /// A snapshot's file is kept, on this machine's disk.
+    /// The snapshot is saved to the local disk.
     pub keeps_files: bool,
-    /// Why the nodes cannot be verified, and so are not asked.
+    /// Why the servers' certificates cannot be verified. If set, the servers are not contacted.
     pub no_trust: Option<String>,
     /// Another token is used if the login is refused.
     pub has_spare_token: bool,
@@ -64,7 +64,8 @@ pub(crate) fn permissions_with(
     let needs = NEEDS
         .iter()
         .filter(|need| need.purposes.contains(&purpose) && need.only.iter().all(holds))
-        // For the Helm chart, it only rules out an OpenBaoCluster of the same name.
+        // On a Helm chart cluster, this permission only serves to rule out an OpenBaoCluster of the
+        // same name.
         .filter(|need| need.object != Object::Cluster || holds(&Condition::Operated));
     let mut list: Vec<Permission> = Vec::new();
     for need in needs {
@@ -99,7 +100,7 @@ pub(crate) fn permissions_with(
     list
 }
 
-/// Those of a Role of `--as-operator`, one for each object.
+/// The `impersonate` permissions in a Role for `--as-operator`, one for each object.
 fn impersonations(role: &Role) -> impl Iterator<Item = Permission> {
     let rules = role.rules.iter();
     rules.flat_map(|rule| {
@@ -108,7 +109,7 @@ fn impersonations(role: &Role) -> impl Iterator<Item = Permission> {
             resource: rule.resource.to_owned(),
             verb: "impersonate".to_owned(),
             name: Some(name.clone()),
-            // Nothing is the whole cluster.
+            // An empty namespace means cluster scope.
             namespace: Some(role.namespace.clone().unwrap_or_default()),
             why: "--as-operator".to_owned(),
         })

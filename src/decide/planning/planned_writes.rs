@@ -22,7 +22,7 @@ use crate::{
     },
 };
 
-/// One of each kind of write the run will make, fit for a dry run now.
+/// One example of each kind of write that the run will make, in a form that can be dry-run now.
 #[must_use]
 pub fn writes(run: &RunRecord, observed: &Observation) -> Vec<Action> {
     if let Some(colours) = &run.blue_green {
@@ -65,8 +65,9 @@ pub fn writes(run: &RunRecord, observed: &Observation) -> Vec<Action> {
     writes
 }
 
-/// A dry run stores nothing, so a version that is admitted only after the reset cannot be tried.
-/// One below `status.currentVersion` is never admitted, and its dry run shows that.
+/// The write that sets the target in the spec. If admission accepts that only after
+/// `ResetProgress`, returns the reset instead, because a dry run stores nothing. A version below
+/// `status.currentVersion` is never admitted, and its dry run shows that.
 fn declaration(run: &RunRecord, observed: &Observation) -> Action {
     let is_admitted_after_reset = |cluster: &Cluster| {
         let current = cluster.status.current_version.as_deref();
@@ -93,7 +94,7 @@ fn set_image(run: &RunRecord, pool: Pool) -> Action {
     }
 }
 
-/// What replaces the pods of one StatefulSet.
+/// The writes that replace the pods of one StatefulSet.
 fn of_pool(run: &RunRecord, observed: &Observation, pool: Pool) -> Vec<Action> {
     let workload = observed.workload(pool);
     let Some(workload) = workload.filter(|workload| workload.replicas > 0) else {
@@ -120,7 +121,7 @@ fn of_pool(run: &RunRecord, observed: &Observation, pool: Pool) -> Vec<Action> {
     writes
 }
 
-/// The release of one pod, where one is there.
+/// The write that releases one pod for replacement, if the StatefulSet has a pod.
 fn release(
     run: &RunRecord,
     observed: &Observation,
@@ -139,8 +140,8 @@ fn release(
     })
 }
 
-/// The same for a blue/green run. What only exists later cannot be tried now: a
-/// vote, and the deletion of what is not there yet.
+/// The writes of a blue/green run. Membership changes, and deletions of objects that do not exist
+/// yet, cannot be dry-run.
 fn of_colours(run: &RunRecord, run_colours: &BlueGreenRun, observed: &Observation) -> Vec<Action> {
     let mut writes = vec![
         Action::TakeLock { displaced: None },
