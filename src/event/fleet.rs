@@ -1,4 +1,4 @@
-//! What happens in a fleet upgrade.
+//! The events of a fleet upgrade.
 
 use jiff::Timestamp;
 use serde::Serialize;
@@ -13,14 +13,14 @@ pub(crate) const SCHEMA: &str = "baoctl.openbao.org/fleet-events/v1";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct FleetEvent {
-    /// When it happened.
+    /// The time of the event.
     pub(crate) at: Timestamp,
     /// What happened.
     #[serde(flatten)]
     pub(crate) kind: FleetEventKind,
 }
 
-/// What happened.
+/// The type of a fleet event, and its details.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(

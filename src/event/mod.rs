@@ -1,5 +1,4 @@
-//! What happened, for whoever looks: the only link from the engine to a screen
-//! or a script.
+//! The events of a run. They are the only way that the engine reports to a terminal or a script.
 
 pub(crate) mod fleet;
 pub mod timings;
@@ -17,20 +16,20 @@ pub use timings::PodTimings;
 /// Version of the stream's schema, on its first line.
 pub const SCHEMA: &str = "baoctl.openbao.org/events/v1";
 
-/// One event. Numbers rise by one within a run of the program.
+/// One event of a run. Events are numbered consecutively within one invocation of baoctl.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Event {
-    /// Position in the stream, from 1.
+    /// The position of the event in the stream, starting at 1.
     pub seq: u64,
-    /// When, wall clock.
+    /// The wall-clock time of the event.
     pub at: Timestamp,
-    /// What.
+    /// The type of the event, and its details.
     pub event: EventKind,
 }
 
-/// What happened.
+/// The type of an event, and its details.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(
@@ -39,269 +38,271 @@ pub struct Event {
     rename_all_fields = "camelCase"
 )]
 pub enum EventKind {
-    /// Preflight was evaluated.
+    /// The preflight checks were evaluated.
     PreflightDone {
-        /// All findings.
+        /// The result of every check.
         findings: Vec<Finding>,
     },
-    /// The plan was made.
+    /// The plan was created.
     Planned {
-        /// The plan.
+        /// The steps that the run will perform.
         plan: Box<Plan>,
     },
-    /// The run began, anew or where an earlier one stopped.
+    /// A new run started, or an unfinished run was resumed.
     RunStarted {
-        /// Run id.
+        /// The ID of the run.
         run: String,
-        /// Holder of lease and lock.
+        /// The identity under which baoctl holds the Lease and the operation lock.
         holder: String,
-        /// Source version.
+        /// The version that the run started from.
         from: Version,
-        /// Target version.
+        /// The target version.
         to: Version,
-        /// Target image.
+        /// The target image.
         image: String,
-        /// An earlier run's record was found.
+        /// True if baoctl resumed the run from an existing run record.
         resumed: bool,
-        /// When the run was begun, by whichever command did.
+        /// When the run first started. For a resumed run, this is the original start time.
         started_at: Timestamp,
     },
-    /// The lease is ours.
+    /// baoctl acquired the Lease that keeps other baoctl processes from changing the cluster.
     LeaseAcquired,
-    /// An act is about to be performed.
+    /// baoctl is about to perform an action.
     ActionStarted {
-        /// The act.
+        /// The action that is starting.
         action: Action,
     },
-    /// An act was performed, or found done already.
+    /// An action was performed, or had already taken effect.
     ActionDone {
-        /// The act.
+        /// The action that finished.
         action: Action,
-        /// How long it took.
+        /// The duration of the action, in milliseconds.
         ms: u64,
     },
-    /// An act was refused or its answer was lost; the next pass looks again.
+    /// An action was rejected or its response was lost. baoctl observes the cluster again before it
+    /// decides what to do next.
     ActionFailed {
-        /// The act.
+        /// The action that failed.
         action: Action,
-        /// Why, as a fragment.
+        /// The error message.
         error: String,
     },
-    /// The set of reasons to wait changed.
+    /// The run started to wait, or its reasons for waiting changed.
     Waiting {
-        /// All of them.
+        /// All current reasons for waiting.
         blockers: Vec<Blocker>,
     },
-    /// The wait that was told goes on, with its present numbers: for a screen that
-    /// is drawn anew. No part of the record, see [`EventKind::is_recorded`].
+    /// Updates the numbers of a wait that was already reported, for the live display. It is not
+    /// recorded; see [`EventKind::is_recorded`].
     #[cfg_attr(test, schemars(skip))]
     WaitGoesOn {
-        /// Seconds since the present wait began.
+        /// Seconds since the current wait began.
         waiting_s: u64,
-        /// Seconds until the run halts over it.
+        /// Seconds until the wait times out and the run halts.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         left_s: Option<u64>,
-        /// What for.
+        /// The reasons for waiting.
         blockers: Vec<Blocker>,
     },
-    /// Off a terminal: still waiting, every 30 s.
+    /// The run is still waiting for the same reasons. Emitted every 30 s, for logs and other output
+    /// that is not a terminal.
     Heartbeat {
-        /// Seconds since the present wait began.
+        /// Seconds since the current wait began.
         waiting_s: u64,
-        /// Seconds until the run halts over it.
+        /// Seconds until the wait times out and the run halts.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         left_s: Option<u64>,
-        /// What for.
+        /// The reasons for waiting.
         blockers: Vec<Blocker>,
     },
-    /// The operator acknowledged the pause, or was seen to be away.
+    /// The operator acknowledged the pause, or is known not to be running.
     OperatorQuiet {
-        /// It acknowledged.
+        /// True if the operator acknowledged the pause.
         acknowledged: bool,
     },
-    /// Another node is active now.
+    /// A different server became the leader.
     LeaderChanged {
-        /// Who was.
+        /// The pod of the previous leader, or null if none is known.
         from: Option<PodName>,
-        /// Who is.
+        /// The pod of the new leader.
         to: PodName,
-        /// The version it runs.
+        /// The version that the new leader runs.
         version: Option<Version>,
-        /// This run had asked for it.
+        /// True if this run requested the change.
         planned: bool,
-        /// Time without a node that said it was active, as far as it was seen.
+        /// How long baoctl observed the cluster without a leader, in milliseconds.
         leaderless_ms: u64,
     },
-    /// More or fewer voters serve than before, or another leads.
+    /// The leader or the number of available voters changed.
     HealthChanged {
-        /// Leader, quorum, and how each voter fares.
+        /// The leader, the quorum and the state of each voter.
         #[serde(flatten, with = "health_fields")]
         #[cfg_attr(test, schemars(with = "health_fields::HealthFields<ClusterHealth>"))]
         health: ClusterHealth,
     },
-    /// No node says it is active.
+    /// No server reports being the leader.
     LeaderLost {
-        /// Who was.
+        /// The pod of the previous leader.
         from: PodName,
     },
-    /// The first node of the target version of a one-way pair became active.
+    /// In an irreversible upgrade, a server with the target version became the leader for the first
+    /// time.
     PointOfNoReturn {
-        /// The node.
+        /// The pod of that server.
         node: PodName,
-        /// Its version.
+        /// The version of that server.
         version: Version,
-        /// Voters that still ran an older version then.
+        /// The voters that still ran an older version at that time.
         older_voters: Vec<PodName>,
     },
     /// A pod began to terminate.
     PodTerminating {
-        /// Which.
+        /// The name of the pod.
         pod: PodName,
-        /// This run had released it.
+        /// True if this run requested the replacement of the pod.
         ours: bool,
     },
-    /// A pod is there whose name there was none of before: green's, in a
-    /// blue/green run.
+    /// A pod with a new name was created, such as a green pod in a blue/green upgrade.
     PodCreated {
-        /// Which.
+        /// The name of the pod.
         pod: PodName,
-        /// Its revision.
+        /// The revision of the pod.
         revision: String,
     },
-    /// A pod of that name is a new incarnation.
+    /// A pod was replaced by a new pod with the same name.
     PodReplaced {
-        /// Which.
+        /// The name of the pod.
         pod: PodName,
-        /// Its revision.
+        /// The revision of the new pod.
         revision: String,
     },
-    /// A pod's server process runs.
+    /// The server process in a pod started.
     PodStarted {
-        /// Which.
+        /// The name of the pod.
         pod: PodName,
-        /// The Kubernetes node it runs on.
+        /// The Kubernetes node that the pod runs on.
         node: Option<String>,
     },
-    /// A node answers unsealed.
+    /// A server reports that it is unsealed.
     NodeUnsealed {
-        /// Which.
+        /// The name of the server's pod.
         pod: PodName,
-        /// The version it says.
+        /// The version that the server reports.
         version: Option<Version>,
     },
     /// A pod became Ready.
     PodReady {
-        /// Which.
+        /// The name of the pod.
         pod: PodName,
     },
     /// A pod stopped being Ready.
     PodUnready {
-        /// Which.
+        /// The name of the pod.
         pod: PodName,
     },
-    /// A node was caught up at two readings.
+    /// A server has caught up with the leader, confirmed by two checks.
     NodeCaughtUp {
-        /// Which.
+        /// The name of the server's pod.
         pod: PodName,
-        /// Its applied index.
+        /// The last Raft index that the server has applied.
         applied: u64,
     },
-    /// A pod was verified on the target.
+    /// A pod runs the target version and has passed its checks.
     PodDone {
-        /// Which.
+        /// The name of the pod.
         pod: PodName,
-        /// Pods done so far, this one included.
+        /// The number of finished pods, including this one.
         done: usize,
-        /// Pods in all.
+        /// The total number of pods.
         of: usize,
-        /// Where the time went.
+        /// The time spent in each stage of the pod's replacement.
         timings: PodTimings,
     },
-    /// Bytes of the snapshot so far.
+    /// The progress of a snapshot download.
     SnapshotProgress {
-        /// Bytes.
+        /// The number of bytes received so far.
         bytes: u64,
     },
-    /// A snapshot is verified and durable.
+    /// A snapshot was verified and written to disk.
     SnapshotVerified {
-        /// What it is.
+        /// The details of the snapshot.
         snapshot: SnapshotRecord,
     },
     /// The user's `--verify` command succeeded.
     VerifyPassed {
-        /// The phase it ran for.
+        /// The phase that the command ran for.
         phase: VerifyPhase,
         /// The new pod, in phase `after-pod`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pod: Option<PodName>,
-        /// How long it took.
+        /// The duration of the command, in milliseconds.
         ms: u64,
     },
-    /// Something a person should know that stops nothing.
+    /// A warning that does not stop the run.
     Warning {
-        /// A fragment.
+        /// The text of the warning.
         message: String,
     },
-    /// In a rehearsal: baoctl is run again.
+    /// A rehearsal runs another baoctl command, as a user would.
     Typed {
-        /// The command.
+        /// The command line.
         command: String,
     },
-    /// In a rehearsal: something goes wrong that was planned to.
+    /// A rehearsal injected a planned fault.
     FaultStruck {
-        /// Its name in a scenario file.
+        /// The name of the fault, as written in a scenario file.
         fault: String,
-        /// The pod it befalls.
+        /// The affected pod.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pod: Option<PodName>,
-        /// Its numbers and what it does.
+        /// A description of the fault, with its parameters.
         message: String,
-        /// Why nothing came of it.
+        /// Why the fault had no effect. Absent if it took effect.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         missed: Option<String>,
     },
-    /// The user asked to stop; the run goes on to its next safe point.
+    /// The user asked to stop. The run continues until its next safe point.
     Stopping {
-        /// Why.
+        /// What caused the stop.
         why: String,
-        /// What is awaited until then.
+        /// What the run must wait for before it can stop.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         blockers: Vec<Blocker>,
     },
-    /// The run stopped before it was done.
+    /// The run halted before it finished.
     Halted {
-        /// Why.
+        /// The cause of the halt, with evidence and next steps.
         halt: Halt,
-        /// Leader, quorum, and how each voter fares.
+        /// The leader, the quorum and the state of each voter.
         #[serde(flatten, with = "health_fields")]
         #[cfg_attr(test, schemars(with = "health_fields::HealthFields<ClusterHealth>"))]
         health: ClusterHealth,
     },
-    /// The run is done.
+    /// The run finished.
     Finished {
-        /// Leader, quorum, and how each voter fares.
+        /// The leader, the quorum and the state of each voter.
         #[serde(flatten, with = "health_fields")]
         #[cfg_attr(test, schemars(with = "health_fields::HealthFields<ClusterHealth>"))]
         health: ClusterHealth,
-        /// Leader moves during the run.
+        /// The number of leader changes during the run.
         leader_moves: u32,
-        /// Seconds it took.
+        /// The duration of the run, in seconds.
         seconds: u64,
     },
-    /// An event of a newer program.
+    /// An event type from a newer version of baoctl.
     #[serde(other)]
     #[cfg_attr(test, schemars(skip))]
     Unrecognized,
 }
 
 impl EventKind {
-    /// Whether nothing follows it but the result.
+    /// Returns true if this is the last event of a run, so that only the result follows.
     #[must_use]
     pub const fn is_terminal(&self) -> bool {
         matches!(self, Self::Halted { .. } | Self::Finished { .. })
     }
 
-    /// Whether it belongs into what is kept of a run, and has a number there.
+    /// Returns true if the event is included in the run's recording and gets a sequence number.
     #[must_use]
     pub const fn is_recorded(&self) -> bool {
         !matches!(self, Self::WaitGoesOn { .. })

@@ -1,29 +1,31 @@
-//! Where the time of one pod's upgrade went.
+//! The time spent in each stage of one pod's replacement.
 
 use serde::{Deserialize, Serialize};
 
-/// All in milliseconds; they add up to the time from the moment the pod was
-/// next in line until it was verified.
+/// The time spent in each stage of a pod's replacement, in milliseconds. The stages add up to the
+/// time from when the pod was next in line until it was verified.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct PodTimings {
-    /// Step-down until the old leader may go (12 s by rule).
+    /// The time from the step-down until the old leader may be replaced, which includes a fixed 12
+    /// s wait.
     pub settle_ms: u64,
-    /// Waiting for the disruption budget's controller.
+    /// The time spent waiting for the PodDisruptionBudget to allow an eviction.
     pub budget_ms: u64,
-    /// From the release until the old pod is gone and a new one exists.
+    /// The time from the replacement request until the old pod is gone and the new pod exists.
     pub terminate_ms: u64,
-    /// From the new pod's creation until it is Ready and unsealed.
+    /// The time from the new pod's creation until it is Ready and unsealed.
     pub start_ms: u64,
-    /// From Ready until it was caught up at two readings.
+    /// The time from Ready until two checks confirmed that the server has caught up with the
+    /// leader.
     pub catch_up_ms: u64,
-    /// The rest: baoctl's own reading, deciding and writing.
+    /// The remaining time, which baoctl spent reading state, deciding and writing changes.
     pub own_ms: u64,
 }
 
 impl PodTimings {
-    /// The sum.
+    /// The total of all stages.
     #[must_use]
     pub const fn total_ms(&self) -> u64 {
         self.settle_ms
