@@ -1,4 +1,4 @@
-//! The only vocabulary of change: every write of an upgrade is one of these.
+//! The actions of an upgrade. Every change that an upgrade makes is one of these.
 
 use std::fmt;
 
@@ -14,10 +14,9 @@ use super::{
     version::Version,
 };
 
-/// One act. Each is performed at most once a pass, checks first whether it is
-/// already done, and carries a precondition (resourceVersion or UID) taken from
-/// the observation it was decided on; so it can be repeated without further
-/// effect.
+/// One change to the cluster. Actions are safe to repeat: baoctl performs each at most once per
+/// observation, first checks whether it has already taken effect, and sends a precondition
+/// (resourceVersion or UID) from that observation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(
@@ -26,43 +25,42 @@ use super::{
     rename_all_fields = "camelCase"
 )]
 pub enum Action {
-    /// Write `status.operationLock`.
+    /// Acquire the operation lock by writing `status.operationLock`.
     TakeLock {
-        /// The holder that loses it, when the user allowed that.
+        /// The previous holder, if the user allowed baoctl to take over the lock.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         displaced: Option<String>,
     },
-    /// Write the run record and `spec.paused=true`, in one write: whoever finds
-    /// the operator paused finds the reason beside it.
+    /// Write the run record and `spec.paused=true` in a single request, so that the operator is
+    /// never paused without a record that explains why.
     Begin {
-        /// The new record.
+        /// The new run record.
         record: Box<RunRecord>,
     },
-    /// Download, verify and make durable a raft snapshot.
+    /// Download a Raft snapshot, verify it and write it to disk.
     TakeSnapshot {
-        /// The active node.
+        /// The leader's pod.
         node: PodRef,
-        /// Where to.
+        /// The path of the snapshot file.
         file: String,
     },
-    /// Write the run record anew because the run learned something that a later
-    /// run cannot observe.
+    /// Update the run record with information that a resumed run could not observe.
     Record {
-        /// The record.
+        /// The updated run record.
         record: Box<RunRecord>,
     },
     /// Write `spec.version` and `spec.image`.
     Declare {
-        /// The version.
+        /// The new value of `spec.version`.
         version: Version,
-        /// The image.
+        /// The new value of `spec.image`.
         image: String,
     },
-    /// Write `status.upgrade`, phase and condition Upgrading.
+    /// Publish progress in `status.upgrade`, the phase and the Upgrading condition.
     Publish {
-        /// Ordinals at or above it are done.
+        /// Pods with this ordinal or a higher one have been upgraded.
         current_partition: u32,
-        /// The ordinals that are done.
+        /// The ordinals of the upgraded pods.
         completed_pods: Vec<u32>,
     },
     /// Reset the progress in `status.upgrade`. Admission denies a lower `spec.version` while
@@ -72,165 +70,166 @@ pub enum Action {
     HoldUpgrade,
     /// Set `spec.paused=false`, so that the operator renders the pod template.
     Unpause,
-    /// Write why the run has halted: the failure, and the condition Degraded.
+    /// Publish why the run halted, as the upgrade's failure and in the Degraded condition.
     PublishHalt {
-        /// The reason with what was seen.
+        /// The cause of the halt, with its evidence.
         halt: Box<Halt>,
         /// When the run halted.
         at: Timestamp,
     },
-    /// Have the leader commit an entry that changes nothing: on an idle cluster nothing
-    /// else shows whether a node is sent any.
+    /// Make the leader commit a Raft entry that changes no data. On an idle cluster, this is the
+    /// only way to confirm that the other servers receive entries.
     CommitEntry {
-        /// The active node.
+        /// The leader's pod.
         node: PodRef,
     },
-    /// Hold all pods of a pool back before its template changes.
+    /// Set a StatefulSet's update strategy so that changing its template does not restart any pod.
     Hold {
-        /// Which StatefulSet.
+        /// The StatefulSet to change.
         pool: Pool,
-        /// How.
+        /// The update strategy to set.
         hold: Hold,
     },
-    /// Put the target image into the template.
+    /// Set the target image in the pod template.
     SetImage {
-        /// Which StatefulSet.
+        /// The StatefulSet to change.
         pool: Pool,
-        /// The image.
+        /// The target image.
         image: String,
     },
-    /// Take baoctl out of the managers of a template that no operator writes: whoever
-    /// applies it next would be refused for the image that baoctl set
+    /// Remove baoctl from the field managers of a pod template that no operator manages. Otherwise,
+    /// the next apply would fail with a conflict on the image that baoctl set
     /// (`docs/facts/chart.md` H12).
     DisownTemplate,
-    /// Ask the active node to step down.
+    /// Ask the leader to step down.
     StepDown {
-        /// The node, active by its own word.
+        /// The pod of the server that reports being the leader.
         node: PodRef,
     },
-    /// Let exactly this pod be replaced.
+    /// Start the replacement of one pod.
     Release {
-        /// Which StatefulSet it belongs to.
+        /// The StatefulSet that the pod belongs to.
         pool: Pool,
-        /// The incarnation to go.
+        /// The name and UID of the pod to replace.
         pod: PodRef,
-        /// By which write.
+        /// How baoctl triggers the replacement.
         by: ReleaseBy,
     },
-    /// Write `status.blueGreen`, in the operator's words.
+    /// Write `status.blueGreen` in the operator's format.
     WritePhase {
-        /// The whole of it.
+        /// The complete new value of `status.blueGreen`.
         status: Box<BlueGreenStatus>,
     },
-    /// Empty the self-init content, so that no pod of green's founds a cluster
-    /// of its own. The operator writes it anew once it is un-paused.
+    /// Clear the self-init configuration, so that no green pod initializes a separate cluster. The
+    /// operator restores it after it is unpaused.
     EmptySelfInit,
-    /// Make green's ConfigMap.
+    /// Create the green ConfigMap.
     CreateConfig {
         /// Green's revision.
         revision: Revision,
     },
-    /// Replace the configuration with which green joined by that of a regular voter.
+    /// Replace the configuration that green used to join the cluster with that of a regular voter.
     WriteVoterConfig {
-        /// The revision that serves.
+        /// The revision that now serves clients.
         revision: Revision,
     },
-    /// Make green's StatefulSet.
+    /// Create the green StatefulSet.
     CreateStatefulSet {
         /// Green's revision.
         revision: Revision,
-        /// Its image.
+        /// The image of the green servers.
         image: String,
     },
-    /// Run the pre-promotion hook: make its Job.
+    /// Create the Job that runs the pre-promotion hook.
     RunHook {
         /// The hook's image.
         image: String,
     },
     /// Delete the Job of the pre-promotion hook.
     DeleteHook {
-        /// Its name.
+        /// The name of the Job.
         job: String,
-        /// Its UID.
+        /// The UID of the Job.
         uid: String,
     },
-    /// Have the leader change what a member is.
+    /// Ask the leader to promote, demote or remove a Raft member.
     ChangeMember {
-        /// The active node.
+        /// The leader's pod.
         leader: PodRef,
-        /// The member: its raft id, which is its pod's name.
+        /// The member's Raft ID, which is the name of its pod.
         member: PodName,
-        /// To what.
+        /// The change to make.
         change: MemberChange,
     },
-    /// Send the public Service's clients to a colour.
+    /// Switch the public Service to the blue or green pods.
     MoveService {
-        /// Its revision.
+        /// The revision that the Service will select.
         revision: Revision,
     },
     /// Set the claim retention policy of a StatefulSet to `Retain` before it is removed.
     RetainVolumes {
-        /// Its revision.
+        /// The revision of the StatefulSet.
         revision: Revision,
     },
-    /// Scale the StatefulSet of a colour that is no member any more to none.
+    /// Scale the blue or green StatefulSet to zero after its servers have been removed from Raft.
     ScaleToNone {
-        /// Its revision.
+        /// The revision of the StatefulSet.
         revision: Revision,
     },
     /// Scale green's StatefulSet back up after it was scaled down outside the run.
     ScaleUp {
-        /// Its revision.
+        /// Green's revision.
         revision: Revision,
         /// The number of replicas that the run requires.
         replicas: u32,
     },
-    /// Delete what is left of a colour.
+    /// Delete a remaining resource of the blue or green revision.
     DeletePart {
-        /// Its revision.
+        /// The revision that the resource belongs to.
         revision: Revision,
-        /// What of it.
+        /// The kind of resource to delete.
         part: ColourPart,
     },
-    /// Back to `RollingUpdate` with partition 0, once every pod was verified.
+    /// Set the update strategy back to `RollingUpdate` with partition 0, after every pod was
+    /// verified.
     Unhold {
-        /// Which StatefulSet.
+        /// The StatefulSet to change.
         pool: Pool,
     },
-    /// `currentVersion`, no `upgrade`, no lock, no error: the status at rest.
+    /// Write the final status: set `currentVersion`, and clear `upgrade`, the lock and any error.
     Complete,
-    /// The failure and the beginning of the operator's own upgrade go from the status: it
-    /// then releases this pod itself.
+    /// Clear the failure and the start time of the operator's own upgrade from the status, so that
+    /// the operator replaces the remaining pod itself.
     ClearFailure {
-        /// The last one that is old.
+        /// The last pod that still runs the old version.
         pod: PodRef,
     },
-    /// The progress as the operator goes on from it: no failure, no lock.
+    /// Hand the upgrade over to the operator: write the progress that it continues from, and clear
+    /// the failure and the lock.
     HandOver {
-        /// Ordinals at or above it are done.
+        /// Pods with this ordinal or a higher one have been upgraded.
         current_partition: u32,
-        /// The ordinals that are done.
+        /// The ordinals of the upgraded pods.
         completed_pods: Vec<u32>,
     },
-    /// Strip foreign ownership, put `spec.paused` back, remove the run record: in
-    /// one write, the last.
+    /// Return control to the operator. One final request removes the field managers that would
+    /// block the operator, restores `spec.paused` and removes the run record.
     Relinquish,
-    /// Remove the run record, where no operator waits for the cluster: the last write.
+    /// Remove the run record. This is the final write if there is no operator to return control to.
     RemoveRecord,
 }
 
-/// What becomes of a raft member. Each is asked of the leader and, but for a
-/// removal, takes effect with autopilot's next round, up to 10 s later
-/// (`docs/facts/openbao.md` O23).
+/// A change to a Raft member, requested from the leader. Except for a removal, it takes effect in
+/// autopilot's next round, up to 10 s later (`docs/facts/openbao.md` O23).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum MemberChange {
-    /// It gets a vote.
+    /// Make the member a voter.
     Promote,
-    /// It loses its vote.
+    /// Make the member a non-voter.
     Demote,
-    /// It is a member no more. Never of a voter, never of the leader.
+    /// Remove the member from Raft. Never used on a voter or the leader.
     Remove,
 }
 
@@ -244,16 +243,16 @@ impl fmt::Display for MemberChange {
     }
 }
 
-/// What a colour consists of beside its pods.
+/// A kind of resource that belongs to the blue or green revision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum ColourPart {
-    /// Its StatefulSet, scaled to none before.
+    /// The StatefulSet, which has already been scaled to zero.
     StatefulSet,
-    /// Its ConfigMap.
+    /// The ConfigMap with the server configuration.
     ConfigMap,
-    /// Its volumes, with what is on them.
+    /// The volumes, including their data.
     Volumes,
 }
 
@@ -267,28 +266,27 @@ impl fmt::Display for ColourPart {
     }
 }
 
-/// How pods are held back.
+/// The update strategy that keeps a template change from restarting pods.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum Hold {
-    /// `RollingUpdate` with this partition: ordinals below it stay as they are,
-    /// and come back on the old revision when they are lost. Survives an
-    /// operator that is un-paused, which does not own `partition`
-    /// (`docs/facts/operator.md` P20).
+    /// `RollingUpdate` with this partition. Pods with a lower ordinal are not updated, and are
+    /// recreated with the old revision if they are deleted. Unpausing the operator does not affect
+    /// it, because the operator does not own `partition` (`docs/facts/operator.md` P20).
     Partition(u32),
-    /// `OnDelete`: whoever is lost comes back on the new revision. An operator
-    /// that is un-paused replaces it within 2 s by `RollingUpdate` without a
-    /// partition (the same section).
+    /// `OnDelete`. A deleted pod is recreated with the new revision. If the operator is unpaused,
+    /// it changes the strategy to `RollingUpdate` without a partition within 2 s
+    /// (`docs/facts/operator.md` P20).
     OnDelete,
 }
 
-/// The write that lets a pod go.
+/// How baoctl triggers the replacement of a pod.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum ReleaseBy {
-    /// The partition goes down to this ordinal.
+    /// Lower the StatefulSet's partition to this ordinal.
     Partition(u32),
     /// An eviction with the pod's UID as its precondition.
     Eviction,
@@ -305,9 +303,9 @@ impl ReleaseBy {
 }
 
 impl Action {
-    /// Whether it must be decided a second time, on what the API server says
-    /// now, before it is sent: it may make a node unavailable, move leadership,
-    /// or end the run's hold on the resource.
+    /// Returns true if the action can make a server unavailable, move leadership or end the run's
+    /// control of the cluster. Before such an action is sent, the decision is repeated with a fresh
+    /// read from the API server.
     #[must_use]
     pub const fn is_disruptive(&self) -> bool {
         matches!(

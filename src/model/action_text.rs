@@ -1,4 +1,4 @@
-//! The acts as plans, logs and tests name them.
+//! The descriptions of actions in plans, logs and tests.
 
 use std::fmt;
 

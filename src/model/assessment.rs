@@ -18,7 +18,7 @@ pub(crate) struct Assessment {
     pub(crate) servers: Vec<Server>,
     /// The problems, the most severe first. Empty if the cluster is healthy.
     pub(crate) problems: Vec<Problem>,
-    /// Leader and quorum, counting only the voters that replicate.
+    /// The leader and the quorum, counting only the voters that replicate.
     #[serde(skip)]
     pub(crate) health: ClusterHealth,
     /// The ID of the cluster that has the original data, if that is known.
@@ -34,7 +34,7 @@ impl Assessment {
     }
 }
 
-/// One server.
+/// The state of one OpenBao server.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
@@ -67,17 +67,17 @@ fn condition<S: Serializer>(id: &Option<ProblemId>, to: S) -> Result<S::Ok, S::E
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum Role {
-    /// It reports that it is the leader.
+    /// The server reports that it is the leader.
     Leader,
-    /// The leader lists it as a voter.
+    /// The server is a voter in the Raft configuration.
     Voter,
-    /// The leader lists it as a non-voter.
+    /// The server is a non-voter in the Raft configuration.
     NonVoter,
-    /// The leader does not list it.
+    /// The server is not in the Raft configuration.
     NotMember,
-    /// It belongs to another cluster.
+    /// The server belongs to another cluster.
     Foreign,
-    /// No leader's list was read.
+    /// The Raft configuration could not be read from a leader.
     Unknown,
 }
 
@@ -89,7 +89,7 @@ pub(crate) struct Problem {
     /// A stable identifier. The manual page `problems.md` lists them.
     #[cfg_attr(test, schemars(with = "String"))]
     pub(crate) id: ProblemId,
-    /// How urgent it is.
+    /// How urgent the problem is.
     pub(crate) severity: Severity,
     /// The pods that have the problem. Empty if it concerns the whole cluster.
     pub(crate) pods: Vec<PodName>,
@@ -97,7 +97,7 @@ pub(crate) struct Problem {
     pub(crate) message: String,
     /// What the servers reported or logged.
     pub(crate) evidence: Vec<String>,
-    /// Whether it can end without anyone's action.
+    /// Whether the problem can resolve without intervention.
     pub(crate) may_clear: bool,
     /// What to do, in order.
     pub(crate) next_steps: Vec<NextStep>,
@@ -135,13 +135,13 @@ impl Problem {
 pub(crate) enum Severity {
     /// Data is at risk, or the cluster does not serve requests.
     Critical,
-    /// A server does not do its work.
+    /// A server is not working correctly.
     Error,
     /// The state may be intended or temporary.
     Warning,
 }
 
-/// The row of a problem in the manual.
+/// The properties of a kind of problem, as listed in the manual.
 pub(crate) struct Entry {
     pub(crate) name: &'static str,
     pub(crate) severity: Severity,
@@ -154,7 +154,7 @@ pub(crate) struct Entry {
 
 macro_rules! problems {
     ($($id:ident $name:literal $severity:ident $may_clear:literal, $meaning:literal, $remedy:literal;)*) => {
-        /// The kinds of problem. Scripts contain their names, so none may change.
+        /// The kinds of problem. Scripts depend on their names, so do not rename them.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
         pub(crate) enum ProblemId {
             $($id,)*
@@ -247,7 +247,7 @@ impl Serialize for ProblemId {
     }
 }
 
-/// What an assessment needs beyond an observation. Anything may be missing.
+/// Additional data that an assessment uses besides the observation. Any of it may be missing.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Evidence {
     /// The logs of the servers that show a symptom.

@@ -18,7 +18,7 @@ pub struct Backends {
     pub unavailable: Vec<(String, String)>,
 }
 
-/// One mount.
+/// A mounted auth method or secrets engine.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Backend {
@@ -42,7 +42,7 @@ pub(crate) enum MountState {
     Sealed,
     /// An error that has another cause, such as a failing audit device.
     Failing,
-    /// The server does not tell: it forwards reads, or the namespace is locked.
+    /// The state cannot be determined: the server forwards reads, or the namespace is locked.
     Hidden,
 }
 

@@ -1,4 +1,4 @@
-//! Why nothing is done right now: a value for each reason, with its numbers.
+//! The reasons why a run waits, each with its details.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,8 +9,8 @@ use super::{
     verification::VerifyPhase,
 };
 
-/// One reason to wait. `Display` is what a person and a condition on the
-/// resource get to read.
+/// A reason why the run is waiting. baoctl shows it to the user and in a status condition of the
+/// OpenBaoCluster.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(
@@ -19,160 +19,160 @@ use super::{
     rename_all_fields = "camelCase"
 )]
 pub enum Blocker {
-    /// Something could not be observed.
+    /// baoctl could not observe part of the cluster's state.
     Unseen {
-        /// What.
+        /// What could not be observed.
         what: String,
-        /// Why.
+        /// Why the observation failed.
         why: String,
     },
-    /// The operator has not acknowledged the pause and is not known to be away.
+    /// The operator has not acknowledged the pause, and may still be running.
     OperatorNotPaused,
     /// The operator has not rendered the pod template for the current spec.
     AwaitingTemplate {
-        /// `status.workload.lastError`.
+        /// The error that the operator reports in `status.workload.lastError`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         error: Option<String>,
     },
-    /// The resource or the StatefulSet changed too recently.
+    /// The OpenBaoCluster or the StatefulSet changed too recently.
     NotStill {
-        /// How long it has held still.
+        /// How long both have been unchanged, in milliseconds.
         still_ms: u64,
-        /// How long it must.
+        /// How long both must be unchanged, in milliseconds.
         needed_ms: u64,
     },
-    /// Jobs of the operator are running.
+    /// Jobs that the operator created are still running.
     JobsRunning {
-        /// Their names.
+        /// The names of the Jobs.
         jobs: Vec<String>,
     },
     /// The StatefulSet controller has not acted on the latest spec yet.
     NotObserved {
-        /// Which StatefulSet.
+        /// The affected StatefulSet.
         pool: Pool,
     },
-    /// No node claims to be active.
+    /// No server reports being the leader.
     NoLeader,
-    /// More than one node claims to be active.
+    /// More than one server reports being the leader.
     TwoLeaders {
-        /// Those that do.
+        /// The pods of those servers.
         claims: Vec<PodName>,
     },
-    /// Some node still names another leader, or too few name this one.
+    /// A server still reports a different leader, or too few voters confirm this one.
     LeaderDisputed {
-        /// The node that claims to be active.
+        /// The pod of the server that reports being the leader.
         leader: PodName,
-        /// How many voters agree, itself included.
+        /// The number of voters that confirm this leader, including the leader itself.
         agree: usize,
-        /// How many must.
+        /// The number of voters that must confirm it.
         needed: usize,
-        /// The nodes that name another.
+        /// The pods of the servers that report a different leader.
         others: Vec<PodName>,
     },
-    /// Leadership moved too recently: a node that stepped down stays out for
-    /// 10 s and does not exit on SIGTERM before (`docs/facts/openbao.md` O6).
+    /// Leadership moved too recently. After a step-down, the old leader pauses for 10 s, and does
+    /// not exit on SIGTERM during that time (`docs/facts/openbao.md` O6).
     LeaderUnsettled {
-        /// The active node.
+        /// The leader's pod.
         leader: PodName,
-        /// How long it has been active.
+        /// How long it has been the leader, in milliseconds.
         active_ms: u64,
-        /// How long it must have been.
+        /// How long it must have been the leader, in milliseconds.
         needed_ms: u64,
     },
     /// A step-down was accepted and leadership has not moved yet.
     SteppingDown {
-        /// The node that was asked.
+        /// The pod of the server that was asked to step down.
         node: PodName,
     },
-    /// A pod is not there.
+    /// A pod does not exist.
     PodMissing {
-        /// Which.
+        /// The name of the pod.
         pod: PodName,
-        /// Why none can be made, where the API server refuses it: the
-        /// StatefulSet's own warning (kubernetes#47002).
+        /// Why the API server refuses to create the pod, taken from the StatefulSet's warning event
+        /// (kubernetes#47002).
         #[serde(default, skip_serializing_if = "Option::is_none")]
         why: Option<String>,
     },
-    /// A pod is on its way out.
+    /// A pod is terminating.
     PodTerminating {
-        /// Which.
+        /// The name of the pod.
         pod: PodName,
-        /// What keeps it: finalizers, a node that is lost.
+        /// What delays the termination, such as a finalizer or a lost node.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         why: Option<String>,
     },
-    /// A pod is Ready and not yet available: `minReadySeconds` of its
-    /// StatefulSet have not passed.
+    /// A pod is Ready, but the `minReadySeconds` of its StatefulSet have not passed yet.
     NotAvailable {
-        /// Which.
+        /// The name of the pod.
         pod: PodName,
-        /// For so long it has been Ready.
+        /// How long the pod has been Ready, in milliseconds.
         ready_ms: u64,
-        /// So long it has to.
+        /// How long the pod must be Ready, in milliseconds.
         needed_ms: u64,
     },
-    /// The release was written and the old pod is still running.
+    /// The replacement of a pod was requested, but the old pod is still running.
     AwaitingReplacement {
-        /// Which.
+        /// The name of the pod.
         pod: PodName,
     },
     /// A pod is not Ready.
     PodNotReady {
-        /// Which.
+        /// The name of the pod.
         pod: PodName,
-        /// What its own state says.
+        /// A description of the pod's state, from its status.
         state: String,
-        /// The kind of a state that does not pass by itself, or not by OpenBao's
-        /// doing, for instance `Image`, `CrashLoop` or `Sidecar`.
+        /// The kind of problem, if it will not resolve without intervention or is outside OpenBao's
+        /// control. Examples: `Image`, `CrashLoop`, `Sidecar`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         trouble: Option<String>,
     },
-    /// A pod is of another revision than the template's.
+    /// A pod's revision differs from that of the pod template.
     WrongRevision {
-        /// Which.
+        /// The name of the pod.
         pod: PodName,
-        /// Its revision.
+        /// The pod's current revision.
         revision: String,
-        /// The wanted one.
+        /// The expected revision.
         wanted: String,
     },
-    /// A node does not answer.
+    /// A server does not respond.
     NodeSilent {
-        /// Which.
+        /// The name of the server's pod.
         pod: PodName,
-        /// What happened instead.
+        /// The error that the request returned.
         why: String,
     },
-    /// A node is sealed.
+    /// A server is sealed.
     NodeSealed {
-        /// Which.
+        /// The name of the server's pod.
         pod: PodName,
-        /// How far whoever holds the keys has come, where people do.
+        /// How many unseal keys have been provided and are required, if the server is unsealed
+        /// manually.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         keys: Option<UnsealKeys>,
-        /// What they type, where they are waited for.
+        /// The command that key holders run to unseal the server, if baoctl is waiting for them.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         unseal: Option<String>,
     },
     /// A server is not initialized: it has no data and has not joined the cluster.
     NodeEmpty {
-        /// Its pod.
+        /// The name of the server's pod.
         pod: PodName,
     },
     /// A server's node ID is not the one that Raft lists for its pod.
     WrongNodeId {
-        /// Its pod.
+        /// The name of the server's pod.
         pod: PodName,
-        /// The ID that it uses.
+        /// The ID that the server uses.
         id: String,
         /// The ID in the Raft configuration.
         listed: String,
     },
     /// A new pod lacks a label by which a Service selected the old pods.
     NotSelected {
-        /// The pod.
+        /// The name of the pod.
         pod: PodName,
-        /// The Service.
+        /// The name of the Service.
         service: String,
         /// The label, with its value if a specific one is required.
         label: String,
@@ -181,155 +181,156 @@ pub enum Blocker {
     LeaderUnreached {
         /// The leader's pod.
         leader: PodName,
-        /// The Services.
+        /// The names of the Services.
         services: Vec<String>,
     },
-    /// A node runs another version than its pod's image promises.
+    /// A server runs a different version than its pod's image indicates.
     WrongVersion {
-        /// Which.
+        /// The name of the server's pod.
         pod: PodName,
-        /// What it says.
+        /// The version that the server reports.
         version: String,
-        /// What it should.
+        /// The expected version.
         wanted: String,
     },
-    /// A node answers with another `cluster_id`: it belongs to another cluster.
+    /// A server reports a different `cluster_id`, so it belongs to another cluster.
     WrongCluster {
-        /// Which.
+        /// The name of the server's pod.
         pod: PodName,
     },
-    /// A pod is no voter in the leader's list.
+    /// A server is not a voter in the Raft configuration.
     NotVoter {
-        /// Which.
+        /// The name of the server's pod.
         pod: PodName,
     },
-    /// The leader lists voters that are no pods of the StatefulSet.
+    /// The Raft configuration has voters that match no pod of the StatefulSet.
     VotersAreNoPods {
-        /// Their raft ids.
+        /// The Raft IDs of those voters.
         ids: Vec<String>,
     },
-    /// With one voter less, too few of the leader's list would be left.
+    /// Taking down one more voter would lose quorum.
     NoQuorumMargin {
-        /// Voters that answer, unsealed.
+        /// The number of voters that respond and are unsealed.
         alive: usize,
-        /// Voters in the leader's list.
+        /// The number of voters in the Raft configuration.
         voters: usize,
-        /// A majority of them.
+        /// The number of voters required for quorum.
         needed: usize,
     },
-    /// A node has not applied what the leader had committed, at two readings.
+    /// A server has not yet passed two checks that it has applied the entries that the leader
+    /// committed.
     NotCaughtUp {
-        /// Which.
+        /// The name of the server's pod.
         pod: PodName,
-        /// Its applied index, 0 when it did not say.
+        /// The last Raft index that the server has applied, or 0 if it reported none.
         applied: u64,
-        /// The index it must reach.
+        /// The Raft index that the server must reach.
         wanted: u64,
-        /// Readings at which it had.
+        /// The number of checks that the server has passed.
         readings: u8,
-        /// Seconds until it has, at the rate so far.
+        /// The estimated seconds until the server catches up, at its rate so far.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         left_s: Option<u64>,
     },
     /// Only a new write can show that the standbys follow the leader. No client writes, and
     /// baoctl has no token to write with.
     NeedsWrite,
-    /// Whether a node could lead was not asked yet.
+    /// baoctl has not checked yet whether a server can become the leader.
     NotAsked {
-        /// Which.
+        /// The name of the server's pod.
         pod: PodName,
     },
-    /// A standby forwards what a sound one answers by itself: its own setup has
-    /// failed, and an activation would fail the same way (O2).
+    /// A standby forwards requests that a healthy standby handles itself. Its setup has failed, and
+    /// would fail the same way if it were elected leader (`docs/facts/openbao.md` O2).
     CannotLead {
-        /// Which.
+        /// The name of the server's pod.
         pod: PodName,
     },
-    /// A node of green's is not among the members the leader lists.
+    /// A green server is not in the Raft configuration.
     NotMember {
-        /// Which.
+        /// The name of the server's pod.
         pod: PodName,
     },
-    /// A promotion or demotion was asked for and is not seen yet.
+    /// A promotion or demotion was requested, but has not taken effect yet.
     VotePending {
-        /// Whose.
+        /// The name of the server's pod.
         pod: PodName,
-        /// It is to have a vote.
+        /// True for a promotion to voter, false for a demotion.
         vote: bool,
     },
-    /// Green has not been in step for as long as was asked for.
+    /// The green servers have not yet been in sync for the required time.
     Syncing {
-        /// For so long it has.
+        /// How long they have been in sync, in milliseconds.
         synced_ms: u64,
-        /// So long it has to.
+        /// How long they must be in sync, in milliseconds.
         needed_ms: u64,
     },
-    /// The pre-promotion hook has not ended.
+    /// The pre-promotion hook is still running.
     HookRunning {
-        /// For so long it has run.
+        /// How long the hook has been running, in milliseconds.
         running_ms: u64,
-        /// So long it may.
+        /// The hook's timeout, in milliseconds.
         limit_ms: u64,
     },
     /// The user's `--verify` command is running.
     Verifying {
-        /// The phase it runs for.
+        /// The phase that the command runs for.
         phase: VerifyPhase,
         /// The new pod, in phase `after-pod`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pod: Option<PodName>,
-        /// Its timeout.
+        /// The command's timeout, in milliseconds.
         limit_ms: u64,
     },
-    /// The Job of an earlier hook was deleted and is still there.
+    /// The Job of an earlier hook is still being deleted.
     HookGoing {
-        /// Its name.
+        /// The name of the Job.
         job: String,
     },
-    /// Volumes that were deleted are still there: something uses them.
+    /// Deleted volumes still exist, because they are in use.
     VolumesGoing {
-        /// Their names.
+        /// The names of the volumes.
         volumes: Vec<String>,
     },
     /// Volume claims that must be kept would be deleted with the StatefulSet or pod that
     /// owns them.
     VolumesOwned {
-        /// The StatefulSet.
+        /// The name of the StatefulSet.
         statefulset: String,
         /// The names of the claims.
         volumes: Vec<String>,
     },
-    /// The public Service's endpoints are not those of the colour it selects.
+    /// The public Service's endpoints do not yet match the blue or green pods that it selects.
     EndpointsLag {
-        /// The pods that should not be there, or are missing.
+        /// The pods that still have to be added to or removed from the endpoints.
         pods: Vec<PodName>,
     },
-    /// The time in which everything is watched after the cutover.
+    /// baoctl is monitoring the cluster for the soak time after the cutover.
     Soaking {
-        /// For so long it has lasted.
+        /// The elapsed soak time, in milliseconds.
         soaked_ms: u64,
-        /// So long it has to.
+        /// The required soak time, in milliseconds.
         needed_ms: u64,
     },
-    /// The budget behind a `BudgetExhausted` that lasts longer than usual.
+    /// Details of the PodDisruptionBudget, reported if it blocks an eviction for longer than usual.
     BudgetStatus {
-        /// Its name and status.
+        /// The name and status of the PodDisruptionBudget.
         budget: DisruptionBudget,
     },
-    /// The disruption budget allows no eviction now.
+    /// The PodDisruptionBudget does not currently allow an eviction.
     BudgetExhausted,
-    /// An eviction was refused; the next try waits (`docs/facts/kubernetes.md`
+    /// An eviction was refused, and baoctl waits before it retries (`docs/facts/kubernetes.md`
     /// K20).
     EvictionRefused {
-        /// Which pod.
+        /// The name of the pod.
         pod: PodName,
-        /// What the API server said.
+        /// The API server's error message.
         why: String,
     },
 }
 
 impl Blocker {
-    /// The pod it is about, if it is about one.
+    /// The pod that this blocker concerns, if any.
     #[must_use]
     pub const fn pod(&self) -> Option<&PodName> {
         match self {
@@ -382,8 +383,8 @@ impl Blocker {
         }
     }
 
-    /// Whether it is the same wait as another, whatever the numbers: what a
-    /// patience clock and a change-only display compare.
+    /// Returns true if both blockers describe the same wait, ignoring their counters and durations.
+    /// Wait timeouts use this, and so does output that prints only changes.
     #[must_use]
     pub fn same_wait(&self, other: &Self) -> bool {
         let what = match (self, other) {
@@ -394,13 +395,13 @@ impl Blocker {
         what && self.code() == other.code() && self.pod() == other.pod()
     }
 
-    /// What is the matter with its pod, where that does not pass by itself. A wait
-    /// that comes to have another is worth telling again.
+    /// The problem with the blocker's pod, if it needs intervention. A wait is reported again when
+    /// it has a new problem.
     #[must_use]
     pub fn trouble(&self) -> Option<&str> {
         match self {
             Self::PodNotReady { trouble, .. } => trouble.as_deref(),
-            // Whoever has the keys needs the command where it can be copied.
+            // Report the wait again so that key holders can copy the unseal command.
             Self::NodeSealed { unseal, .. } => unseal.as_deref(),
             Self::PodMissing { why, .. } | Self::PodTerminating { why, .. } => why.as_deref(),
             _ => None,

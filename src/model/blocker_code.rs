@@ -1,9 +1,9 @@
-//! The reasons to wait by their stable names.
+//! The stable code of each reason for waiting.
 
 use super::blocker::Blocker;
 
 impl Blocker {
-    /// Stable code for machines and for condition reasons.
+    /// A stable code, for machine-readable output and the reasons of status conditions.
     #[must_use]
     pub const fn code(&self) -> &'static str {
         match self {

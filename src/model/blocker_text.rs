@@ -1,4 +1,4 @@
-//! The reasons to wait in a person's words.
+//! The messages that describe each reason for waiting.
 
 use std::{fmt, time::Duration};
 
@@ -8,7 +8,7 @@ use super::{blocker::Blocker, names::PodName, verification};
 pub(crate) const WRITE_LOOP: &str =
     "while sleep 1; do bao write -wrap-ttl=1s sys/wrapping/wrap ping=1 >/dev/null; done";
 
-/// Seconds with one decimal, for sentences.
+/// Formats milliseconds as seconds with one decimal.
 fn seconds(ms: u64) -> String {
     format!("{:.1} s", Duration::from_millis(ms).as_secs_f64())
 }
@@ -21,8 +21,8 @@ fn names(pods: &[PodName]) -> String {
 }
 
 impl Blocker {
-    /// The command that ends this wait, after its description. `Display` omits it, because a
-    /// command must not be wrapped.
+    /// Returns a description and the command that ends this wait. `Display` omits the command,
+    /// because commands must not be line-wrapped.
     pub(crate) fn remedy(&self) -> Option<(String, &str)> {
         match self {
             Self::NodeSealed {

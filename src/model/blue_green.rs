@@ -1,6 +1,5 @@
-//! Blue/green in the operator's vocabulary: the two colours, the phases, what
-//! the resource asks for and how far it says it is (`docs/facts/operator.md`
-//! P4, P32).
+//! The operator's blue/green types: the two sets of servers, the phases, and the spec and status
+//! fields of the OpenBaoCluster (`docs/facts/operator.md` P4, P32).
 
 use std::{fmt, time::Duration};
 
@@ -16,12 +15,12 @@ use super::{fact::Fact, revision::Revision};
 pub enum Colour {
     /// The servers that are in use when the upgrade begins.
     Blue,
-    /// Those of the target version.
+    /// The new servers, which run the target version.
     Green,
 }
 
 impl Colour {
-    /// The other one.
+    /// Returns green for blue, and blue for green.
     #[must_use]
     pub const fn other(self) -> Self {
         match self {
@@ -40,31 +39,31 @@ impl fmt::Display for Colour {
     }
 }
 
-/// `status.blueGreen.phase`.
+/// The phase of a blue/green upgrade, as in `status.blueGreen.phase`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum BlueGreenPhase {
-    /// Nothing is under way.
+    /// No upgrade is in progress.
     Idle,
-    /// Green's StatefulSet is made and its pods come up.
+    /// The green StatefulSet is being created and its pods are starting.
     DeployingGreen,
-    /// Green joins the raft cluster without votes.
+    /// The green servers are joining the Raft cluster as non-voters.
     JoiningMesh,
-    /// Green catches up; held here when promotion is not automatic.
+    /// The green servers are catching up. The upgrade waits here if promotion is not automatic.
     Syncing,
-    /// Green gets votes.
+    /// The green servers are being promoted to voters.
     Promoting,
-    /// Blue loses its votes and the leadership; the public Service moves as this
-    /// begins.
+    /// The blue servers are being demoted and leadership moves to green. The public Service
+    /// switches to green at the start of this phase.
     DemotingBlue,
-    /// Blue's members and StatefulSet go.
+    /// The blue Raft members and StatefulSet are being removed.
     Cleanup,
-    /// Blue takes the votes and the leadership back.
+    /// The blue servers are becoming voters again and taking back leadership.
     RollingBack,
-    /// Green's members and StatefulSet go.
+    /// The green Raft members and StatefulSet are being removed.
     RollbackCleanup,
-    /// A phase of a later operator's, as it spells it.
+    /// The name of a phase that baoctl does not know, from a newer operator.
     Other(String),
 }
 
@@ -81,7 +80,7 @@ impl BlueGreenPhase {
         Self::RollbackCleanup,
     ];
 
-    /// Its place on the way forward; 0 for what is no part of it.
+    /// The position of the phase in an upgrade, from 1. Idle, rollback and unknown phases are 0.
     #[must_use]
     pub const fn rank(&self) -> u8 {
         match self {
@@ -95,14 +94,14 @@ impl BlueGreenPhase {
         }
     }
 
-    /// The phase of a name.
+    /// Parses a phase name.
     #[must_use]
     pub fn named(text: &str) -> Self {
         let known = Self::KNOWN.into_iter().find(|phase| phase.as_str() == text);
         known.unwrap_or_else(|| Self::Other(text.to_owned()))
     }
 
-    /// Its name in the resource.
+    /// The name of the phase in `status.blueGreen.phase`.
     #[must_use]
     pub fn as_str(&self) -> &str {
         match self {
@@ -126,54 +125,55 @@ impl fmt::Display for BlueGreenPhase {
     }
 }
 
-/// `status.blueGreen`. The operator makes it at its first blue/green upgrade: a
-/// BlueGreen cluster that has had none has no such status.
+/// The `status.blueGreen` field of an OpenBaoCluster. The operator creates it during the first
+/// blue/green upgrade, so it is absent before then, even with the BlueGreen strategy.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct BlueGreenStatus {
-    /// How far it is; absent counts as idle.
+    /// The current phase. Null means idle.
     pub phase: Option<BlueGreenPhase>,
-    /// The revision in use: it names the voters' StatefulSet.
+    /// The revision in use, which determines the name of the voters' StatefulSet.
     pub blue_revision: Option<Revision>,
-    /// The image blue was made with; empty means that none was named.
+    /// The image that blue was created with. Empty if no image was specified.
     pub blue_image: Option<String>,
-    /// The revision that is being brought up.
+    /// The revision that is being deployed.
     pub green_revision: Option<Revision>,
-    /// When the present phase began. The operator cannot go on from `Syncing`
-    /// without it where `minSyncDuration` is set (P32).
+    /// When the current phase began. If `minSyncDuration` is set, the operator cannot leave
+    /// `Syncing` without this value (`docs/facts/operator.md` P32).
     pub start_time: Option<Timestamp>,
-    /// Failed executor Jobs of the present phase.
+    /// The number of executor Jobs that failed in the current phase.
     pub job_failure_count: Option<u32>,
-    /// The last of them.
+    /// The most recent executor Job that failed.
     pub last_job_failure: Option<String>,
-    /// Why it was rolled back.
+    /// Why the upgrade was rolled back.
     pub rollback_reason: Option<String>,
-    /// When that began.
+    /// When the rollback began.
     pub rollback_start_time: Option<Timestamp>,
 }
 
 impl BlueGreenStatus {
-    /// Blue is being removed, or was: there is no way back to it.
+    /// Returns true if the removal of blue has started or finished, so rollback is impossible.
     #[must_use]
     pub fn removes_blue(&self, green: &Revision) -> bool {
         self.phase == Some(BlueGreenPhase::Cleanup) || self.blue_revision.as_ref() == Some(green)
     }
 
-    /// Whether the upgrade to `green` got past creating it, so that green's volumes are its own.
+    /// Returns true if the upgrade to `green` is past `DeployingGreen`, so green's volumes belong
+    /// to this upgrade.
     pub(crate) fn has_deployed(&self, green: &Revision) -> bool {
         let rank = self.phase.as_ref().map_or(0, BlueGreenPhase::rank);
         self.green_revision.as_ref() == Some(green) && rank > BlueGreenPhase::DeployingGreen.rank()
     }
 
-    /// Whether nothing is under way.
+    /// Returns true if no blue/green upgrade is in progress.
     #[must_use]
     pub fn is_idle(&self) -> bool {
         matches!(self.phase, None | Some(BlueGreenPhase::Idle))
     }
 
-    /// The status at rest with this colour in use: what the operator's own last
-    /// step leaves, without the traces of a rollback (P6).
+    /// The idle status with `revision` in use. It matches what the operator's final step writes,
+    /// without the rollback fields (P6).
     #[must_use]
     pub fn at_rest(revision: Revision, image: Option<String>) -> Self {
         Self {
@@ -184,8 +184,7 @@ impl BlueGreenStatus {
         }
     }
 
-    /// The same upgrade as it enters a phase: what is counted from a phase's
-    /// beginning starts anew.
+    /// Returns this status moved to `phase`, with the phase's start time and Job failures reset.
     #[must_use]
     pub fn entering(&self, phase: BlueGreenPhase, now: Timestamp) -> Self {
         Self {
@@ -198,19 +197,18 @@ impl BlueGreenStatus {
     }
 }
 
-/// `spec.upgrade.blueGreen`, with the schema's defaults where it is silent.
+/// `spec.upgrade.blueGreen`, with the CRD's defaults for omitted fields.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct BlueGreenSpec {
-    /// `autoPromote`: false holds green without votes until somebody sets it.
+    /// `autoPromote`. If false, the green servers remain non-voters until it is set to true.
     pub auto_promote: bool,
     /// `preUpgradeSnapshot`.
     pub pre_upgrade_snapshot: bool,
     /// `maxJobFailures`.
     pub max_job_failures: u32,
-    /// `verification.minSyncDuration`: how long green stays in sync without
-    /// votes at least, zero when absent. The schema takes any text, so it may
-    /// be unknown.
+    /// `verification.minSyncDuration`: the minimum time that green stays in sync before promotion,
+    /// or zero if absent. The CRD accepts any string, so an invalid value is unknown.
     pub min_sync_duration: Fact<Duration>,
     /// `verification.prePromotionHook`.
     pub pre_promotion_hook: Option<PromotionHook>,
@@ -231,34 +229,34 @@ impl Default for BlueGreenSpec {
     }
 }
 
-/// A Job that has to succeed before green gets votes.
+/// A Job that must succeed before the green servers are promoted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PromotionHook {
-    /// Its image.
+    /// The container image.
     pub image: String,
-    /// Its command; empty means the image's own.
+    /// The container command. If empty, the image's entrypoint runs.
     pub command: Vec<String>,
-    /// Its arguments.
+    /// The command's arguments.
     pub args: Vec<String>,
-    /// How long it may take.
+    /// The maximum time that the Job may run.
     pub timeout: Duration,
 }
 
 impl PromotionHook {
-    /// The schema's default for `timeoutSeconds`.
+    /// The CRD's default for `timeoutSeconds`.
     pub const TIMEOUT: Duration = Duration::from_secs(300);
 }
 
-/// What makes the operator roll back by itself.
+/// The conditions under which the operator rolls back automatically.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct AutoRollback {
-    /// `enabled`: whether it does so at all.
+    /// `enabled`: whether automatic rollback is on.
     pub enabled: bool,
-    /// `onJobFailure`: when Jobs fail too often.
+    /// `onJobFailure`: roll back if Jobs fail too often.
     pub on_job_failure: bool,
-    /// `onValidationFailure`: when the hook fails.
+    /// `onValidationFailure`: roll back if the pre-promotion hook fails.
     pub on_validation_failure: bool,
 }
 

@@ -1,4 +1,4 @@
-//! What a blue/green run pins beside its target.
+//! The settings and progress that a blue/green run stores in its run record.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -10,37 +10,37 @@ use super::{blue_green::BlueGreenPhase, revision::Revision};
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct BlueGreenRun {
-    /// The colour that served when the run began.
+    /// The revision that served clients when the run began.
     pub blue: Revision,
-    /// The colour of the target, by the operator's hash.
+    /// The target revision, computed with the same hash as the operator uses.
     pub green: Revision,
-    /// How far the run goes by itself.
+    /// The stage at which the run stops.
     pub until: Until,
-    /// Seconds that green stays in step without votes at least:
+    /// The minimum seconds that green stays in sync before promotion. This is the value of
     /// `verification.minSyncDuration` when the run began.
     #[serde(default)]
     pub min_sync_s: u64,
     /// Seconds between the cutover and the removal of blue.
     #[serde(default)]
     pub soak_s: u64,
-    /// When the pre-promotion hook was seen to have succeeded: its Job does not
-    /// outlast an hour, a run that is held may.
+    /// When baoctl saw that the pre-promotion hook had succeeded. It is recorded because the hook's
+    /// Job is deleted after an hour, and a run can be paused for longer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hook_passed_at: Option<Timestamp>,
-    /// When the last vote of the colour that goes was seen gone.
+    /// When baoctl saw that the last of the outgoing servers had been demoted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cut_over_at: Option<Timestamp>,
-    /// Volumes of green's name that lay there before the run may be deleted.
+    /// Whether baoctl may delete volumes that have green's names and existed before the run.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub delete_leftover_volumes: bool,
-    /// Blue's volumes are deleted with it.
+    /// Whether blue's volumes are deleted when blue is removed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub delete_blue_volumes: bool,
 }
 
 impl BlueGreenRun {
-    /// Whether it may have come as far as it goes by itself. That green is in step shows on
-    /// the servers alone.
+    /// Returns true if the run may have reached its `--until` stage. For `ready` this is not
+    /// certain, because only the servers show whether green is in sync.
     #[must_use]
     pub fn may_have_arrived(&self, phase: Option<&BlueGreenPhase>) -> bool {
         match self.until {
@@ -51,21 +51,21 @@ impl BlueGreenRun {
     }
 }
 
-/// Where a blue/green run stops of its own accord.
+/// The stage at which a blue/green run stops.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum Until {
-    /// Green is in step and has no votes: nothing that serves was touched.
+    /// The green servers are in sync as non-voters. The servers that handle clients are unchanged.
     Ready,
-    /// Green leads and serves, blue runs on without votes.
+    /// Green has the leader and serves clients. The blue servers still run, as non-voters.
     Cutover,
-    /// Blue is gone.
+    /// Blue has been removed.
     Done,
 }
 
 impl Until {
-    /// The flag that asks for it.
+    /// The command-line flag that selects this stage.
     #[must_use]
     pub const fn flag(self) -> &'static str {
         match self {

@@ -4,20 +4,20 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// The status of one budget.
+/// The status of a PodDisruptionBudget.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct DisruptionBudget {
-    /// Its name.
+    /// The name of the PodDisruptionBudget.
     pub name: String,
-    /// `status.disruptionsAllowed`.
+    /// The number of evictions that are currently allowed (`status.disruptionsAllowed`).
     pub allowed: i32,
-    /// `status.currentHealthy`.
+    /// The number of healthy pods (`status.currentHealthy`).
     pub healthy: i32,
-    /// `status.desiredHealthy`.
+    /// The number of pods that must stay healthy (`status.desiredHealthy`).
     pub required: i32,
-    /// It requires every pod, so it allows no eviction even if all pods are healthy.
+    /// True if the budget requires every pod, so it allows no eviction even if all are healthy.
     pub never_allows: bool,
 }
 

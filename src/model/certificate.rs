@@ -1,17 +1,17 @@
-//! What a server's certificate says of itself.
+//! The expiry and name coverage of a server's TLS certificate.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::names::PodName;
 
-/// The certificate a node presents.
+/// The certificate that a server presents.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ServerCertificate {
-    /// The last moment it is valid at.
+    /// When the certificate expires.
     pub expires: Timestamp,
-    /// Of the pods that were asked about, those it has no name for: a server of
-    /// that name would not be believed with it.
+    /// The checked pods whose names the certificate does not cover. Their servers would fail TLS
+    /// verification with it.
     pub not_for: Vec<PodName>,
 }

@@ -1,4 +1,4 @@
-//! A cluster of the plain Helm chart: a StatefulSet that nobody operates.
+//! A cluster installed with the Helm chart: a StatefulSet that no operator manages.
 
 use std::fmt;
 
@@ -6,23 +6,24 @@ use serde::{Deserialize, Serialize};
 
 use super::record::RunRecord;
 
-/// What such a cluster has in place of an `OpenBaoCluster`.
+/// The details of a Helm chart cluster, which has no `OpenBaoCluster`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Chart {
     /// The label selector of its pods.
     pub selector: String,
-    /// `spec.serviceName`: pods are named by it in DNS and in certificates.
+    /// `spec.serviceName`, which is part of the pods' names in DNS and in certificates.
     pub headless_service: String,
-    /// Who writes the template.
+    /// The tool that manages the pod template, if it is known.
     pub owner: Option<TemplateOwner>,
-    /// Some of the pods and the template use TLS, and some do not.
+    /// True if the pods and the template do not all agree on whether to use TLS.
     #[serde(default)]
     pub mixed_tls: bool,
 }
 
 impl Chart {
-    /// What has to follow a run that sets the image in the place of whoever writes it.
+    /// Returns a reminder to update the Helm values, if the run sets the image in a template that
+    /// another tool manages.
     #[must_use]
     pub fn values_to_change(&self, run: &RunRecord) -> Option<String> {
         run.template_image?;
@@ -31,11 +32,11 @@ impl Chart {
     }
 }
 
-/// Who writes a template, by the marks that it leaves on the StatefulSet.
+/// The tool that manages a pod template, detected from the StatefulSet's metadata.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum TemplateOwner {
-    /// Whatever Argo CD syncs.
+    /// An Argo CD application.
     ArgoCd,
     /// The Flux Kustomization of this name.
     FluxKustomization(String),
@@ -46,14 +47,14 @@ pub enum TemplateOwner {
 }
 
 impl TemplateOwner {
-    /// Whether it writes the template again without being asked: what others wrote is gone
-    /// in seconds, or at the next interval. Helm waits for the next `helm upgrade`.
+    /// Returns true if the tool automatically reverts other changes to the template, within seconds
+    /// or at its next interval. Helm reverts them only at the next `helm upgrade`.
     #[must_use]
     pub const fn reverts(&self) -> bool {
         !matches!(self, Self::HelmRelease(_))
     }
 
-    /// What has to follow where baoctl sets the image in its place.
+    /// The reminder to update the Helm values after baoctl has set the image directly.
     #[must_use]
     pub fn values_to_change(&self, image: &str) -> String {
         format!(

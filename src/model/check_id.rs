@@ -59,7 +59,7 @@ pub(crate) const COLOURS_ROOM: &str = "colours.room";
 pub(crate) const COLOURS_CERTIFICATE: &str = "colours.certificate";
 pub(crate) const COLOURS_HOOK: &str = "colours.hook";
 
-/// Declares ids and their list, for the rules that treat them alike.
+/// Declares check ids and a list of them, for rules that apply to the whole group.
 macro_rules! group {
     ($group:ident: $($name:ident = $id:literal,)*) => {
         $(pub(crate) const $name: &str = $id;)*

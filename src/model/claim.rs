@@ -1,4 +1,4 @@
-//! The claim of a volume that a pod mounts.
+//! The PersistentVolumeClaims that pods mount.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,22 +8,22 @@ use super::names::PodName;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct MountedClaim {
-    /// The pod.
+    /// The pod that mounts the claim.
     pub pod: PodName,
     /// The claim's name.
     pub name: String,
-    /// What there is of it; `None` when there is no claim of that name.
+    /// The state of the claim, or `None` if it does not exist.
     pub found: Option<FoundClaim>,
 }
 
-/// What a claim is.
+/// The state of an existing claim.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct FoundClaim {
-    /// `status.phase`: `Bound`, `Pending` or `Lost`; empty when not told.
+    /// `status.phase`: `Bound`, `Pending` or `Lost`. Empty if it is not set.
     pub phase: String,
-    /// It has a deletionTimestamp: `kubernetes.io/pvc-protection` holds it for as
-    /// long as a pod uses it, and it goes, data and all, with that pod.
+    /// The claim has a deletionTimestamp. `kubernetes.io/pvc-protection` keeps it only while a pod
+    /// uses it, so deleting that pod deletes the claim and its data.
     pub terminating: bool,
     /// A pod owns it, as during a scale-down with `whenScaled: Delete`. The garbage
     /// collector deletes it with that pod.

@@ -1,4 +1,4 @@
-//! The `OpenBaoCluster` resource, as far as an upgrade needs it.
+//! The parts of the `OpenBaoCluster` resource that an upgrade needs.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -16,7 +16,7 @@ use super::{
     rights::Reference,
 };
 
-/// One view of the resource.
+/// An `OpenBaoCluster` as read at one point in time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Cluster {
@@ -30,21 +30,21 @@ pub struct Cluster {
     pub generation: i64,
     /// It has a deletionTimestamp.
     pub deleting: bool,
-    /// What the user wants.
+    /// The desired state.
     pub spec: ClusterSpec,
-    /// What the operator says.
+    /// The reported state.
     pub status: ClusterStatus,
-    /// The annotation `baoctl.openbao.org/run`; `Unknown` when it is there and
-    /// cannot be read, which is a reason to stop and not to start anew.
+    /// The run record in the annotation `baoctl.openbao.org/run`. `Unknown` if the annotation
+    /// exists but cannot be parsed; baoctl must then stop rather than start a new run.
     pub run: Fact<Option<RunRecord>>,
     /// The annotation `baoctl.openbao.org/pause-requested`.
     pub pause_requested: Option<PauseRequest>,
     /// The field manager, other than baoctl, that wrote `spec.paused` last.
     pub unpaused_by: Option<String>,
-    /// Who else decides about it.
+    /// Signs that a restore, a claim or the operator restricts changes to the cluster.
     #[serde(default)]
     pub ownership_marks: OwnershipMarks,
-    /// Where there is no such resource: the chart's StatefulSet in its place.
+    /// Set for a Helm chart cluster, whose StatefulSet stands in for the `OpenBaoCluster`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub chart: Option<Chart>,
     /// The operator that manages it. Meaningless if `chart` is set.
@@ -52,9 +52,8 @@ pub struct Cluster {
     pub operator: OperatorProfile,
     /// Field managers that own `spec.version`, for the GitOps warning.
     pub version_owners: Vec<String>,
-    /// Field managers whose entries must go before the operator may write
-    /// again: baoctl's own, and after a stuck run `openbao-upgrade-manager`'s
-    /// (`docs/facts/operator.md` P17).
+    /// Field managers whose entries must be removed before the operator can write again: baoctl's
+    /// own, and `openbao-upgrade-manager`'s after a stuck run (`docs/facts/operator.md` P17).
     pub foreign_managers: Vec<String>,
 }
 
@@ -75,8 +74,8 @@ impl Cluster {
         self.chart.as_ref()?.owner.as_ref()
     }
 
-    /// The ConfigMap with the servers' configuration: of the voters' revision,
-    /// where they have one.
+    /// The name of the ConfigMap with the server configuration. It includes the voters' revision,
+    /// if they have one.
     #[must_use]
     pub fn config_map(&self) -> String {
         let name = &self.reference.name;
@@ -116,8 +115,8 @@ impl Cluster {
         lock.is_some_and(|lock| lock.is_operators() && lock.operation == "Upgrade")
     }
 
-    /// The version of an upgrade that the operator has not finished. Only a rolling one
-    /// stands in `status.upgrade`.
+    /// The target version of an upgrade that the operator has not finished. `status.upgrade` covers
+    /// only rolling upgrades, so a blue/green upgrade uses `spec.version`.
     #[must_use]
     pub fn operator_upgrade(&self) -> Option<&str> {
         let rolling = self.status.upgrade.as_ref();
@@ -129,25 +128,24 @@ impl Cluster {
     }
 }
 
-/// What the operator's newer releases mark a resource with that others decide
-/// about (P22).
+/// The annotations, labels and settings with which newer operators show that something else
+/// controls part of the cluster (P22).
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct OwnershipMarks {
-    /// The annotation `openbao.org/restore-hold`: a restore is under way, or has
-    /// ended in a way that an administrator has to acknowledge.
+    /// The annotation `openbao.org/restore-hold`: a restore is in progress, or has ended with a
+    /// result that an administrator must acknowledge.
     pub restore_hold: Option<String>,
-    /// The annotation `openbao.org/restore-origin`: only the operator's
-    /// controller may change its `spec`.
+    /// The annotation `openbao.org/restore-origin`: only the operator's controller may change the
+    /// cluster's `spec`.
     pub restore_origin: Option<String>,
     /// The label `openbao.org/ownership-mode` is `ClaimManaged`.
     pub claimed: bool,
-    /// `spec.reconcilePolicies`: edits to the operator's own policies are taken
-    /// back.
+    /// `spec.reconcilePolicies`: the operator reverts edits to its own policies.
     pub reconciles_policies: bool,
 }
 
-/// The parts of `spec` that matter.
+/// The parts of `spec` that baoctl uses.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 #[expect(clippy::struct_excessive_bools, reason = "independent settings")]
@@ -166,8 +164,7 @@ pub struct ClusterSpec {
     /// `spec.configuration.listener.tlsDisable` true.
     #[serde(default)]
     pub plain_http: bool,
-    /// The first name of the certificate that the servers get by ACME; they
-    /// answer to no other.
+    /// The first domain of the servers' ACME certificate. The servers accept no other TLS name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub acme_domain: Option<String>,
     /// `spec.configuration.listener.proxyProtocolBehavior`.
@@ -175,20 +172,19 @@ pub struct ClusterSpec {
     pub proxy_protocol: Option<String>,
     /// `spec.upgrade.strategy` is `BlueGreen`.
     pub blue_green: bool,
-    /// `spec.upgrade.blueGreen`, whatever the strategy is.
+    /// `spec.upgrade.blueGreen`, which is read regardless of the strategy.
     pub blue_green_spec: BlueGreenSpec,
     /// `spec.upgrade.preUpgradeSnapshot`.
     pub pre_upgrade_snapshot: bool,
     /// `spec.backup.schedule`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup_schedule: Option<String>,
-    /// `spec.upgrade.image`, or `executorImage` where that is the field.
+    /// `spec.upgrade.image`, or `executorImage` for operators that use that field name.
     pub executor_image: Option<String>,
     /// The role baoctl logs in with: `spec.upgrade.jwtAuthRole`, or the
     /// operator's default.
     pub jwt_role: String,
-    /// Whether `spec.unseal.type` needs no person; `None` for types unknown to
-    /// baoctl.
+    /// `spec.unseal.type`, or `static` if it is absent.
     pub unseal: String,
     /// `spec.readReplicas.replicas`, 0 when absent.
     pub read_replicas: u32,
@@ -205,14 +201,14 @@ pub struct ClusterSpec {
 /// verification.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) enum ImageFailurePolicy {
-    /// It renders nothing.
+    /// The operator does not render the pod template.
     #[default]
     Block,
-    /// It emits a warning event and uses the image without pinning a digest.
+    /// The operator emits a warning event and uses the image without pinning a digest.
     Warn,
 }
 
-/// The parts of `status` that matter.
+/// The parts of `status` that baoctl uses.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterStatus {
@@ -222,18 +218,18 @@ pub struct ClusterStatus {
     pub initialized: bool,
     /// `status.currentVersion`.
     pub current_version: Option<String>,
-    /// `status.activeLeader`: a display value, never a proof.
+    /// `status.activeLeader`. For display only: never rely on it to identify the leader.
     pub active_leader: Option<String>,
     /// `status.upgrade`.
     pub upgrade: Option<UpgradeStatus>,
     /// `status.operationLock`.
     pub operation_lock: Option<OperationLock>,
-    /// The last backup that succeeded, of `status.backup`.
+    /// The last successful backup, from `status.backup`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup: Option<Backup>,
-    /// `status.breakGlass.active` without acknowledgement.
+    /// `status.breakGlass.active` is set and has not been acknowledged.
     pub break_glass: bool,
-    /// `status.blueGreen`, when it is there.
+    /// `status.blueGreen`, if present.
     pub blue_green: Option<BlueGreenStatus>,
     /// `status.acceptedUpgradeStrategy`.
     pub accepted_strategy: Option<String>,
@@ -252,7 +248,7 @@ impl ClusterStatus {
         self.blue_green.as_ref()?.blue_revision.as_ref()
     }
 
-    /// The condition of a type.
+    /// Returns the condition with the given type.
     #[must_use]
     pub fn condition(&self, kind: &str) -> Option<&Condition> {
         self.conditions
@@ -261,55 +257,55 @@ impl ClusterStatus {
     }
 }
 
-/// One condition.
+/// A Kubernetes status condition.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Condition {
-    /// Its type.
+    /// The type of the condition.
     #[serde(rename = "type")]
     pub kind: String,
     /// `True`, `False` or `Unknown`.
     pub status: String,
-    /// Machine-readable reason.
+    /// A machine-readable reason for the status.
     pub reason: String,
-    /// Text for people.
+    /// A human-readable explanation.
     pub message: String,
-    /// The generation it was made for.
+    /// The `metadata.generation` that the condition was set for.
     pub observed_generation: Option<i64>,
 }
 
-/// `status.upgrade`: the progress field both drivers write.
+/// `status.upgrade`: the progress of a rolling upgrade. Both baoctl and the operator write it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct UpgradeStatus {
-    /// Where the upgrade goes.
+    /// The target version.
     pub target_version: String,
-    /// Where it came from.
+    /// The version before the upgrade.
     pub from_version: String,
-    /// When it began.
+    /// When the upgrade began.
     pub started_at: Option<Timestamp>,
-    /// Ordinals at or above it are done.
+    /// Pods with this ordinal or a higher one have been upgraded.
     pub current_partition: u32,
-    /// The ordinals that are done, in the order they were.
+    /// The ordinals of the upgraded pods, in the order that they finished.
     pub completed_pods: Vec<u32>,
-    /// Why it stands still: `failure.reason` or `lastErrorReason`.
+    /// Why the upgrade has stopped: `failure.reason` or `lastErrorReason`.
     pub failure_reason: Option<String>,
-    /// The text that goes with the reason.
+    /// The message for `failure_reason`.
     pub failure_message: Option<String>,
 }
 
-/// `status.backup`: the last one that succeeded.
+/// The last successful backup, from `status.backup`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Backup {
     /// When it was taken.
     pub at: Timestamp,
-    /// Its size in bytes, where it is told.
+    /// Its size in bytes, if reported.
     pub bytes: Option<u64>,
-    /// How many have failed since.
+    /// The number of backups that have failed since then.
     pub failures: u32,
-    /// Why the last of those did.
+    /// Why the most recent of those backups failed.
     pub failed: Option<String>,
 }
 
@@ -321,18 +317,18 @@ impl Backup {
     }
 }
 
-/// `status.operationLock`.
+/// The lock in `status.operationLock`, which allows one upgrade, backup or restore at a time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct OperationLock {
-    /// `Upgrade`, `Backup` or `Restore`.
+    /// The operation that holds the lock: `Upgrade`, `Backup` or `Restore`.
     pub operation: String,
-    /// Who holds it; baoctl's holders begin with `baoctl/`.
+    /// The identity of the lock holder. It starts with `baoctl/` for a baoctl run.
     pub holder: String,
-    /// What the holder says it does.
+    /// The holder's description of what it is doing.
     pub message: Option<String>,
-    /// When it was last renewed.
+    /// When the lock was last renewed.
     pub renewed_at: Option<Timestamp>,
 }
 
@@ -346,8 +342,8 @@ impl OperationLock {
         self.holder.starts_with(Self::OURS)
     }
 
-    /// Whether it can be taken from the operator. A restore goes on without it, and replaces
-    /// the data of the servers.
+    /// Returns true if baoctl may take the lock from the operator. This excludes a restore, which
+    /// would continue without the lock and replace the servers' data.
     #[must_use]
     pub fn may_be_taken_over(&self) -> bool {
         self.operation != "Restore"

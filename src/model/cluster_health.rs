@@ -1,4 +1,4 @@
-//! Whether a cluster serves, and how much more it can lose.
+//! Whether a cluster serves requests, and how many more failures it can tolerate.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -10,60 +10,60 @@ use super::names::PodName;
 /// The entry in [`ClusterHealth::away`] of a server that the leader does not list.
 pub(crate) const REMOVED: &str = "removed from Raft";
 
-/// Leader, quorum, and how each voter fares: for the end of an error message, and
-/// for `status`.
+/// The leader, the quorum and the state of each voter. Shown at the end of error messages and by
+/// `baoctl status`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterHealth {
-    /// The active node by the nodes' own answers.
+    /// The leader's pod according to the servers, or null if there is no leader.
     pub leader: Option<PodName>,
-    /// Every voter with its version, `None` when it did not answer.
+    /// The pod name and version of every voter. The version is null if the server did not respond.
     pub versions: Vec<(PodName, Option<String>)>,
-    /// What is the matter with those that do not serve, or could not lead, in a few words.
+    /// A short reason for each server that is unavailable or could not become leader, by pod name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub away: BTreeMap<PodName, String>,
-    /// Nodes that answer and have no vote.
+    /// The servers that respond but are not voters.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub without_vote: Vec<PodName>,
-    /// Ids of voters that are no pods.
+    /// The IDs of Raft voters that have no matching pod.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub strangers: Vec<String>,
-    /// Voters that answer, unsealed.
+    /// The number of voters that respond and are unsealed.
     pub serving: usize,
-    /// Voters in all.
+    /// The total number of voters.
     pub voters: usize,
-    /// Voters needed.
+    /// The number of voters required for quorum.
     pub quorum: usize,
-    /// Sealed nodes.
+    /// The pods of the sealed servers.
     pub sealed: Vec<PodName>,
     /// Voters whose server is not initialized and has no data.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub empty: Vec<PodName>,
-    /// Why the cluster cannot be seen: all else is how it was last seen.
+    /// Why the cluster cannot be observed. If present, the other fields show the last known state.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unseen: Option<String>,
-    /// When it was last seen, where it cannot be seen now.
+    /// When the cluster was last observed, if it cannot be observed now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_seen: Option<Timestamp>,
 }
 
 impl ClusterHealth {
-    /// No leader, a sealed node, or one more loss would cost the quorum and
-    /// more than the one pod an upgrade takes at a time is missing already.
-    /// What cannot be seen is not known to be down.
+    /// Returns true if there is no leader or no quorum, if a server is sealed or empty, or if the
+    /// failure tolerance is 0 with more voters down than the one that an upgrade replaces. Returns
+    /// false if the cluster cannot be observed, because it is not known to be down.
     #[must_use]
     pub fn at_risk(&self) -> bool {
         self.risk().is_some()
     }
 
-    /// Whether no client is served.
+    /// Returns true if the cluster is known to have no leader or no quorum.
     #[must_use]
     pub fn is_down(&self) -> bool {
         self.unseen.is_none() && (self.serving < self.quorum || self.leader.is_none())
     }
 
-    /// What the risk is, in a few words; the gravest where there are several.
+    /// A short description of the most serious risk, if there is one.
     #[must_use]
     pub fn risk(&self) -> Option<&'static str> {
         let missing = self.voters.saturating_sub(self.serving);
@@ -86,8 +86,8 @@ impl ClusterHealth {
 }
 
 impl ClusterHealth {
-    /// A line about leader and quorum, one for each group of pods that fare alike,
-    /// and one about voters that are no pods.
+    /// Formats the health as lines: one for the leader and quorum, one for each group of pods in
+    /// the same state, and one for voters that have no pod.
     #[must_use]
     pub fn lines(&self) -> Vec<String> {
         let mut lines = Vec::new();

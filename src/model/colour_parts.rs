@@ -1,4 +1,4 @@
-//! What belongs to the colours beside their StatefulSets.
+//! The resources of a blue/green upgrade other than the two StatefulSets.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,15 +11,14 @@ use super::{
     volume::Volume,
 };
 
-/// One view of it, during a blue/green run.
+/// The Service, ConfigMaps and volumes as observed at one point in a blue/green run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ColourParts {
-    /// The public Service; `None` where the cluster has none.
+    /// The public Service, or `None` if the cluster has none.
     pub public_service: Option<PublicService>,
-    /// The self-init content; `None` where the cluster has none. A pod of
-    /// green's that finds any may found a cluster of its own
-    /// (`docs/facts/openbao.md` O25).
+    /// The self-init configuration, or `None` if the cluster has none. Unless it is empty, a green
+    /// pod may initialize a separate cluster (`docs/facts/openbao.md` O25).
     pub self_init: Option<ConfigFile>,
     /// Green's configuration.
     pub green_config: Option<ConfigFile>,
@@ -32,12 +31,11 @@ pub struct ColourParts {
 }
 
 impl ColourParts {
-    /// The text that green's configuration must have, made from blue's; `None`
-    /// while that was not seen.
+    /// Derives green's configuration from blue's. Returns `None` if blue's has not been observed.
     ///
     /// # Errors
     ///
-    /// Blue's configuration does not have the operator's form.
+    /// Blue's configuration is not in the format that the operator generates.
     pub(crate) fn green_text_for(
         &self,
         cluster: &Cluster,
@@ -47,7 +45,7 @@ impl ColourParts {
         Some(green::config_for(cluster.operator, text, name, blue))
     }
 
-    /// Whether a pod that starts on an empty volume would found a cluster.
+    /// Returns true if a pod that starts on an empty volume would initialize a new cluster.
     #[must_use]
     pub fn founds(&self) -> bool {
         self.self_init

@@ -92,7 +92,8 @@ impl fmt::Display for Command {
     }
 }
 
-/// `=` and `,` mean nothing to a shell inside an argument, and are common in flags.
+/// Quotes a value for a shell if necessary. `=` and `,` are left unquoted: they are common in
+/// flags, and have no special meaning inside an argument.
 fn word(value: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:@+=,".contains(c);
     if value.chars().all(is_plain) && !value.is_empty() && !value.starts_with('=') {

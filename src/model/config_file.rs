@@ -1,4 +1,4 @@
-//! A server configuration as it is stored for the pods to read.
+//! The ConfigMap that holds a server configuration.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,10 +12,10 @@ pub struct ConfigFile {
     pub name: String,
     /// Its UID.
     pub uid: String,
-    /// Its resourceVersion in this view.
+    /// Its resourceVersion when it was read.
     pub resource_version: ResourceVersion,
     /// The annotation `openbao.org/maintenance` is `"true"`.
     pub maintenance: bool,
-    /// The text under `config.hcl`, to the byte.
+    /// The exact text of `config.hcl`.
     pub text: String,
 }

@@ -6,7 +6,7 @@ use std::fmt;
 /// Errors therefore include this type's text, and [`Self::in_error`] recovers the value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ConnectionFailure {
-    /// The pod was reached. This excludes an API server or kubelet that refuses a connection.
+    /// The connection was refused by the pod itself, not by the API server or the kubelet.
     PortClosed,
     /// The certificate failed verification, but the CA that baoctl has may be outdated.
     CaUnreadable,
@@ -37,7 +37,8 @@ impl ConnectionFailure {
         all.find(|failure| error.contains(failure.text()))
     }
 
-    /// Whether it lasts until the server's configuration or baoctl's flags change.
+    /// Returns true if the failure persists until the server's configuration or baoctl's flags
+    /// change.
     pub(crate) const fn is_permanent(self) -> bool {
         !matches!(self, Self::PortClosed | Self::CaUnreadable)
     }

@@ -1,4 +1,4 @@
-//! Autopilot's removal of servers that stay away.
+//! Autopilot's automatic removal of dead servers.
 
 use std::time::Duration;
 
@@ -11,20 +11,22 @@ const LOWEST_MINIMUM: usize = 3;
 pub(crate) enum Cleanup {
     Off,
     On {
-        /// How long a server may be without contact to the leader. A sealed server has none.
+        /// How long a server may be out of contact with the leader before it is removed. A sealed
+        /// server counts as out of contact.
         threshold: Duration,
-        /// Autopilot keeps this many voters.
+        /// Autopilot keeps at least this many voters.
         min_quorum: usize,
     },
 }
 
 impl Cleanup {
-    /// Whether any configuration could remove a member.
+    /// Returns true if the cluster is known to be large enough for cleanup to remove a member.
     pub(crate) fn is_possible(list: &Membership) -> bool {
         !list.assumed && list.peers.len() > LOWEST_MINIMUM
     }
 
-    /// After how long a server that restarts is removed. `None` if none is.
+    /// How long a restarting server can be down before autopilot removes it. `None` if autopilot
+    /// would not remove any server.
     pub(crate) fn limit(self, list: &Membership) -> Option<Duration> {
         let Self::On {
             threshold,

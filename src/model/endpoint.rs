@@ -12,7 +12,7 @@ pub(crate) const DEFAULT_PORT: u16 = 8200;
 /// How baoctl reaches a pod.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Route {
-    /// It arrives on the pod's loopback interface.
+    /// A port-forward, which connects to the pod's loopback interface.
     PortForward,
     Direct,
 }
@@ -48,13 +48,13 @@ pub(crate) struct Endpoint {
 /// The endpoints of a cluster whose configuration was read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Endpoints {
-    /// Those of the pods that existed at that time, by UID.
+    /// The endpoints of the pods that existed when the configuration was read, by pod UID.
     pub(crate) running: BTreeMap<String, Endpoint>,
-    /// That of every later pod.
+    /// The endpoint of any pod that is created later.
     pub(crate) next: Endpoint,
     /// The certificate of the chosen listener, if any pod uses TLS there.
     pub(crate) certificate_file: Option<String>,
-    /// The files with which the servers verify each other.
+    /// The CA files that the servers use to verify each other.
     pub(crate) authorities: Vec<String>,
 }
 

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// How a command ended. The numbers are an interface: scripts branch on them.
+/// The exit code of a command. The numbers are stable, so scripts can depend on them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(
     test,
@@ -13,9 +13,9 @@ use serde::{Deserialize, Serialize};
 pub enum ExitCode {
     /// Done, or there was nothing to do.
     Ok,
-    /// An error nobody foresaw.
+    /// An unexpected error occurred.
     Unexpected,
-    /// The command line was wrong.
+    /// The command line was invalid.
     Usage,
     /// A preflight check failed; nothing was changed.
     PreflightFailed,
@@ -23,19 +23,19 @@ pub enum ExitCode {
     PreflightWarned,
     /// Halted; the cluster is serving and the checkpoint is saved.
     Halted,
-    /// Halted; the cluster is at risk: no leader, a sealed node, fewer voters than
-    /// a quorum, or just a quorum with more down than the one that an upgrade takes
-    /// at a time ([`crate::model::cluster_health::ClusterHealth::at_risk`]).
+    /// Halted, and the cluster is at risk: it has no leader, a sealed server, no quorum, or a
+    /// failure tolerance of 0 with more than one voter down
+    /// ([`crate::model::cluster_health::ClusterHealth::at_risk`]).
     HaltedAtRisk,
-    /// Paused at a safe point, as asked.
+    /// Paused at a safe point on request.
     Paused,
     /// Declined at the prompt, or a prompt was needed and there is no terminal.
     Declined,
-    /// Another driver holds the cluster.
+    /// Another run or the operator holds the lock.
     Locked,
     /// Unreachable or forbidden, before anything was changed.
     Unreachable,
-    /// The overall `--timeout` passed.
+    /// The overall `--timeout` expired.
     TimedOut,
     /// Interrupted by SIGINT at a safe point; resumable.
     Interrupted,
@@ -83,7 +83,7 @@ impl ExitCode {
         }
     }
 
-    /// One line of meaning for help and documentation.
+    /// A one-line description for help and documentation.
     #[must_use]
     pub const fn meaning(self) -> &'static str {
         match self {
@@ -110,7 +110,7 @@ impl ExitCode {
         }
     }
 
-    /// The word machines find in `outcome`.
+    /// The value of `outcome` in machine-readable output.
     #[must_use]
     pub const fn outcome(self) -> &'static str {
         match self {

@@ -1,23 +1,22 @@
-//! One observation of one thing: seen, or not seen and why.
+//! An observed value, or the reason why it could not be observed.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// What one pass learned about something. There is no default and no
-/// fallback: code that needs the value must say what it does without it, and
-/// for every gate that is to wait or to fail.
+/// The result of trying to observe a value. There is deliberately no default: callers must handle
+/// the unknown case, and every safety gate must then wait or fail.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Fact<T> {
-    /// It was seen in this pass.
+    /// The value was read in this observation.
     Known(T),
-    /// It could not be seen; the text is a fragment that says why.
+    /// The value could not be read. The text is the reason, worded to fit into a longer message.
     Unknown(String),
 }
 
 impl<T> Fact<T> {
-    /// The value, if it was seen.
+    /// The value, if it is known.
     pub fn known(&self) -> Option<&T> {
         match self {
             Self::Known(value) => Some(value),
@@ -25,7 +24,7 @@ impl<T> Fact<T> {
         }
     }
 
-    /// Why it was not seen, if it was not.
+    /// The reason why the value is unknown, if it is.
     pub fn unknown(&self) -> Option<&str> {
         match self {
             Self::Known(_) => None,
@@ -33,7 +32,7 @@ impl<T> Fact<T> {
         }
     }
 
-    /// The same fact about something derived from the value.
+    /// Applies `derive` to a known value, and keeps the reason of an unknown one.
     pub fn map<U>(self, derive: impl FnOnce(T) -> U) -> Fact<U> {
         match self {
             Self::Known(value) => Fact::Known(derive(value)),
@@ -41,7 +40,7 @@ impl<T> Fact<T> {
         }
     }
 
-    /// A fact by reference.
+    /// Converts `&Fact<T>` to `Fact<&T>`.
     pub fn as_ref(&self) -> Fact<&T> {
         match self {
             Self::Known(value) => Fact::Known(value),

@@ -7,21 +7,22 @@ use super::{
     next_step::{self, NextStep},
 };
 
-/// One check's result. Ids are an interface (`--only`, `--ignore-check`).
+/// The result of one preflight check. Check ids are stable, and `--only` and `--ignore-check`
+/// accept them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Finding {
-    /// `category.name`, for instance `raft.in-sync`.
+    /// The id of the check, in the form `category.name`, such as `raft.in-sync`.
     pub id: String,
-    /// The result.
+    /// The outcome of the check.
     pub verdict: Verdict,
-    /// What was seen, with its numbers.
+    /// What the check found.
     pub message: String,
-    /// What to do about it, when there is something to do.
+    /// How to resolve the finding, if any action is needed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub remedy: Option<String>,
-    /// The remedy as steps.
+    /// The remedy as a list of steps.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next_steps: Vec<NextStep>,
     /// If this check could not be evaluated, the id of the check that reports the cause.
@@ -32,27 +33,27 @@ pub struct Finding {
     pub missing_flags: Vec<String>,
 }
 
-/// What a check came to.
+/// The outcome of a preflight check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum Verdict {
-    /// As it should be.
+    /// The check passed.
     Pass,
-    /// Worth knowing; does not stop an upgrade.
+    /// The check found something that needs attention, but does not block an upgrade.
     Warn,
-    /// Stops an upgrade.
+    /// The check failed, which blocks an upgrade.
     Fail,
-    /// Could not be evaluated; stops an upgrade like a failure.
+    /// The check could not be evaluated, which blocks an upgrade.
     Unknown,
-    /// Failed or unknown, and waived by name.
+    /// The check failed or could not be evaluated, but the user waived it.
     Ignored,
-    /// Does not apply to this cluster.
+    /// The check does not apply to this cluster.
     Skipped,
 }
 
 impl Verdict {
-    /// Whether an upgrade may not start with it.
+    /// Returns true if this verdict blocks an upgrade.
     #[must_use]
     pub const fn stops(self) -> bool {
         matches!(self, Self::Fail | Self::Unknown)
@@ -107,13 +108,13 @@ impl Finding {
         }
     }
 
-    /// Adds what to do about it.
+    /// Adds each line of `text` to the remedy.
     #[must_use]
     pub fn remedy(self, text: impl Into<String>) -> Self {
         self.steps(text.into().lines().map(NextStep::note))
     }
 
-    /// Names the flag that resolves it, with its value.
+    /// Adds a flag, with its value, that resolves the finding.
     #[must_use]
     pub(crate) fn needs(mut self, flag: &str) -> Self {
         self.missing_flags.push(flag.to_owned());

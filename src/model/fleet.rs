@@ -1,4 +1,4 @@
-//! The clusters of a fleet, and what became of each.
+//! The clusters of a fleet, and the result for each.
 
 use std::fmt;
 
@@ -8,11 +8,12 @@ use super::{
     exit_code::ExitCode, finding::Finding, names::ClusterRef, next_step::NextStep, version::Version,
 };
 
-/// A cluster in one of several Kubernetes clusters.
+/// Identifies an OpenBao cluster across Kubernetes clusters.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ClusterId {
-    /// The kubeconfig context. Absent if none is used, as for a pod's own cluster.
+    /// The kubeconfig context. Absent if none is used, such as when baoctl runs in a pod of the
+    /// same Kubernetes cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub context: Option<String>,
     /// Its namespace and name.
@@ -34,9 +35,9 @@ impl fmt::Display for ClusterId {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum FleetStrategy {
-    /// `baoctl upgrade rolling`.
+    /// A rolling upgrade, as with `baoctl upgrade rolling`.
     Rolling,
-    /// `baoctl upgrade bluegreen`.
+    /// A blue/green upgrade, as with `baoctl upgrade bluegreen`.
     BlueGreen,
 }
 
@@ -50,24 +51,24 @@ impl FleetStrategy {
     }
 }
 
-/// Where a cluster of a fleet stands.
+/// The state of one cluster in a fleet upgrade.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum MemberState {
     /// Preflight passed, and the upgrade has not started.
     Pending,
-    /// It already ran the target.
+    /// The cluster already ran the target version.
     UpToDate,
     /// Preflight failed, or the cluster could not be reached.
     Blocked,
-    /// This command upgraded it.
+    /// This command upgraded the cluster.
     Upgraded,
-    /// Its upgrade stopped at a safe point and can be resumed.
+    /// The upgrade stopped at a safe point and can be resumed.
     Stopped,
-    /// Its upgrade was refused or halted.
+    /// The upgrade was refused or halted.
     Failed,
-    /// It failed the health check or the soak after its wave.
+    /// The cluster failed the health check or the soak after its wave.
     Unhealthy,
 }
 
@@ -76,17 +77,17 @@ pub enum MemberState {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct MemberReport {
-    /// Which cluster.
+    /// The context, namespace and name of the cluster.
     pub cluster: ClusterId,
-    /// The name of its wave.
+    /// The name of the cluster's wave.
     pub wave: String,
-    /// Where it stands.
+    /// The state of the cluster's upgrade.
     pub state: MemberState,
-    /// The exit code of its own preflight or upgrade.
+    /// The exit code of this cluster's preflight or upgrade.
     pub exit_code: ExitCode,
-    /// Its strategy, once known.
+    /// The upgrade strategy, or null if it is not known yet.
     pub strategy: Option<FleetStrategy>,
-    /// The version that it ran before, once known.
+    /// The version before the upgrade, or null if it is not known yet.
     pub from: Option<Version>,
     /// What went wrong, or why there was nothing to do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -94,16 +95,16 @@ pub struct MemberReport {
     /// The preflight checks that did not pass.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub findings: Vec<Finding>,
-    /// The warnings of its upgrade.
+    /// The warnings from the cluster's upgrade.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
     /// What to do about this cluster.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next_steps: Vec<NextStep>,
-    /// The file of its verified snapshot.
+    /// The path of the verified snapshot.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub snapshot: Option<String>,
-    /// The duration of its upgrade.
+    /// The duration of the upgrade, in seconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seconds: Option<u64>,
 }
@@ -127,7 +128,7 @@ impl MemberReport {
     }
 }
 
-/// A credential that a fleet file gives to the servers of a cluster.
+/// A credential that the fleet file tells baoctl to send to a cluster's servers.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "type", rename_all = "camelCase")]
@@ -170,8 +171,8 @@ pub(crate) struct CredentialUse {
     pub(crate) clusters: Vec<ClusterId>,
 }
 
-/// The most serious of several outcomes. A cluster that needs a person comes before one that was
-/// not changed, and both come before a stop that the user asked for.
+/// Returns the most serious exit code. A cluster that needs intervention ranks above one that was
+/// not changed, and both rank above a stop that the user requested.
 pub(crate) fn most_serious(codes: impl IntoIterator<Item = ExitCode>) -> ExitCode {
     let rank = |code: &ExitCode| match code {
         ExitCode::HaltedAtRisk => 13,

@@ -1,4 +1,4 @@
-//! Why a run stopped before it was done.
+//! Why a run halted before it finished.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,29 +8,29 @@ use super::{
     next_step::{self, NextStep},
 };
 
-/// A stop. It is shown to the user, written to the resource (condition
-/// Degraded with `reason`), and decides the exit code.
+/// Why a run halted. baoctl shows this to the user and writes the reason to the Degraded condition
+/// of the OpenBaoCluster. It also determines the exit code.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Halt {
-    /// What kind of stop.
+    /// The stable code for the cause of the halt.
     pub reason: HaltReason,
-    /// The pod it is about, when it is about one.
+    /// The affected pod, if the halt concerns one pod.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod: Option<PodName>,
-    /// What was seen, with its numbers: a fragment.
+    /// A description of what went wrong.
     pub message: String,
-    /// Evidence, one line each: events, last log lines.
+    /// Lines of evidence, such as Kubernetes events and recent log lines.
     pub evidence: Vec<String>,
-    /// What to type next, one line each.
+    /// What to do next, as lines of text.
     pub next: Vec<String>,
-    /// The same advice as steps.
+    /// The advice in `next`, as structured steps.
     #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
     pub next_steps: Box<[NextStep]>,
 }
 
-/// A line of evidence from the log of a server or hook, or of another container of the pod.
+/// Formats a log line as evidence. `container` is `None` for the server's or the hook's own log.
 pub(crate) fn log_evidence(container: Option<&str>, line: &str) -> String {
     match container {
         Some(container) => format!("log of {container}: {line}"),
@@ -56,8 +56,8 @@ impl Halt {
         }
     }
 
-    /// Whether the resource is another's by now, or gone: there is nothing to write on
-    /// it, nor to settle for this run.
+    /// Returns true if the run has lost control of the cluster, or the cluster is gone. The run
+    /// must then neither write to it nor clean up.
     #[must_use]
     pub const fn is_by_another(&self) -> bool {
         matches!(
@@ -69,7 +69,7 @@ impl Halt {
         )
     }
 
-    /// Names the pod it is about.
+    /// Sets the affected pod.
     #[must_use]
     pub fn about(mut self, pod: &PodName) -> Self {
         self.pod = Some(pod.clone());
@@ -97,54 +97,55 @@ impl Halt {
     }
 }
 
-/// The kinds of stop. The variant's name is the condition's reason.
+/// The cause of a halt. The same value is used as the reason of the Degraded condition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum HaltReason {
-    /// The resource is gone, is being deleted, or is another one of that name.
+    /// The cluster was deleted, is being deleted, or was recreated with the same name.
     ClusterGone,
-    /// `spec.version`, image or replicas no longer are what the run aims at.
+    /// `spec.version`, the image or the replica count no longer matches the run's target.
     TargetChanged,
-    /// Somebody set `spec.paused` to false.
+    /// Another user or controller set `spec.paused` to false.
     Unpaused,
-    /// The operation lock is somebody else's.
+    /// Another run or the operator holds the operation lock.
     LockLost,
-    /// The lease is somebody else's, or could not be renewed.
+    /// Another process holds the Lease, or the Lease could not be renewed.
     LeaseLost,
-    /// The lease could not be read, or not be taken: nothing was begun.
+    /// The Lease could not be read or acquired, so the run did not start.
     LeaseUnavailable,
     /// The run record is gone or cannot be read.
     RecordLost,
-    /// The template or the strategy is not what the run left.
+    /// The pod template or the update strategy was changed outside the run.
     WorkloadChanged,
     /// The operator did not render the pod template of the target.
     TemplateNotRendered,
-    /// A pod runs something nobody asked for: another version than its image
-    /// promises, or another template.
+    /// A pod runs a different version than its image indicates, or was created from an unexpected
+    /// template.
     UnexpectedRevision,
-    /// The leader lists voters that are no pods of the StatefulSet.
+    /// The Raft configuration has voters that match no pod of the StatefulSet.
     VotersAreNoPods,
-    /// Too few voters are alive for one of them to be taken away.
+    /// Too few voters are up to take one down without losing quorum.
     NoQuorumMargin,
-    /// The target cannot lead any more: a version beyond a one-way door has.
+    /// Servers with the target version can no longer become leader, because a newer version has
+    /// been leader and that upgrade is irreversible.
     BeyondTheDoor,
-    /// A node belongs to another cluster.
+    /// A server belongs to another cluster.
     ForeignNode,
     /// The new pod cannot pull its image.
     ImagePullFailed,
     /// The new pod's process keeps exiting.
     CrashLoop,
-    /// No node takes the new pod.
+    /// The new pod cannot be scheduled on any node.
     Unschedulable,
-    /// The API server refuses to make the new pod: a quota, a policy, a limit.
+    /// The API server refuses to create the new pod because of a quota, a policy or a limit.
     PodRefused,
-    /// A volume of the new pod's cannot be attached or mounted.
+    /// A volume of the new pod cannot be attached or mounted.
     VolumeFailed,
     /// The network of the new pod cannot be set up.
     NetworkFailed,
-    /// The node that the pod is on has reported nothing for a while.
+    /// The pod's Kubernetes node has stopped reporting its status.
     NodeLost,
-    /// The new node stays sealed.
+    /// The new server remains sealed.
     Sealed,
     /// The new server is not initialized: it started without its data.
     NotInitialized,
@@ -153,57 +154,57 @@ pub enum HaltReason {
     /// A Service that reached the leader before the run cannot select a new pod, or no
     /// longer reaches the leader.
     ServiceMismatch,
-    /// A pod does not go away.
+    /// A pod does not finish terminating.
     StuckTerminating,
-    /// The new pod does not become Ready in time, for none of these reasons.
+    /// The new pod did not become Ready in time, and no more specific reason applies.
     PodNotReady,
-    /// The new node does not catch up in time.
+    /// The new server did not catch up with the leader in time.
     NotCaughtUp,
-    /// A node of the StatefulSet has no vote: it was demoted, joined as a
-    /// permanent non-voter, or autopilot never promoted it.
+    /// A server of the StatefulSet is not a voter: it was demoted, joined as a permanent non-voter,
+    /// or was never promoted by autopilot.
     NotVoter,
-    /// A node of green's did not join the cluster: it is on an old volume, or
-    /// has founded a cluster of its own.
+    /// A green server did not join the cluster: it started on an old volume, or initialized a
+    /// separate cluster.
     NotMember,
-    /// Blue is being removed: it cannot be gone back to.
+    /// Rollback is impossible, because the removal of blue has started.
     NoWayBack,
-    /// The pre-promotion hook failed, or did not end in time.
+    /// The pre-promotion hook failed or timed out.
     HookFailed,
     /// The user's `--verify` command failed or timed out.
     VerifyFailed,
-    /// A Job of the hook's name is there that this run did not make.
+    /// A Job with the hook's name exists, but this run did not create it.
     HookNotOurs,
-    /// Volumes of green's name lie there from before.
+    /// Volumes with green's names are left over from before the run.
     VolumesLeft,
     /// Deleting the blue StatefulSet would delete volume claims that must be kept.
     VolumesOwned,
-    /// A released pod was not replaced.
+    /// The replacement of a pod was requested, but did not happen.
     NotReplaced,
     /// A disruption budget forbids an eviction, and waiting cannot change that.
     EvictionBlocked,
-    /// A node that could be elected next would fail to become active.
+    /// A server that could be elected next would fail to become active.
     CannotLead,
-    /// Leadership did not move, or came back.
+    /// After a step-down, leadership did not move or returned to the same server.
     StepDownFailed,
     /// The leader accepts step-downs and never steps down
     /// (`docs/facts/openbao.md` O31).
     StepDownIgnored,
-    /// Leadership could not be brought to ordinal 0.
+    /// Leadership could not be moved to the pod with ordinal 0.
     LeaderNotFirst,
-    /// No agreed leader for too long.
+    /// The servers did not agree on a leader in time.
     NoLeader,
     /// The snapshot failed or is damaged.
     SnapshotFailed,
     /// A write was denied by policy or permission.
     Denied,
-    /// Something could not be observed for too long.
+    /// Part of the cluster's state could not be observed for too long.
     Unobservable,
-    /// A wait of another kind lasted too long.
+    /// A wait timed out, and no more specific reason applies.
     WaitedTooLong,
 }
 
 impl HaltReason {
-    /// Whether it is what a pod needs around it that fails, whichever version it runs.
+    /// Returns true if the failure is in the pod's environment, so it would affect any version.
     #[must_use]
     pub const fn is_of_the_surroundings(self) -> bool {
         matches!(
@@ -217,13 +218,13 @@ impl HaltReason {
         )
     }
 
-    /// The reason as conditions spell it.
+    /// The name used as the reason of a status condition.
     #[must_use]
     pub fn code(self) -> String {
         format!("{self:?}")
     }
 
-    /// The exit code when the cluster is serving with a margin.
+    /// The exit code for this reason, if the cluster is not at risk.
     #[must_use]
     pub const fn exit_code(self) -> ExitCode {
         match self {

@@ -1,11 +1,11 @@
-//! The Job that runs the pre-promotion hook, as it is seen.
+//! The observed state of the Job that runs the pre-promotion hook.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::names::ResourceVersion;
 
-/// The Job of the hook's name, whoever made it.
+/// The Job that has the hook's name. It may not have been created by baoctl.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct HookJob {
@@ -15,11 +15,11 @@ pub struct HookJob {
     pub uid: String,
     /// Its resourceVersion.
     pub resource_version: ResourceVersion,
-    /// The annotation that opens the admission lock is on it.
+    /// The Job has the maintenance annotation, without which the admission policy denies changes.
     pub maintenance: bool,
-    /// The run that made it; `None` when the operator or somebody else did.
+    /// The ID of the run that created the Job. `None` if baoctl did not create it.
     pub run: Option<String>,
-    /// How far it is.
+    /// Whether the Job is running, has succeeded or has failed.
     pub state: HookState,
     /// When it began to run, by the API server's clock.
     pub started_at: Option<Timestamp>,
@@ -28,23 +28,23 @@ pub struct HookJob {
 }
 
 impl HookJob {
-    /// The annotation that names the run.
+    /// The annotation that holds the ID of the run.
     pub const RUN: &'static str = "baoctl.openbao.org/run-id";
 
-    /// The name that the operator gives it.
+    /// The name that the operator uses for the hook's Job.
     #[must_use]
     pub fn name_of(cluster: &str) -> String {
         format!("{cluster}-validation-hook")
     }
 
-    /// Whether this run made it.
+    /// Returns true if the run with this ID created the Job.
     #[must_use]
     pub fn is_of(&self, run: &str) -> bool {
         self.run.as_deref() == Some(run)
     }
 }
 
-/// How far a Job is.
+/// The state of the hook's Job.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(
     tag = "state",
@@ -52,13 +52,13 @@ impl HookJob {
     rename_all_fields = "camelCase"
 )]
 pub enum HookState {
-    /// It has not ended.
+    /// The Job has not finished.
     Running,
-    /// It completed.
+    /// The Job completed successfully.
     Succeeded,
-    /// It failed, or did not end before its deadline.
+    /// The Job failed or exceeded its deadline.
     Failed {
-        /// In the Job controller's words.
+        /// The reason that the Job controller reports.
         why: String,
     },
 }

@@ -1,7 +1,7 @@
-//! References to images.
+//! Parses container image references.
 
-/// Whether a text can be one: `[host[:port]/]path[:tag][@algorithm:digest]`, as
-/// registries and the kubelet read it.
+/// Returns true if `text` is an image reference that registries and the kubelet accept:
+/// `[host[:port]/]path[:tag][@algorithm:digest]`.
 #[must_use]
 pub fn is_reference(text: &str) -> bool {
     let (named, digest) = match text.split_once('@') {
@@ -34,7 +34,7 @@ pub fn is_reference(text: &str) -> bool {
     digest_fits && tag_fits && host_fits && path_fits
 }
 
-/// The tag of a reference, whether a digest pins it or not.
+/// The tag of an image reference, ignoring any digest.
 #[must_use]
 pub fn tag(reference: &str) -> Option<&str> {
     let named = reference.split('@').next()?;
@@ -57,7 +57,7 @@ fn is_path_component(part: &str) -> bool {
         && !part.bytes().any(|byte| byte.is_ascii_uppercase())
 }
 
-/// Letters, digits and these; not empty.
+/// Returns true if `text` is not empty and has only ASCII letters, digits and characters in `more`.
 fn is_word(text: &str, more: &str) -> bool {
     !text.is_empty()
         && text

@@ -6,27 +6,27 @@ use serde::{Deserialize, Serialize};
 
 use super::{names::ClusterRef, version::Version, waiver::Waiver};
 
-/// A rolling upgrade, as asked for.
+/// The options that the user specified for a rolling upgrade.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Intent {
-    /// Which cluster.
+    /// The cluster to upgrade.
     pub cluster: ClusterRef,
-    /// The version to reach.
+    /// The target version.
     pub version: Version,
-    /// The image to use; `None` to derive it from the present one.
+    /// The target image, or `None` to derive it from the current image.
     pub image: Option<String>,
-    /// The order asked for.
+    /// The requested pod order.
     pub order: OrderChoice,
-    /// Waivers given by name.
+    /// The safety checks that the user explicitly waived.
     pub waivers: Vec<Waiver>,
-    /// Where to put a snapshot, when one is wanted.
+    /// The path to save a snapshot to, if one was requested.
     pub snapshot: Option<PathBuf>,
     /// How a leader is made to step down.
     pub step_down: StepDownVia,
     /// Finish an upgrade that the operator left unfinished.
     pub take_over: bool,
-    /// End a pause that somebody else asked for.
+    /// End a pause that another user requested.
     pub end_pause: bool,
 }
 
@@ -42,27 +42,27 @@ impl Intent {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum OrderChoice {
-    /// baoctl picks: see [`Order`].
+    /// baoctl chooses an [`Order`].
     #[default]
     Auto,
-    /// [`Order::ReverseOrdinal`], or stop before anything changed.
+    /// Use [`Order::ReverseOrdinal`]. If that is not possible, stop before changing anything.
     ReverseOrdinal,
     /// [`Order::LeaderLast`].
     LeaderLast,
 }
 
-/// The order pods are upgraded in. In both the active node is the last voter to
-/// go: across a one-way pair the first activation of the new version must find
-/// every other voter on it already.
+/// The order in which pods are upgraded. The leader is always the last voter to be replaced: in an
+/// irreversible upgrade, every other voter must already run the new version when that version first
+/// becomes leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Order {
-    /// Highest ordinal first, held by the partition; the leader must sit on
-    /// ordinal 0.
+    /// Highest ordinal first, controlled by the StatefulSet's partition. The leader must be the pod
+    /// with ordinal 0.
     ReverseOrdinal,
-    /// Standbys from the highest ordinal, then the leader, held by `OnDelete`
-    /// and released by eviction.
+    /// Standbys from the highest ordinal down, then the leader. Uses the `OnDelete` strategy and
+    /// evicts each pod.
     LeaderLast,
 }
 
@@ -86,22 +86,22 @@ pub enum StepDownVia {
     Job,
 }
 
-/// Whether an upgrade changes hands between baoctl and the in-cluster operator.
+/// Whether control of an upgrade passes between baoctl and the in-cluster operator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum DriverChange {
-    /// It does not.
+    /// Control does not change.
     #[default]
     None,
-    /// baoctl finishes what the operator, or another driver, began.
+    /// baoctl finishes an upgrade that the operator or another lock holder began (`--take-over`).
     FromOperator,
-    /// The same, but that the operator releases its last pod itself.
+    /// baoctl takes over, but the operator replaces the last pod itself (`--take-over --cr-only`).
     FromOperatorLater,
-    /// The operator finishes what baoctl began.
+    /// The operator finishes an upgrade that baoctl began (`--hand-over`).
     ToOperator,
 }
 
 impl DriverChange {
-    /// Whether another driver's lock may be taken.
+    /// Returns true if baoctl may take the lock from its current holder.
     #[must_use]
     pub const fn takes_over(self) -> bool {
         matches!(self, Self::FromOperator | Self::FromOperatorLater)

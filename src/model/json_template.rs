@@ -1,11 +1,11 @@
-//! What `-o jsonpath=…` prints: text, and paths between braces, as kubectl has it.
+//! Templates for `-o jsonpath=…`: literal text with JSONPath expressions in braces, as in kubectl.
 
 use std::str::FromStr;
 
 use jsonpath_rust::{JsonPath as _, parser::parse_json_path};
 use serde_json::Value;
 
-/// Text and paths in their order.
+/// A parsed template: a sequence of literal text and JSONPath expressions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct JsonTemplate {
     parts: Vec<Part>,
@@ -14,13 +14,13 @@ pub struct JsonTemplate {
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Part {
     Text(String),
-    /// An RFC 9535 query, parsed once already.
+    /// An RFC 9535 query that has already been validated.
     Path(String),
 }
 
 impl JsonTemplate {
-    /// The text for a document. Several values of one path stand a space apart; what is
-    /// not there is left out.
+    /// Renders the template for a document. Multiple matches of a path are separated by spaces, and
+    /// a path with no match prints nothing.
     #[must_use]
     pub fn fill(&self, document: &Value) -> String {
         let value = |path: &String| {
@@ -80,7 +80,7 @@ impl FromStr for JsonTemplate {
     }
 }
 
-/// Where the brace closes: one between quotes does not.
+/// Returns the index of the first closing brace that is not inside quotes.
 fn closing(text: &str) -> Option<usize> {
     let mut quote = None;
     let mut escaped = false;
@@ -97,7 +97,7 @@ fn closing(text: &str) -> Option<usize> {
     None
 }
 
-/// kubectl's way to write a path, `.a.b` or `a.b`, begins at the document as `$.a.b` does.
+/// Parses a path. kubectl's forms `.a.b` and `a.b` are converted to the standard `$.a.b`.
 fn path(text: &str) -> Result<Part, String> {
     let text = text.trim();
     if matches!(text.split_whitespace().next(), Some("range" | "end")) {

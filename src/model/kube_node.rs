@@ -1,15 +1,15 @@
-//! A node of Kubernetes, on which servers run.
+//! The Kubernetes nodes that servers run on.
 
 use serde::{Deserialize, Serialize};
 
-/// What matters of one.
+/// The state of a Kubernetes node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct KubeNode {
     /// Its name.
     pub name: String,
-    /// Its condition Ready is True; a node that is not there any more is not.
+    /// The node's Ready condition is True. False if the node no longer exists.
     pub ready: bool,
-    /// It is cordoned (`spec.unschedulable`): no pod comes back to it.
+    /// The node is cordoned (`spec.unschedulable`), so a replaced pod cannot return to it.
     pub cordoned: bool,
 }

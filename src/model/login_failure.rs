@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// A refusal, as opposed to a request that got no response.
+/// A definite authentication failure, as opposed to a request that got no response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum LoginFailure {
     /// OpenBao does not know the token that the user provided.
@@ -17,7 +17,7 @@ pub(crate) enum LoginFailure {
     },
 }
 
-/// What a login presented, and where.
+/// The credential, auth method and role that a login used.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct LoginAttempt {
     /// The origin of the JWT, such as `TokenRequest for prod-upgrade-serviceaccount`.
@@ -50,7 +50,8 @@ pub(crate) enum Refusal {
     NotValidNow,
     /// The JWT auth method could not download the issuer's signing keys.
     KeysUnavailable,
-    /// An existing auth method gave no reason: a TokenReview failed, or the role binds addresses.
+    /// The auth method exists but gave no reason. Either a TokenReview failed, or the role does not
+    /// allow this client address.
     Denied,
     Other,
 }

@@ -1,5 +1,5 @@
-//! Values and vocabulary: what is observed, asked for, done and refused. Knows
-//! no client, no clock and no screen.
+//! The data types for observations, requests, actions and failures. This layer does not depend on
+//! API clients, clocks or the terminal.
 
 pub mod action;
 mod action_text;

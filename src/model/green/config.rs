@@ -1,29 +1,29 @@
-//! The server configuration of green.
+//! Derives green's server configuration from blue's.
 
 use super::GreenError;
 use crate::model::{platform::OperatorProfile, revision::Revision};
 
-/// What green has in its storage stanza and blue has not. It joins without
-/// votes, and does not stand for election while it is far behind.
+/// The settings that green adds to blue's storage stanza. They make green join as a non-voter, and
+/// keep it from starting an election while it is far behind.
 const SETTINGS: [(&str, &str); 2] = [
     ("retry_join_as_non_voter", "true"),
     ("election_timeout", "\"30s\""),
 ];
 
-/// Green's configuration made from blue's: to the byte what the operator
-/// renders, for it compares by a hash of the text.
+/// Derives green's configuration from blue's. The result must match the operator's output byte for
+/// byte, because the operator compares hashes of the text.
 ///
-/// Green joins the pods of blue's revision and no others: by the cluster's label
-/// alone its pods would find each other.
+/// `auto_join` is restricted to blue's revision. With only the cluster label, the green pods would
+/// try to join each other.
 ///
 /// # Errors
 ///
-/// Blue's configuration does not have the operator's form.
+/// Blue's configuration is not in the format that the operator generates.
 pub fn config(text: &str, cluster: &str, blue: &Revision) -> Result<String, GreenError> {
     config_for(OperatorProfile::default(), text, cluster, blue)
 }
 
-/// The same under this operator.
+/// Like `config`, for a specific operator version.
 pub(crate) fn config_for(
     operator: OperatorProfile,
     text: &str,
@@ -138,7 +138,7 @@ fn with_settings(head: &[&str], settings: &[(&str, &str)]) -> Vec<String> {
     head.chain(settings.iter().map(aligned)).collect()
 }
 
-/// One setting on one line.
+/// Parses a `name = value` line. Returns `None` for anything else, including a multi-line value.
 fn setting(line: &str) -> Option<(&str, &str)> {
     let (name, value) = line.strip_prefix("  ")?.split_once(" = ")?;
     let name = name.trim_end();
@@ -147,7 +147,7 @@ fn setting(line: &str) -> Option<(&str, &str)> {
     (is_name && is_whole).then_some((name, value))
 }
 
-/// The line that finds nodes by the cluster's label, narrowed to blue's.
+/// Adds blue's revision to the label selector of an `auto_join` line.
 fn joining(line: &str, cluster: &str, blue: &Revision) -> Option<String> {
     let everybody = format!("label_selector=\\\"openbao.org/cluster={cluster}\\\"");
     let (before, after) = line.split_once(&everybody)?;

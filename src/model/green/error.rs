@@ -1,25 +1,26 @@
-//! Why green cannot be made from what is stored of blue.
+//! The errors from deriving green's resources from blue's.
 
-/// Blue does not have the form the operator renders. Nothing is guessed then:
-/// a green that joins with votes, or joins nothing, is worse than none.
+/// Blue is not in the format that the operator generates. baoctl fails rather than guesses, because
+/// a green that joins as a voter, or does not join, is worse than no green.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum GreenError {
-    /// The configuration has no storage stanza for raft, or several.
+    /// The configuration has no Raft storage stanza, or more than one.
     #[error("the configuration must have exactly one storage \"raft\" stanza")]
     Storage,
-    /// A line of that stanza is none the operator writes.
+    /// A line of the storage stanza is not in the operator's format.
     #[error("line {line} of the configuration is not in the format that the operator generates")]
     Line {
-        /// Its number, from 1.
+        /// The line number, starting at 1.
         line: usize,
     },
-    /// Green's own settings are there already: blue has never been made normal.
+    /// Blue already has a green-only setting, so it was never given a regular voter's
+    /// configuration.
     #[error("the configuration already has {0}")]
     Present(&'static str),
-    /// No node is joined by the cluster's label alone.
+    /// No `auto_join` selects servers by the cluster label alone.
     #[error("the configuration has no auto_join that selects servers by the cluster label alone")]
     Join,
-    /// The StatefulSet lacks a part, or has another there.
+    /// A field of the StatefulSet is missing or has an unexpected value.
     #[error("the StatefulSet has a missing or unexpected value at {0}")]
     Set(&'static str),
 }

@@ -1,6 +1,5 @@
-//! Green made from blue: functions of blue's stored objects, which the operator
-//! rendered, so that green is what the operator itself would have rendered
-//! (`docs/facts/operator.md` P34).
+//! Derives green's resources from blue's. The operator rendered blue, so the result matches what
+//! the operator would have rendered for green (`docs/facts/operator.md` P34).
 
 mod config;
 mod error;

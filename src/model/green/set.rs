@@ -1,11 +1,11 @@
-//! The StatefulSet of green.
+//! Derives green's StatefulSet from blue's.
 
 use serde_json::{Map, Value, json};
 
 use super::GreenError;
 use crate::model::revision::{Revision, hex_digest};
 
-/// The container of a server pod.
+/// The name of the server container.
 const CONTAINER: &str = "openbao";
 /// The template's annotation with the SHA-256 of the configuration's text.
 const CONFIG_HASH: &str = "openbao.org/config-hash";
@@ -16,33 +16,32 @@ const OF_BLUE_ONLY: [&str; 3] = [
     "openbao.org/voter-",
 ];
 
-/// What green is made for.
+/// The inputs for building green's StatefulSet.
 #[derive(Debug, Clone, Copy)]
 pub struct Green<'a> {
     /// The cluster's name.
     pub cluster: &'a str,
-    /// The revision it is made from.
+    /// Blue's revision.
     pub blue: &'a Revision,
-    /// Its own.
+    /// Green's revision.
     pub revision: &'a Revision,
-    /// The image of its servers.
+    /// The image of the green servers.
     pub image: &'a str,
-    /// How many there are: `spec.replicas`, which is part of the revision.
+    /// The number of green servers: `spec.replicas`, which is an input to the revision.
     pub replicas: u32,
-    /// The text of its configuration.
+    /// The text of green's configuration.
     pub config: &'a str,
 }
 
-/// Green's StatefulSet, to be applied, made from blue's as it is stored.
+/// Builds the manifest of green's StatefulSet from blue's stored StatefulSet.
 ///
-/// What blue has for its self-initialisation stays: without it the operator
-/// would later have to add a volume, which its own admission policy denies
-/// (`docs/facts/operator.md` P15). So the ConfigMap behind it must be empty
-/// while green's first pod starts.
+/// Green keeps blue's self-init volume. Otherwise, the operator would have to add it later, which
+/// its own admission policy denies (`docs/facts/operator.md` P15). The self-init ConfigMap must
+/// therefore be empty while green's first pod starts.
 ///
 /// # Errors
 ///
-/// Blue's StatefulSet lacks a part that the operator gives it.
+/// Blue's StatefulSet lacks a field that the operator sets.
 pub fn statefulset(blue: &Value, green: &Green<'_>) -> Result<Value, GreenError> {
     let spec = blue.get("spec").filter(|spec| spec.is_object());
     let mut spec = spec.ok_or(GreenError::Set("spec"))?.clone();
@@ -78,9 +77,9 @@ pub fn statefulset(blue: &Value, green: &Green<'_>) -> Result<Value, GreenError>
     }))
 }
 
-/// Whether blue's pods read the ConfigMap of the self-initialisation, which
-/// green's first pod must find empty: it would found a cluster of its own
-/// (`docs/facts/openbao.md` O25).
+/// Returns true if the StatefulSet's pods mount the self-init ConfigMap. It must be empty when
+/// green's first pod starts, or that pod initializes a separate cluster (`docs/facts/openbao.md`
+/// O25).
 #[must_use]
 pub fn has_self_init(set: &Value, cluster: &str) -> bool {
     let name = format!("{cluster}-config-init");
@@ -89,7 +88,8 @@ pub fn has_self_init(set: &Value, cluster: &str) -> bool {
     volumes.any(|volume| volume["configMap"]["name"] == name)
 }
 
-/// The operator's own annotations; those of others speak of blue.
+/// The annotations to copy to green: only the operator's, except those specific to blue.
+/// Annotations from other tools describe blue.
 fn annotations(blue: &Value) -> Map<String, Value> {
     let all = blue.pointer("/metadata/annotations");
     let all = all.and_then(Value::as_object).into_iter().flatten();
@@ -143,7 +143,7 @@ fn items<'a>(
     Ok(list.ok_or(GreenError::Set(pointer))?.iter_mut())
 }
 
-/// Takes the stamp of the API server off.
+/// Removes the `creationTimestamp` that the API server added.
 fn stamped(metadata: Option<&mut Value>) {
     if let Some(metadata) = metadata.and_then(Value::as_object_mut) {
         metadata.remove("creationTimestamp");
