@@ -1,4 +1,4 @@
-//! The disruption budgets that an eviction has to keep.
+//! The disruption budgets that an eviction must respect.
 
 use std::rc::Rc;
 
@@ -52,8 +52,8 @@ fn selector(budget: &PodDisruptionBudget) -> Option<Selector> {
     Selector::try_from(selector).ok()
 }
 
-/// A pod of a StatefulSet that is not the read replicas'; Jobs have the cluster's
-/// labels too.
+/// Whether a pod belongs to a StatefulSet other than the read replicas'. Labels are not enough,
+/// because the pods of Jobs also have the cluster's labels.
 fn may_vote(pod: &Pod, read_replicas: &str) -> bool {
     let mut owners = pod.metadata.owner_references.iter().flatten();
     owners.any(|owner| owner.kind == "StatefulSet" && owner.name != read_replicas)

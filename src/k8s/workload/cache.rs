@@ -1,5 +1,5 @@
-//! What each StatefulSet was in the model when it was last read: most looks find the same
-//! objects in the watches' copies again.
+//! Caches the parsed form of each StatefulSet, because most observations find the same objects in
+//! the watch caches again.
 
 use std::{cell::RefCell, rc::Rc};
 
@@ -12,7 +12,8 @@ use crate::{model::workload::Workload, ports::PortError};
 #[derive(Default)]
 pub(crate) struct WorkloadCache(RefCell<Vec<Entry>>);
 
-/// It keeps the objects, so that no others can come to have their addresses.
+/// Entries are matched by pointer, so each keeps its objects alive to prevent reuse of their
+/// addresses.
 struct Entry {
     set: Rc<StatefulSet>,
     pods: Vec<Rc<Pod>>,
@@ -20,7 +21,8 @@ struct Entry {
 }
 
 impl WorkloadCache {
-    /// The StatefulSet with its pods in the model; `pods` may hold others' pods too.
+    /// Parses a StatefulSet and its pods, or returns the cached result. `pods` may include pods of
+    /// other owners.
     pub(crate) fn of(
         &self,
         set: Rc<StatefulSet>,

@@ -1,4 +1,4 @@
-//! The claims of the volumes that pods mount.
+//! Reads the PersistentVolumeClaims that pods mount.
 
 use std::{collections::BTreeMap, rc::Rc};
 
@@ -15,7 +15,7 @@ use crate::{
 };
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Those of these pods, as they stand now.
+    /// Reads the claims that these pods mount, bypassing the watch caches.
     pub(crate) async fn read_claims(
         &self,
         pods: &[PodName],

@@ -1,4 +1,4 @@
-//! ConfigMaps with a server configuration, read into the model.
+//! Reads ConfigMaps that contain a server configuration.
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
@@ -15,11 +15,11 @@ use crate::{
     ports::{Clock, PortError},
 };
 
-/// The key of the configuration.
+/// The ConfigMap key that holds the configuration.
 pub(crate) const CONFIG: &str = "config.hcl";
 
 impl<C: Clock + 'static> Kube<C> {
-    /// The configuration in a ConfigMap of the cluster's.
+    /// Reads the configuration from one of the cluster's ConfigMaps.
     pub(crate) async fn config_file(
         &self,
         cluster: &Cluster,

@@ -13,8 +13,8 @@ use crate::{
     },
 };
 
-/// A pod with addresses of two families stands in two slices, and is ready when
-/// both say so.
+/// Returns one endpoint per pod. A dual-stack pod appears in two slices, and is ready only if it is
+/// ready in both.
 pub(crate) fn endpoints(slices: &[Rc<EndpointSlice>]) -> Vec<Endpoint> {
     let mut found = BTreeMap::new();
     for stored in slices.iter().flat_map(|slice| &slice.endpoints) {
@@ -36,7 +36,7 @@ fn pod(endpoint: &Stored) -> PodRef {
     }
 }
 
-/// Unknown counts as ready (`EndpointConditions`).
+/// An unknown state counts as ready, as `EndpointConditions` specifies.
 fn is_ready(endpoint: &Stored) -> bool {
     let conditions = endpoint.conditions.as_ref();
     conditions.and_then(|conditions| conditions.ready) != Some(false)

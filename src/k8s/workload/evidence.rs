@@ -1,5 +1,5 @@
-//! Why a pod does not come up: its warning events and the last lines of its
-//! container.
+//! Collects evidence of why a pod does not start: its warning events and the end of its container's
+//! log.
 
 use k8s_openapi::api::core::v1::{Event, Pod};
 use kube::api::{Api, ListParams, LogParams};
@@ -20,24 +20,23 @@ use crate::{
     ports::{Clock, PodEvidence},
 };
 
-/// Lines of log of each run of the container.
+/// How many log lines to request for each run of a container.
 const LINES: i64 = 40;
-/// Bytes of log asked for: a container may write without line ends.
+/// How many bytes of log to request, because a container may write without line breaks.
 const BYTES: i64 = 16 * 1024;
-/// How the answer begins where the container's log was removed with it.
+/// The start of the kubelet's response if the log was removed with its container.
 const NO_LOG: &str = "unable to retrieve container logs";
-/// Longest line shown.
+/// The maximum length of a displayed line.
 const WIDTH: usize = 300;
-/// Lines of log that are searched, and bytes: some hours of a server that has
-/// something to say.
+/// How many lines and bytes of log to search. This covers several hours of a verbose server.
 const SEARCHED: (i64, i64) = (10_000, 4 << 20);
-/// Longest line found by searching: one that lists the members of a large cluster.
+/// The maximum length of a matching line, enough for one that lists the members of a large cluster.
 const FOUND_WIDTH: usize = 4096;
-/// Most events shown.
+/// The maximum number of events shown.
 const EVENTS: usize = 8;
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Whatever can be learned; nothing of it is worth an error.
+    /// Collects the pod's warning events and logs. Read errors are ignored.
     pub(crate) async fn gather_evidence(
         &self,
         pod: &workload::Pod,
@@ -63,7 +62,8 @@ impl<C: Clock + 'static> Kube<C> {
 
     /// The warnings about an object, newest first.
     pub(crate) async fn warnings_about(&self, uid: &str) -> Vec<Warning> {
-        // By UID: events of an earlier incarnation tell of an earlier trouble.
+        // Select by UID, because events of an earlier pod with the same name describe an earlier
+        // problem.
         let params =
             ListParams::default().fields(&format!("involvedObject.uid={uid},type=Warning"));
         let Ok(list) = self.api::<Event>().list(&params).await else {
@@ -82,7 +82,7 @@ impl<C: Clock + 'static> Kube<C> {
             .collect()
     }
 
-    /// The lines of OpenBao's log, as far back as is searched, that contain a text.
+    /// Returns the lines that contain `text` in the last `SEARCHED` lines of the server's log.
     pub(crate) async fn find_in_log(&self, pod: &workload::Pod, text: &str) -> Vec<String> {
         let log = self.read_log(pod.pod.name.as_str(), CONTAINER, false, SEARCHED);
         let found = log.await;
@@ -90,7 +90,7 @@ impl<C: Clock + 'static> Kube<C> {
         lines.map(|line| capped(line, FOUND_WIDTH)).collect()
     }
 
-    /// The last lines of a container.
+    /// Returns the last lines of a container's log.
     pub(crate) async fn log(&self, pod: &str, container: &str, previous: bool) -> Vec<String> {
         self.lines(pod, container, previous, (LINES, BYTES)).await
     }
@@ -104,16 +104,16 @@ impl<C: Clock + 'static> Kube<C> {
     ) -> Vec<String> {
         let log = self.read_log(pod, container, previous, size);
         let log = without_audit_entries(&without_escapes(&log.await));
-        // A private key spans several lines.
+        // Redact before splitting, because a private key spans several lines.
         let log = redacted(&log);
         let lines = log.lines().map(|line| one_line(line, WIDTH));
-        // What the kubelet says in place of a log that is gone.
+        // Also drop the kubelet's placeholder for a removed log.
         lines
             .filter(|line| !line.is_empty() && !line.starts_with(NO_LOG))
             .collect()
     }
 
-    /// The end of a container's log; empty where it cannot be read.
+    /// Returns the end of a container's log, or an empty string if it cannot be read.
     async fn read_log(
         &self,
         pod: &str,
@@ -151,7 +151,7 @@ pub(crate) async fn log_tail(
             return Ok(log);
         }
         let fitted = i64::try_from(log.lines().count()).unwrap_or(lines);
-        // Those that come may be longer than those that fitted.
+        // Leave a margin, because the newer lines may be longer than those that fitted.
         lines = (fitted.min(lines) * 3 / 4).max(1);
     }
 }

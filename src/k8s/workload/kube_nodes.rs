@@ -10,8 +10,8 @@ use crate::{
 };
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Those of these names. `None` where they may not be read: they belong to no
-    /// namespace, and a Role cannot grant them.
+    /// Reads the nodes with these names. Returns `None` if that is forbidden: nodes are
+    /// cluster-scoped, so a Role cannot grant access to them.
     pub(crate) async fn read_nodes(
         &self,
         names: &[String],

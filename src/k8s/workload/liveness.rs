@@ -1,19 +1,19 @@
-//! Whether the kubelet leaves a sealed server alone.
+//! Checks whether a sealed server passes its liveness probe.
 
 use k8s_openapi::api::core::v1::{Container, Probe};
 
 use crate::model::{fact::Fact, redact::redacted, sanitize::sanitized};
 
-/// What a sealed server's `sys/health` answers unless the path says otherwise
+/// The status that `sys/health` returns for a sealed server, unless the query sets `sealedcode`
 /// (`docs/facts/openbao.md` O13).
 const SEALED: u16 = 503;
 
 /// The longest part of a probe that is shown, in characters.
 const LONGEST: usize = 100;
 
-/// Whether the liveness probe of a server's container passes while it is sealed. Where it does
-/// not, the container is restarted over and over, each time without the keys that were given
-/// so far (`docs/facts/chart.md` H11).
+/// Whether the liveness probe of a server's container passes while the server is sealed. If not,
+/// the kubelet keeps restarting the container, and each restart discards the unseal keys entered so
+/// far (`docs/facts/chart.md` H11).
 pub(crate) fn spares_sealed(server: Option<&Container>) -> Fact<bool> {
     let Some(probe) = server.and_then(|server| server.liveness_probe.as_ref()) else {
         return Fact::Known(true);
@@ -42,7 +42,7 @@ fn by_path(path: &str) -> Fact<bool> {
                 .split('&')
                 .find_map(|pair| pair.strip_prefix("sealedcode="))
                 .map_or(Some(SEALED), |code| code.parse().ok());
-            // The kubelet takes these for success.
+            // The kubelet treats these codes as success.
             Fact::Known(code.is_some_and(|code| (200..400).contains(&code)))
         }
         "v1/sys/seal-status" => Fact::Known(true),
@@ -57,10 +57,10 @@ fn by_command(command: &str) -> Fact<bool> {
     let words: Vec<&str> = command.split_whitespace().collect();
     let is_plain = !command.contains(['|', '&', ';', '$']);
     if words.contains(&"/utils/bao-probe") && words.contains(&"-mode=liveness") {
-        // The operator's own (`docs/facts/operator.md` P42).
+        // The operator's own probe, which passes while sealed (`docs/facts/operator.md` P42).
         Fact::Known(true)
     } else if is_plain && words.windows(2).any(|pair| pair == ["bao", "status"]) {
-        // Its exit code is 2 then.
+        // `bao status` exits with code 2 if the server is sealed.
         Fact::Known(false)
     } else {
         Fact::Unknown(format!(

@@ -1,6 +1,5 @@
-//! Who owns which field of the resource by `managedFields`, with the entries
-//! that must go before the operator may write again (`docs/facts/operator.md`
-//! P17).
+//! Reads field ownership from `managedFields`, and removes the entries that would block the
+//! operator's writes (`docs/facts/operator.md` P17).
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use kube::{ResourceExt, core::DynamicObject};
@@ -11,8 +10,8 @@ use crate::{
     model::{record::RunRecord, sanitize::sanitized},
 };
 
-/// The manager of the operator's rolling upgrade, whose claims on the whole
-/// status block the operator's other writers after a stuck run.
+/// The field manager of the operator's rolling upgrade. After a stuck upgrade, it owns the whole
+/// status, which blocks the operator's other writers.
 const UPGRADE_MANAGER: &str = "openbao-upgrade-manager";
 
 fn entries(object: &impl ResourceExt) -> &[ManagedFieldsEntry] {
@@ -23,7 +22,7 @@ fn is_foreign(entry: &ManagedFieldsEntry) -> bool {
     matches!(entry.manager.as_deref(), Some(MANAGER | UPGRADE_MANAGER))
 }
 
-/// Managers whose entries have to go, each once.
+/// The field managers whose entries must be removed, without duplicates.
 pub(crate) fn foreign(object: &DynamicObject) -> Vec<String> {
     let mut managers: Vec<String> = entries(object)
         .iter()
@@ -51,8 +50,8 @@ fn owners<'a>(
         })
 }
 
-/// The manager, other than baoctl, that wrote `spec.paused` last. Whoever
-/// removed the field owns nothing, and is not known.
+/// The field manager, other than baoctl, that last wrote `spec.paused`. A manager that removed the
+/// field owns nothing, so it cannot be identified.
 pub(crate) fn unpaused_by(object: &DynamicObject) -> Option<String> {
     owners(object, "/f:spec/f:paused")
         .filter(|entry| entry.manager.as_deref() != Some(MANAGER))
@@ -72,9 +71,9 @@ pub(crate) fn version_owners(object: &DynamicObject) -> Vec<String> {
     owners
 }
 
-/// The JSON patch on the main resource that strips the foreign entries, drops
-/// the run's record and puts `spec.paused` back; `None` when there is
-/// nothing left to do. Through `/status` the same patch would be ignored.
+/// Builds the JSON patch that removes the blocking `managedFields` entries and the run record, and
+/// restores `spec.paused`. Returns `None` if there is nothing to change. Send it to the main
+/// resource: through `/status`, it would be ignored.
 pub(crate) fn relinquish(object: &DynamicObject, paused: Option<bool>) -> Option<Value> {
     let mut changes = strip(object);
     let annotations = object.metadata.annotations.as_ref();
@@ -87,12 +86,12 @@ pub(crate) fn relinquish(object: &DynamicObject, paused: Option<bool>) -> Option
     }
     let now = object.data.pointer("/spec/paused");
     match (paused, now) {
-        // Somebody asked for a pause meanwhile: the request, and what was there
-        // before it, outlast the run.
+        // A pause was requested during the run, so stay paused. The request, which records the
+        // previous value, outlasts the run.
         _ if there(PAUSE_REQUESTED) => {}
         (None, Some(_)) => changes.push(json!({ "op": "remove", "path": "/spec/paused" })),
         (Some(wanted), now) if now != Some(&Value::Bool(wanted)) => {
-            // "add" replaces a member that is there.
+            // "add" also replaces an existing value.
             changes.push(json!({ "op": "add", "path": "/spec/paused", "value": wanted }));
         }
         _ => {}
@@ -100,13 +99,13 @@ pub(crate) fn relinquish(object: &DynamicObject, paused: Option<bool>) -> Option
     conditional(object, changes)
 }
 
-/// The JSON patch that only strips; `None` when nothing foreign is left.
+/// Builds a JSON patch that only removes the blocking entries, or `None` if there are none.
 pub(crate) fn strip_only(object: &impl ResourceExt) -> Option<Value> {
     conditional(object, strip(object))
 }
 
-/// Removals of the foreign entries, highest index first so that the lower
-/// indices stay right.
+/// The operations that remove the blocking entries, highest index first so that the lower indices
+/// stay valid.
 fn strip(object: &impl ResourceExt) -> Vec<Value> {
     entries(object)
         .iter()
@@ -132,7 +131,7 @@ fn conditional(object: &impl ResourceExt, changes: Vec<Value>) -> Option<Value> 
     Some(Value::Array(patch))
 }
 
-/// A member's name inside a JSON pointer (RFC 6901).
+/// Escapes a key for use in a JSON pointer (RFC 6901).
 fn escape(name: &str) -> String {
     name.replace('~', "~0").replace('/', "~1")
 }

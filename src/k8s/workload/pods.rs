@@ -1,4 +1,4 @@
-//! One pod, read into the model.
+//! Parses a pod into the model.
 
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{
@@ -17,10 +17,10 @@ use crate::{
     },
 };
 
-/// The longest text taken over as it is, in characters.
+/// The maximum length of a string that is kept in full, in characters.
 const LONGEST: usize = 400;
 
-/// The pod, if it is this StatefulSet's.
+/// Parses the pod. Returns `None` if it does not belong to this StatefulSet.
 pub(crate) fn parse(
     pod: &Pod,
     set: &str,
@@ -32,7 +32,7 @@ pub(crate) fn parse(
     }
     let name = pod.name_any();
     let ordinal = name.strip_prefix(set)?.strip_prefix('-')?.parse().ok()?;
-    // `prod-01` is a number too, and the name of no pod of the controller's.
+    // The suffix of `prod-01` parses as a number, but the controller never uses such a name.
     if PodName::of(set, ordinal).as_str() != name {
         return None;
     }
@@ -89,15 +89,15 @@ pub(crate) fn parse(
     })
 }
 
-/// Labels prove nothing: the operator's executor pods carry the same ones
-/// (`docs/facts/operator.md` P29).
+/// Checks the owner reference rather than the labels, because the operator's executor pods have the
+/// same labels (`docs/facts/operator.md` P29).
 fn is_owned(pod: &Pod, set_uid: &str) -> bool {
     let mut owners = pod.owner_references().iter();
     owners.any(|owner| owner.uid == set_uid)
 }
 
-/// A pod that no controller has is taken over by the StatefulSet that it has the name and the
-/// labels for. Until then it runs as before, and is not gone (`docs/facts/kubernetes.md` K25).
+/// Whether the StatefulSet will adopt this pod: it has no controller, and its labels match. Until
+/// then the pod keeps running, so it must not count as missing (`docs/facts/kubernetes.md` K25).
 fn is_adoptable(pod: &Pod, selector: &LabelSelector) -> bool {
     let mut owners = pod.owner_references().iter();
     let mut labels = selector.match_labels.iter().flatten();
@@ -111,10 +111,9 @@ fn restarts(container: &ContainerStatus) -> u32 {
     u32::try_from(container.restart_count).unwrap_or_default()
 }
 
-/// The containers beside OpenBao's that are not as they should be: init
-/// containers that have not ended well, and others that are not ready. An init
-/// container that is restarted for ever is a sidecar (`restartPolicy: Always`);
-/// it has started when it is told so.
+/// Returns the unhealthy containers other than OpenBao's: init containers that have not succeeded,
+/// and other containers that are not ready. An init container with `restartPolicy: Always` is a
+/// sidecar, which is recognized by `started` in its status.
 fn other_containers(status: &PodStatus) -> Vec<OtherContainer> {
     let other = |container: &ContainerStatus, kind| OtherContainer {
         name: sanitized(&container.name, LONGEST),
@@ -134,7 +133,7 @@ fn other_containers(status: &PodStatus) -> Vec<OtherContainer> {
     let beside = status.container_statuses.iter().flatten();
     init.filter(|container| !ended_well(container))
         .map(|container| match container.started {
-            // Init containers proper are never said to have started.
+            // A regular init container never reports `started`.
             Some(true) => other(container, ContainerKind::Sidecar),
             _ => other(container, ContainerKind::Init),
         })
@@ -146,7 +145,7 @@ fn other_containers(status: &PodStatus) -> Vec<OtherContainer> {
         .collect()
 }
 
-/// The readiness gates that hold a pod back whose containers are all ready.
+/// The unmet readiness gates, which keep a pod unready even if all its containers are ready.
 fn unmet_gates(pod: &Pod) -> Vec<String> {
     let gates = pod.spec.iter().flat_map(|spec| spec.readiness_gates.iter());
     gates
@@ -187,8 +186,8 @@ fn container_state(state: &State) -> ContainerState {
     ContainerState::Absent
 }
 
-/// Without TLS the chart names the port `http`, and gives its own commands an address
-/// that begins so (`docs/facts/chart.md` H6).
+/// Whether the server uses plain HTTP. Without TLS, the chart names the port `http` and sets
+/// `BAO_ADDR` to an `http://` address (`docs/facts/chart.md` H6).
 pub(crate) fn is_plain(server: &Container) -> bool {
     let mut ports = server.ports.iter().flatten();
     let mut variables = server.env.iter().flatten();

@@ -1,4 +1,4 @@
-//! The port `Workloads`.
+//! Implements the `Workloads` port.
 
 use std::rc::Rc;
 
@@ -46,8 +46,8 @@ impl<C: Clock + 'static> Workloads for Kube<C> {
             self.watches.catch_up().await;
         }
         let name = statefulsets::name(cluster, pool);
-        // Nobody makes a StatefulSet that the resource does not ask for: that the
-        // watches have seen none is enough.
+        // If the spec has no read replicas, nothing creates their StatefulSet, so the watch cache
+        // is enough to confirm its absence.
         let of_set = match pool {
             Pool::ReadReplicas if cluster.spec.read_replicas == 0 => Freshness::Watched,
             _ => freshness,
@@ -162,8 +162,8 @@ impl<C: Clock + 'static> Workloads for Kube<C> {
         let (namespace, name) = (&self.reference.namespace, pod.name.as_str());
         let what = format!("pod {name}");
         let path = core_path(namespace, "pods", name);
-        // Look first: an eviction refused for its UID uses the disruption
-        // budget up for minutes (`docs/facts/kubernetes.md` K20).
+        // Check the UID first: an eviction that is rejected for its UID still consumes the
+        // disruption budget for minutes (`docs/facts/kubernetes.md` K20).
         let found = wire::get::<Pod>(&self.own, &what, &path)
             .await?
             .ok_or_else(|| PortError::NotFound(what.clone()))?;
@@ -213,8 +213,8 @@ impl<C: Clock + 'static> Workloads for Kube<C> {
     }
 }
 
-/// The API server knows no eviction of pods: not the same as a pod that is gone,
-/// which its answer names.
+/// Whether the API server does not serve the eviction API. A 404 for a missing pod differs in that
+/// it names the pod.
 fn not_served(status: &kube::core::Status, pod: &str) -> bool {
     let about_pod = status
         .details
@@ -234,8 +234,8 @@ impl<C: Clock + 'static> Kube<C> {
         if freshness == Freshness::Watched {
             match self.watches.read(|kinds| kinds.statefulsets.copy.get(name)) {
                 Some(Some(set)) => return Ok(Some(set)),
-                // The watch selects by label; the voters' set must be there, so
-                // its absence is worth a question.
+                // The watch selects by label and may miss a StatefulSet. The voters' must exist, so
+                // confirm its absence with a request.
                 Some(None) if pool == Pool::ReadReplicas => return Ok(None),
                 _ => {}
             }
@@ -265,7 +265,7 @@ impl<C: Clock + 'static> Kube<C> {
         Ok(pods)
     }
 
-    /// A whole list, with its version.
+    /// Lists objects in the namespace, and returns them with the list's resourceVersion.
     pub(crate) async fn list<K>(
         &self,
         what: &str,

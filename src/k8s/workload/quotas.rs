@@ -1,4 +1,4 @@
-//! The namespace's quotas, and what one of a cluster's pods counts for in them.
+//! Reads the namespace's quotas, and how much of them one server pod uses.
 
 use std::collections::BTreeMap;
 
@@ -23,8 +23,8 @@ use crate::{
 type Amounts = BTreeMap<String, i64>;
 
 impl<C: Clock + 'static> Kube<C> {
-    /// `like` is a pod that the new ones resemble: as it runs, with what admission
-    /// has added to it.
+    /// Reads the remaining quota and the usage of one new pod. The usage is taken from the running
+    /// pod `like`, so it includes what admission added.
     pub(crate) async fn read_room(&self, like: &PodName) -> Result<Room, PortError> {
         let (quotas, _) = self.list::<ResourceQuota>("resourcequotas", "").await?;
         if quotas.is_empty() {
@@ -88,7 +88,7 @@ fn quota(found: &ResourceQuota) -> Result<Quota, PortError> {
     })
 }
 
-/// What a pod and its volumes count for.
+/// The quota usage of a pod and its claims, in thousandths.
 fn each(pod: &Pod, claims: &[&PersistentVolumeClaim]) -> Result<Amounts, PortError> {
     let mut each = Amounts::new();
     let mut count = |name: &str, amount: i64| {
@@ -98,7 +98,7 @@ fn each(pod: &Pod, claims: &[&PersistentVolumeClaim]) -> Result<Amounts, PortErr
     count("pods", 1000);
     count("count/pods", 1000);
     for (resource, asked) in requests(pod)? {
-        // The older names mean requests.
+        // In a quota, these legacy names without a prefix mean requests.
         if matches!(resource.as_str(), "cpu" | "memory" | "ephemeral-storage") {
             count(&resource, asked);
         }
@@ -137,8 +137,8 @@ fn limits(pod: &Pod) -> Result<Amounts, PortError> {
     })
 }
 
-/// What a pod asks for: all its containers together, or more where one that runs
-/// before them does.
+/// A pod's effective requests or limits: the sum over its containers and sidecars, or the largest
+/// init container's value if that is higher.
 fn effective(
     pod: &Pod,
     asked: fn(&Container) -> Option<&BTreeMap<String, Quantity>>,

@@ -1,5 +1,5 @@
-//! The writes on StatefulSets, which the operator's admission lock denies to
-//! everybody else (`docs/facts/operator.md` P12).
+//! Writes to StatefulSets, which the operator's admission lock denies to all other users
+//! (`docs/facts/operator.md` P12).
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::ResourceExt;
@@ -16,7 +16,7 @@ use crate::{
     ports::{Clock, PortError, WriteMode},
 };
 
-/// The strategy that holds all pods back.
+/// The update strategy that stops the controller from replacing any pod.
 pub(crate) fn held(hold: Hold) -> Value {
     match hold {
         Hold::Partition(partition) => rolling(partition),
@@ -28,7 +28,7 @@ pub(crate) fn held(hold: Hold) -> Value {
     }
 }
 
-/// `RollingUpdate` down to a partition.
+/// The `RollingUpdate` strategy with this partition.
 pub(crate) fn rolling(partition: u32) -> Value {
     json!({
         "updateStrategy": {
@@ -38,14 +38,15 @@ pub(crate) fn rolling(partition: u32) -> Value {
     })
 }
 
-/// The image of the one container that is ours to change.
+/// A patch that sets the image of the server container, the only one that baoctl changes.
 pub(crate) fn with_image(image: &str) -> Value {
     json!({
         "template": { "spec": { "containers": [{ "name": CONTAINER, "image": image }] } }
     })
 }
 
-/// With these annotations, the operator would continue a retry or repair that baoctl took over.
+/// Removes the annotations that would make the operator continue a retry or repair that baoctl took
+/// over.
 fn drop_operator_holds(body: &mut Value, workload: &Workload) {
     for key in OPERATOR_HOLDS
         .into_iter()
@@ -56,8 +57,8 @@ fn drop_operator_holds(body: &mut Value, workload: &Workload) {
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Changes the spec, with the annotation that opens the lock in the same
-    /// write where that was asked for.
+    /// Patches the spec. With `--maintenance-override`, the same write adds the maintenance
+    /// annotation.
     pub(crate) async fn write_set(
         &self,
         workload: &Workload,
@@ -74,7 +75,7 @@ impl<C: Clock + 'static> Kube<C> {
         self.patch_set(workload, kind, &body, mode).await
     }
 
-    /// Takes baoctl's own entries out of its `managedFields`.
+    /// Removes baoctl's entries from the StatefulSet's `managedFields`.
     pub(crate) async fn disown_set(
         &self,
         workload: &Workload,
@@ -85,7 +86,7 @@ impl<C: Clock + 'static> Kube<C> {
             return Ok(());
         };
         match self.patch_set(workload, Patch::Json, &patch, mode).await {
-            // The `test` of a JSON patch that fails is answered with 422, not with 409.
+            // A failed `test` in a JSON patch returns 422 rather than 409.
             Err(PortError::Invalid(_)) => Err(PortError::Conflict {
                 what: format!("statefulset {}", workload.name),
             }),
@@ -93,7 +94,7 @@ impl<C: Clock + 'static> Kube<C> {
         }
     }
 
-    /// The StatefulSet, as long as it is the one that was observed.
+    /// Reads the StatefulSet, and returns a conflict if it has changed since it was observed.
     async fn same_set(&self, workload: &Workload) -> Result<StatefulSet, PortError> {
         let what = format!("statefulset {}", workload.name);
         let path = statefulset_path(&self.reference.namespace, &workload.name);
@@ -107,8 +108,8 @@ impl<C: Clock + 'static> Kube<C> {
         }
     }
 
-    /// Back to partition 0, without what baoctl annotated. An annotation that
-    /// was there before baoctl stays.
+    /// Resets the partition to 0 and removes baoctl's annotations. A maintenance annotation that
+    /// baoctl did not set stays.
     pub(crate) async fn release_set(
         &self,
         workload: &Workload,
@@ -116,7 +117,7 @@ impl<C: Clock + 'static> Kube<C> {
     ) -> Result<(), PortError> {
         let set = self.same_set(workload).await?;
         if set.annotations().contains_key(MAINTENANCE_OURS) {
-            // The old object still carries it, which is enough for the lock.
+            // The stored object still has the annotation, so the admission lock allows this write.
             let mut body = json!({
                 "metadata": {
                     "resourceVersion": workload.resource_version.0,

@@ -1,4 +1,4 @@
-//! A StatefulSet and its pods, read into the model.
+//! Parses a StatefulSet and its pods into the model.
 
 use k8s_openapi::{
     api::{
@@ -29,8 +29,8 @@ use crate::{
     ports::PortError,
 };
 
-/// The name of a pool's StatefulSet: a cluster that once did blue/green stays
-/// revisioned (`docs/facts/operator.md` P1).
+/// The name of a pool's StatefulSet. After a blue/green upgrade, the voters' name keeps a revision
+/// suffix (`docs/facts/operator.md` P1).
 pub(crate) fn name(cluster: &Cluster, pool: Pool) -> String {
     let base = &cluster.reference.name;
     match (pool, cluster.status.blue_revision()) {
@@ -40,9 +40,9 @@ pub(crate) fn name(cluster: &Cluster, pool: Pool) -> String {
     }
 }
 
-/// Whether it belongs to this cluster: by its owner where it has one (a cluster
-/// `prod-read` has a StatefulSet of the name of `prod`'s read replicas), by its
-/// label otherwise.
+/// Whether an object belongs to this cluster, by its owner reference or, if it has none, by its
+/// label. The name is not enough: the StatefulSet `prod-read` can hold the read replicas of `prod`
+/// or the voters of a cluster named `prod-read`.
 pub(crate) fn belongs(object: &impl ResourceExt, cluster: &Cluster) -> bool {
     if cluster.chart.is_some() {
         return object.uid().as_ref() == Some(&cluster.uid);
@@ -70,19 +70,19 @@ pub(crate) fn server(set: &StatefulSet) -> Option<&Container> {
     containers.find(|container| container.name == CONTAINER)
 }
 
-/// The longest text taken over as it is, in characters.
+/// The maximum length of a string that is kept in full, in characters.
 const LONGEST: usize = 400;
-/// The most pods of one StatefulSet: every pod is looked at in every pass, and
-/// no raft cluster has nearly as many.
+/// The maximum number of replicas. Every pass inspects every pod, and no Raft cluster has nearly
+/// this many.
 const MOST_REPLICAS: u32 = 1000;
 
-/// Reads one; `pods` may hold others' pods too.
+/// Parses a StatefulSet. `pods` may include pods of other owners.
 pub(crate) fn parse<'a>(
     set: &StatefulSet,
     pods: impl IntoIterator<Item = &'a Pod>,
 ) -> Result<Workload, PortError> {
     let name = set.name_any();
-    // It becomes a part of URLs.
+    // The name is used in URLs.
     if !is_name(&name) {
         return Err(PortError::Other(
             "the API server returned a statefulset with an invalid name".to_owned(),
@@ -101,7 +101,7 @@ pub(crate) fn parse<'a>(
              {MOST_REPLICAS}"
         )));
     }
-    // Since Kubernetes 1.37 there is one that takes all pods at once.
+    // Reject unknown strategies: Kubernetes 1.37 added one that replaces all pods at once.
     let kind = spec.update_strategy.as_ref();
     let kind = kind.and_then(|strategy| strategy.type_.as_deref());
     if let Some(kind) = kind.filter(|kind| !matches!(*kind, "RollingUpdate" | "OnDelete")) {
@@ -194,7 +194,9 @@ fn startup_seconds(server: &Container) -> Option<u32> {
     probing.saturating_add(delay).try_into().ok()
 }
 
-/// Whoever made the pods old again: a reloader, `kubectl rollout restart`.
+/// The field manager, other than baoctl, that last changed the pod template, with the fields that
+/// it owns. This shows what made the pods outdated, such as a reloader or `kubectl rollout
+/// restart`.
 fn template_by(set: &StatefulSet) -> Option<String> {
     let entries = set.metadata.managed_fields.iter().flatten();
     let written = entries.filter_map(|entry| {
@@ -211,11 +213,11 @@ fn template_by(set: &StatefulSet) -> Option<String> {
     Some(sanitized(&text, LONGEST))
 }
 
-/// Fields that are named of those that somebody wrote.
+/// How many of a manager's fields are shown.
 const SHOWN: usize = 3;
 
-/// The paths of the fields that nothing is below, as `FieldsV1` has them: as many as
-/// are shown, and one more. Each view of a StatefulSet asks for them.
+/// Collects the paths of the leaf fields in a `FieldsV1` set. It stops at `SHOWN` plus one, because
+/// this runs whenever a StatefulSet is parsed.
 fn leaves(fields: &Value, path: &str, found: &mut Vec<String>) {
     let below = fields.as_object().into_iter().flatten();
     let mut any = false;
@@ -233,7 +235,8 @@ fn leaves(fields: &Value, path: &str, found: &mut Vec<String>) {
     }
 }
 
-/// At rest the operator sends a type and nothing else, which is partition 0 (P3).
+/// Parses the update strategy. When idle, the operator sets only the type, which means partition 0
+/// (P3).
 fn strategy(
     strategy: Option<&k8s_openapi::api::apps::v1::StatefulSetUpdateStrategy>,
 ) -> UpdateStrategy {
@@ -249,7 +252,7 @@ fn strategy(
             .unwrap_or_default(),
         max_unavailable_above_one: rolling
             .and_then(|rolling| rolling.max_unavailable.as_ref())
-            // A share of few pods may be one or more; only "1" is certain.
+            // A percentage may come to one pod or more, so only the integer 1 is certain.
             .is_some_and(|most| *most != IntOrString::Int(1)),
     }
 }
