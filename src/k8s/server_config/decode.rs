@@ -102,7 +102,8 @@ fn backend(block: &str, labels: &[String], items: Items) -> (Vec<String>, Body) 
     (vec![kind], body)
 }
 
-/// A block that OpenBao decodes itself. Only the type of a listener ignores case.
+/// Decodes a block that OpenBao parses itself, rather than passing it to a backend. Among the
+/// labels, only a listener's type ignores case.
 fn structure(attributes: &[&str], labels: &[String], items: Items) -> (Vec<String>, Body) {
     let body = body(items, Case::Ignored);
     let label = |(index, attribute): (usize, &&str)| {

@@ -15,7 +15,7 @@ use crate::{
     model::server_details::{ApiListener, ConfigDetails, Digest, Interface, SealSetting},
 };
 
-/// What a setting of a seal stands for.
+/// The kind of value that a seal setting holds.
 #[derive(Clone, Copy)]
 enum Kind {
     Name,

@@ -26,7 +26,7 @@ use crate::{
 };
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Chooses the endpoints of this process.
+    /// Chooses the port and scheme that this baoctl process uses for each pod.
     ///
     /// # Errors
     /// If no listener is known. The pod's spec then gives the scheme, with the default port.
@@ -90,7 +90,8 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-/// If part of the configuration is unknown, it may have a better listener than an unusual one.
+/// Chooses a listener. If part of the configuration is unknown, accepts only the default port or
+/// the probed port, because the unknown part may have a better listener.
 fn choose<'a>(
     route: Route,
     config: &'a ConfigDetails,
@@ -142,8 +143,8 @@ fn certificate(listener: &ApiListener) -> Option<String> {
         .filter(|_| !listener.is_plain)
 }
 
-/// The endpoint of a pod whose configuration has been overwritten. It is that of the template,
-/// except where the two specs differ.
+/// Infers the endpoint of a pod whose configuration has been overwritten. It uses the template's
+/// endpoint, unless the pod's spec differs from the template in port or scheme.
 fn inferred(running: &Container, template: &Container, next: Endpoint) -> Endpoint {
     let moved = probed_port(running).filter(|port| Some(*port) != probed_port(template));
     let has_other_scheme = is_plain(running) != is_plain(template);

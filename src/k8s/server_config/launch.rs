@@ -51,7 +51,8 @@ impl Generated {
         }
     }
 
-    /// The operator never changes the Raft path or the node ID, and it rewrites the ConfigMap
+    /// Whether a change to the ConfigMap means that a server must restart. It does not with the
+    /// operator, which never changes the Raft path or the node ID, and rewrites the ConfigMap
     /// without a restart after a blue/green upgrade.
     pub(super) const fn changes_need_restart(self) -> bool {
         matches!(self, Self::Chart)
@@ -83,12 +84,13 @@ pub(super) struct Description {
     pub(super) unread: BTreeSet<Source>,
     /// The sources that changed after the server started.
     pub(super) changed: BTreeSet<Source>,
-    /// Whether [`CHART_COPY`] is needed, because its source is among them.
+    /// Whether [`CHART_COPY`] must be read, because its source is in `changed`.
     pub(super) needs_copy: bool,
 }
 
 impl Description {
-    /// Records a gap. A failure outranks a lack of access, because it stops the upgrade.
+    /// Records a gap in the known configuration. `Unreadable` takes precedence over `Inaccessible`,
+    /// because it stops the upgrade.
     fn lacks(&mut self, gap: Gap) {
         if self.config.gap.is_none() || matches!(gap, Gap::Unreadable(_)) {
             self.config.gap = Some(gap);

@@ -142,7 +142,7 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-/// The launch of the current pod that `next` replaces.
+/// Describes how the current pod was started. `next` describes its replacement.
 fn running<'a>(next: &Launch<'a>, started: Option<Timestamp>) -> Option<Launch<'a>> {
     let spec = next.pod?.spec.as_ref()?;
     Some(Launch {

@@ -78,7 +78,8 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-/// The first word of a gap that another attempt can close. `Gap` is public, so it has no variant.
+/// The prefix that marks a gap as a failed read, which a retry may fix. `Gap` is public API, so no
+/// variant was added for this.
 const READING: &str = "reading";
 
 pub(super) fn failed_read(gap: &Gap) -> Option<PortError> {

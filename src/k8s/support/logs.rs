@@ -25,7 +25,7 @@ use crate::{
 
 const MAX_LOG_BYTES: i64 = 4 << 20;
 
-/// One run of a container.
+/// The log of a container's current or previous run.
 struct Log {
     file: String,
     namespace: String,

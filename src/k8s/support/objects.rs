@@ -94,8 +94,8 @@ pub(super) fn selected(path: &str, selector: &str) -> String {
     format!("{path}?labelSelector={selector}")
 }
 
-/// Events have no labels and outlive their object, so only the name can relate them. It
-/// contains the cluster's name, as in `prod`, `prod-0` and `data-prod-0`.
+/// Whether an event is about this cluster. Events have no labels and outlive their object, so this
+/// looks for the cluster's name in the object's name, as in `prod`, `prod-0` and `data-prod-0`.
 fn is_about(event: &Value, cluster: &str) -> bool {
     let name = event["involvedObject"]["name"].as_str().unwrap_or_default();
     format!("-{name}-").contains(&format!("-{cluster}-"))

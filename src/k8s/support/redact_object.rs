@@ -1,7 +1,7 @@
 //! Removes the fields of a Kubernetes object that can hold credentials.
 //!
-//! Built-in kinds have a fixed schema, so their free-form fields are listed. Configuration
-//! files and the resource's spec can gain settings, so only known settings keep their value.
+//! Built-in kinds have a fixed schema, so their free-form fields are listed. Configuration files
+//! and the OpenBaoCluster's spec can gain settings, so only known settings keep their value.
 
 use serde_json::Value;
 

@@ -28,7 +28,7 @@ fn skip_token(input: &mut &str, token: &str) -> bool {
 }
 
 /// A closing brace ends an object even in the middle of a member, as does the end of the file.
-/// The dialect takes a null character for the end of the file.
+/// The dialect treats a null character as the end of the file.
 fn ends_object(input: &mut &str) -> bool {
     skip_token(input, "}") || skip(input, "\0") || input.is_empty()
 }

@@ -10,9 +10,9 @@ mod native;
 use serde_json::Value;
 use winnow::error::ContextError;
 
-/// The parser recurses. Labels count as levels, and real files have fewer than ten.
+/// Limits the parser's recursion. Labels count as levels, and real files have fewer than ten.
 const MAX_DEPTH: usize = 64;
-/// JSON can share one label among many blocks, each of which gets a copy.
+/// Limits memory use: in JSON, many blocks can share one label, and each gets a copy.
 const MAX_KEY_BYTES: usize = 1024;
 
 /// Keys and their values in the order of the file. A key can be repeated.
