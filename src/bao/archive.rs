@@ -1,9 +1,8 @@
-//! Whether a file is a whole raft snapshot, found out without a server.
+//! Verifies that a file is a complete Raft snapshot, without a server.
 //!
-//! A download that broke off on the server's side ends as cleanly as one that
-//! is complete, so the content is all there is to go by
-//! (`docs/facts/openbao.md` O27). What cannot be checked is the sealed copy of
-//! the digests, for which only the server has the key.
+//! If the server aborts a download, the response still ends without an error, so only the content
+//! shows whether it is complete (`docs/facts/openbao.md` O27). The sealed copy of the checksums is
+//! not verified, because only the server has the key.
 
 use std::{
     collections::BTreeMap,
@@ -24,7 +23,7 @@ use crate::{
     model::repair::Contents,
 };
 
-/// Why a file is not a whole snapshot.
+/// Why a file is not a valid snapshot.
 #[derive(Debug, thiserror::Error)]
 pub enum ArchiveError {
     /// The file could not be read.
@@ -33,7 +32,7 @@ pub enum ArchiveError {
     /// The gzip stream is broken or ends early.
     #[error("the gzip stream is corrupt or truncated: {0}")]
     Gzip(String),
-    /// There is something after the end.
+    /// Data follows the end of the archive.
     #[error("the archive has trailing data")]
     Trailing,
     /// The tar ends without its end marker.
@@ -42,21 +41,21 @@ pub enum ArchiveError {
     /// A tar header is broken.
     #[error("a tar header is invalid: {0}")]
     Header(String),
-    /// A member that does not belong there.
+    /// The archive has an entry that a snapshot never contains.
     #[error("the archive contains the unexpected entry {0:?}")]
     Unexpected(String),
-    /// A member came twice.
+    /// A member appears twice.
     #[error("the archive contains {0} twice")]
     Repeated(Member),
-    /// A member is not there.
+    /// A member is missing.
     #[error("the archive does not contain {0}")]
     Missing(Member),
-    /// A member is longer than its kind ever is.
+    /// A member exceeds the size limit.
     #[error("{} is too large ({size} bytes)", member.map_or("an extended header", Member::name))]
     TooLong {
-        /// Which; `None` for a tar extended header.
+        /// The member, or `None` for a tar extended header.
         member: Option<Member>,
-        /// Its length.
+        /// Its size in bytes.
         size: u64,
     },
     /// `meta.json` cannot be read.
@@ -65,23 +64,23 @@ pub enum ArchiveError {
     /// `SHA256SUMS` cannot be read.
     #[error("SHA256SUMS does not list exactly meta.json and state.bin")]
     Sums,
-    /// A digest differs.
+    /// A member's checksum does not match `SHA256SUMS`.
     #[error("the checksum of {0} does not match SHA256SUMS")]
     Digest(Member),
-    /// `state.bin` has another length than `meta.json` says.
+    /// The size of `state.bin` differs from the size in `meta.json`.
     #[error("state.bin has {found} bytes, but meta.json specifies {expected}")]
     Size {
-        /// By `meta.json`.
+        /// The size in `meta.json`, in bytes.
         expected: u64,
-        /// Really.
+        /// The actual size, in bytes.
         found: u64,
     },
 }
 
-/// A whole snapshot.
+/// The properties of a snapshot that passed verification.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Verified {
-    /// The last raft index in it.
+    /// The last Raft index in the snapshot.
     pub index: u64,
     /// The term of that index.
     pub term: u64,
@@ -91,7 +90,7 @@ pub struct Verified {
     pub sha256: String,
 }
 
-/// Verifies a snapshot that comes in pieces, keeping none of them.
+/// Verifies a snapshot chunk by chunk, without holding it in memory.
 pub struct Verifier {
     gzip: GzDecoder<Members>,
     whole: Sha256,
@@ -113,7 +112,7 @@ impl Default for Verifier {
 }
 
 impl Verifier {
-    /// Nothing seen yet.
+    /// Creates a verifier that has no input yet.
     #[must_use]
     pub fn new() -> Self {
         Self {
@@ -123,17 +122,17 @@ impl Verifier {
         }
     }
 
-    /// Takes the next piece of the file.
+    /// Processes the next chunk of the file.
     ///
     /// # Errors
     ///
-    /// When the file is no snapshot, as far as can be told by now.
+    /// Fails if the input so far is not the start of a valid snapshot.
     pub fn push(&mut self, mut piece: &[u8]) -> Result<(), ArchiveError> {
         self.whole.update(piece);
         self.bytes += piece.len() as u64;
         while !piece.is_empty() {
             match self.gzip.write(piece) {
-                // The decoder takes nothing after its trailer.
+                // The decoder accepts no input after the gzip trailer.
                 Ok(0) => return Err(ArchiveError::Trailing),
                 Ok(used) => piece = &piece[used..],
                 Err(error) => return Err(self.failure(&error)),
@@ -142,11 +141,11 @@ impl Verifier {
         Ok(())
     }
 
-    /// What the file is, now that all of it was seen.
+    /// Completes the verification after the last chunk.
     ///
     /// # Errors
     ///
-    /// When it is not a whole snapshot.
+    /// Fails if the snapshot is incomplete or corrupt.
     pub fn finish(self) -> Result<Verified, ArchiveError> {
         self.finish_with_contents().map(|(verified, _)| verified)
     }
@@ -195,11 +194,11 @@ impl Verifier {
     }
 }
 
-/// Verifies a snapshot from a reader, a piece at a time.
+/// Verifies a snapshot from a reader, chunk by chunk.
 ///
 /// # Errors
 ///
-/// When it is not a whole snapshot, or cannot be read.
+/// Fails if the snapshot is incomplete or corrupt, or cannot be read.
 pub fn verify(file: impl Read) -> Result<Verified, ArchiveError> {
     inspect(file).map(|(verified, _)| verified)
 }
@@ -245,25 +244,24 @@ fn listed(sums: &[u8]) -> Option<[(Member, &str); 2]> {
 
 const BLOCK: usize = 512;
 
-/// Every member but the state is shorter than this
-/// (`docs/facts/openbao.md` O27).
+/// The size limit in bytes for every member except `state.bin` (`docs/facts/openbao.md` O27).
 const SMALL: u64 = 8192;
 
-/// A member of a snapshot: exactly one of each, and no other.
+/// A file in a snapshot archive. A snapshot has each of these exactly once, and no others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Member {
-    /// `meta.json`: what the snapshot is of.
+    /// `meta.json`: the snapshot's index, term and size.
     Meta,
     /// `state.bin`: the state, encrypted.
     State,
     /// `SHA256SUMS`: the digests of the two above.
     Sums,
-    /// `SHA256SUMS.sealed`: the same, for the server's eyes only.
+    /// `SHA256SUMS.sealed`: the same digests, encrypted with the server's key.
     SealedSums,
 }
 
 impl Member {
-    /// All of them.
+    /// All members.
     pub const ALL: [Self; 4] = [Self::Meta, Self::State, Self::Sums, Self::SealedSums];
 
     /// Its name in the archive.
@@ -284,22 +282,22 @@ impl fmt::Display for Member {
     }
 }
 
-/// What is remembered of a member that was read to its end.
+/// What is kept of a member after it has been read.
 struct Content {
-    /// Its length.
+    /// The size in bytes.
     size: u64,
     /// Its SHA-256, hex.
     digest: String,
-    /// Its bytes, unless it is the state.
+    /// The member's bytes. Empty for `state.bin`.
     text: Vec<u8>,
     contents: Contents,
 }
 
-/// Takes a tar in pieces of any size.
+/// An incremental tar parser that accepts chunks of any size.
 struct Members {
     state: State,
-    /// The length a PAX header gives the next member: beyond 8 GiB the plain
-    /// header has no room for it.
+    /// The size of the next member, from a PAX header. A plain header cannot hold a size above 8
+    /// GiB.
     next_size: Option<u64>,
     done: BTreeMap<Member, Content>,
     failure: Option<ArchiveError>,
@@ -310,9 +308,9 @@ enum State {
     Header(Vec<u8>),
     /// In an entry's content.
     Content(Box<Entry>),
-    /// Between a content and the next header, with so many bytes to go.
+    /// In the padding after an entry, with this many bytes left.
     Padding(usize),
-    /// After the first of the two blocks that end a tar.
+    /// In the second of the two zero blocks that end a tar, with this many bytes left.
     Ending(usize),
     /// After the end.
     Ended,
@@ -329,7 +327,6 @@ struct Entry {
 }
 
 impl Members {
-    /// Nothing read yet.
     const fn new() -> Self {
         Self {
             state: State::Header(Vec::new()),
@@ -339,12 +336,12 @@ impl Members {
         }
     }
 
-    /// Why a write failed.
+    /// Takes the error that caused the last write to fail.
     const fn failure(&mut self) -> Option<ArchiveError> {
         self.failure.take()
     }
 
-    /// The members, provided the tar came to its proper end.
+    /// Returns the members, or an error if the tar had no end marker.
     fn finish(self) -> Result<BTreeMap<Member, Content>, ArchiveError> {
         match self.state {
             State::Ended => Ok(self.done),
@@ -397,7 +394,7 @@ impl Members {
         Ok(())
     }
 
-    /// What follows a header.
+    /// Parses a header block and returns the next state.
     fn begin(&mut self, block: &[u8]) -> Result<State, ArchiveError> {
         if block.iter().all(|byte| *byte == 0) {
             return Ok(State::Ending(BLOCK));
@@ -447,7 +444,7 @@ impl Members {
         Ok(std::mem::replace(&mut self.state, State::Ended))
     }
 
-    /// Puts away the entry that was read, and goes on to its padding.
+    /// Stores the completed entry and moves on to its padding.
     fn end(&mut self) -> Result<(), ArchiveError> {
         let State::Content(entry) = std::mem::replace(&mut self.state, State::Ended) else {
             return Ok(());
@@ -474,7 +471,7 @@ impl Members {
 }
 
 impl Entry {
-    /// Takes what of the input is this entry's.
+    /// Consumes the input up to the end of this entry, and returns the number of bytes used.
     fn take(&mut self, input: &[u8]) -> usize {
         let used = usize::try_from(self.left).map_or(input.len(), |left| left.min(input.len()));
         let taken = &input[..used];
@@ -506,7 +503,7 @@ impl Write for Members {
     }
 }
 
-/// The sum of a header's bytes, its own field counted as blanks.
+/// The tar header checksum: the sum of all bytes, with the checksum field counted as spaces.
 fn checksum(block: &[u8]) -> u32 {
     block
         .iter()
@@ -521,8 +518,8 @@ fn checksum(block: &[u8]) -> u32 {
         .sum()
 }
 
-/// The length a PAX header is there to give; one that is there for anything
-/// else has no place in a snapshot.
+/// Reads the size from a PAX header. Snapshots use these headers only for sizes, so any other field
+/// except a timestamp is an error.
 fn pax_size(records: &[u8]) -> Result<u64, ArchiveError> {
     let mut size = None;
     for record in PaxExtensions::new(records) {

@@ -1,4 +1,4 @@
-//! The token: where it comes from, how long it is good, and its end.
+//! Obtains, renews and revokes OpenBao tokens.
 
 use std::{
     cell::{Cell, RefCell},
@@ -22,14 +22,14 @@ use crate::{
     ports::{Clock, PortError},
 };
 
-/// A given token is renewed when it has less than this left.
+/// A user-supplied token is renewed when its remaining TTL is below this.
 const RENEWAL_MARGIN: Duration = Duration::from_secs(600);
 /// The lifetime that such a renewal asks for.
 const EXTENSION_S: u64 = 3600;
-/// How long a token is kept if it was denied the same request as the token that it replaced.
+/// How long to wait before another login if a new token is denied the same request as the old one.
 const BETWEEN_LOGINS: Duration = Duration::from_secs(60);
 
-/// Obtains the JWT a login presents, a fresh one every time it is asked.
+/// Provides a fresh JWT for each login.
 #[expect(
     async_fn_in_trait,
     reason = "only called on one thread, by generic code"
@@ -38,17 +38,17 @@ pub trait Jwt {
     /// A JWT for the login role.
     async fn jwt(&self) -> Result<SecretString, PortError>;
 
-    /// Where it comes from, for people: `TokenRequest for prod-upgrade-...`.
+    /// Describes the JWT's source for messages, such as `TokenRequest for prod-upgrade-...`.
     fn source(&self) -> String;
 }
 
 /// Where the token comes from.
 pub enum TokenSource<J> {
-    /// It was given. It is renewed if possible, and never revoked.
+    /// The user supplied the token. It is renewed if possible, and never revoked.
     Given {
         /// The token.
         token: SecretString,
-        /// Where it came from, for people: `--token-file`.
+        /// The token's source for messages, such as `--token-file`.
         source: String,
     },
     /// Like `Given`, and the file is read again when the token is denied.
@@ -58,12 +58,12 @@ pub enum TokenSource<J> {
         /// The file.
         file: PathBuf,
     },
-    /// None is sent, for this reason.
+    /// No token is sent. The string gives the reason.
     Withheld(String),
-    /// None is used, by the user's own word: what only a token may ask is assumed.
+    /// The user passed `--no-token`. Facts that require a token to read are assumed.
     None,
-    /// A login with a JWT, repeated when the token comes to its end. The
-    /// tokens are revoked when the work is done, if their policy allows it.
+    /// baoctl logs in with a JWT, and logs in again before the token expires. It revokes the tokens
+    /// when it finishes, if their policy allows that.
     Jwt {
         /// The JWT's source.
         jwt: J,
@@ -74,13 +74,12 @@ pub enum TokenSource<J> {
     },
 }
 
-/// A token in use. Not `Debug`.
+/// A token in use. Does not implement `Debug`, to keep the token out of logs.
 pub(super) struct Session {
-    /// The token.
     pub(super) token: SecretString,
-    /// Its policies; empty if a given token may not look itself up.
+    /// The token's policies. Empty if a user-supplied token may not look itself up.
     pub(super) policies: Vec<String>,
-    /// Seconds it lived when it was obtained; 0 without end.
+    /// The TTL in seconds when the token was obtained, or 0 if it does not expire.
     pub(super) ttl_s: u64,
     /// Whether it may read the raft configuration, once that is known.
     pub(super) reads_configuration: Cell<Option<bool>>,
@@ -90,7 +89,8 @@ pub(super) struct Session {
     kept_until: Cell<Duration>,
     /// The increment for renewals, if the token's own TTL is too short to rely on.
     increment: Option<u64>,
-    /// Moments of the monotonic clock; `None` for a token without end.
+    /// When to renew the token and when it expires, on the monotonic clock. `None` if it does not
+    /// expire.
     lease: Option<Lease>,
 }
 
@@ -138,7 +138,7 @@ impl Session {
         self.policies.iter().any(|policy| policy == name)
     }
 
-    /// The request that renews it.
+    /// Builds the request that renews the token.
     pub(super) fn renewal(&self) -> Result<Call, PortError> {
         let call = Call::put("auth/token/renew-self");
         match self.increment {
@@ -168,9 +168,9 @@ pub(super) struct Tokens<J, C> {
     pub(super) failure: RefCell<Option<LoginFailure>>,
     clock: C,
     current: RefCell<Option<Rc<Session>>>,
-    /// Own tokens that were replaced and are still to be revoked.
+    /// Tokens that were replaced and have not been revoked yet.
     replaced: RefCell<Vec<Rc<Session>>>,
-    /// One login at a time: a second would leave a token nobody revokes.
+    /// Serializes logins. A concurrent login would create a token that is never revoked.
     turn: tokio::sync::Mutex<()>,
 }
 
@@ -182,7 +182,6 @@ enum Choice {
 }
 
 impl<J: Jwt, C: Clock> Tokens<J, C> {
-    /// No token obtained yet.
     pub(super) fn new(source: TokenSource<J>, clock: C) -> Self {
         Self {
             first: source,
@@ -211,7 +210,7 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         spare.unwrap_or(&self.first)
     }
 
-    /// Where the token comes from, for people.
+    /// Describes the token's source for messages.
     pub(super) fn source(&self) -> Option<String> {
         match self.chosen() {
             TokenSource::Given { source, .. } => Some(source.clone()),
@@ -223,7 +222,7 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         }
     }
 
-    /// Whether the work is done without any.
+    /// Returns true if the user passed `--no-token`.
     pub(super) const fn are_given_up(&self) -> bool {
         matches!(self.first, TokenSource::None)
     }
@@ -232,7 +231,8 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         matches!(self.chosen(), TokenSource::Jwt { .. })
     }
 
-    /// What the token file holds now. A pipe can be read only once.
+    /// Reads the token file again. Skips anything but a regular file, because a pipe can be read
+    /// only once.
     fn reread(&self) -> Option<SecretString> {
         let TokenSource::File { file, .. } = self.chosen() else {
             return None;
@@ -261,7 +261,7 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
                     *self.current.borrow_mut() = Some(Rc::clone(&session));
                     Ok(session)
                 }
-                // The old one is good for a while yet.
+                // The refresh failed, but the current token has not expired yet.
                 (Err(_), Some(session)) if lease.is_some_and(|lease| now < lease.ends_at) => {
                     Ok(session)
                 }
@@ -309,7 +309,8 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         }
         let now = self.clock.monotonic();
         for session in replaced.iter().chain(&current) {
-            // An entry on an idle cluster may have renewed it until it was replaced.
+            // Committing an entry on an idle cluster can renew the token, so allow one more TTL
+            // before treating it as expired.
             let renewed = Duration::from_secs(session.ttl_s);
             if session
                 .lease
@@ -327,7 +328,7 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         }
     }
 
-    /// After `revoke`, the token that is left.
+    /// Takes the token that `revoke` could not revoke, if any.
     pub(super) fn take_unrevoked(&self) -> Option<UnrevokedToken> {
         self.current.take().map(UnrevokedToken)
     }
@@ -423,7 +424,7 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         Ok(session)
     }
 
-    /// Looks a given token up, and renews it if it is about to expire.
+    /// Looks up a user-supplied token, and renews it if it is about to expire.
     async fn look_up<T: Transport>(
         &self,
         caller: &Caller<T>,
@@ -453,7 +454,7 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
             let answer = caller
                 .send(pod, session.renewal()?.forwarded(), Some(&session.token))
                 .await?;
-            // If it is refused, the token keeps the time that it has.
+            // If the renewal is refused, the token keeps its remaining TTL.
             if let Some(auth) = whole::<LoginBody>(&answer).ok().and_then(|it| it.auth) {
                 session.ttl_s = auth.lease_duration.max(1);
             }

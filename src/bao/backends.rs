@@ -162,7 +162,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         Ok(())
     }
 
-    /// False once the root namespace was found to have no children that the token can list.
+    /// Returns false once the root namespace is known to have no children that the token can list.
     pub(crate) fn may_have_namespaces(&self) -> bool {
         !self.lacks_namespaces.get()
     }
@@ -178,7 +178,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         let response = self.read_patiently(leader, &path).await?;
         match data::<SealBody>(&response) {
             Ok(seal) => Ok(Some(seal.sealed)),
-            // A sealed namespace says so to any token.
+            // Without that permission, probe a mount: a sealed namespace reports that it is sealed
+            // to any token.
             Err(PortError::Forbidden(_)) => {
                 let state = self
                     .read_mount(leader, &format!("{parent}{name}/cubbyhole/"))
@@ -207,7 +208,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         })
     }
 
-    /// Reads with the token, and waits for a rate limit.
+    /// Sends a read with the token. If it is rate limited, waits and retries.
     async fn read_patiently(&self, pod: &Pod, path: &str) -> Result<Response<Bytes>, PortError> {
         let clock = self.tokens.clock();
         let mut retries = 0;

@@ -1,4 +1,4 @@
-//! One request to one node: its headers, and what a refusal means.
+//! Builds a request to one server, and maps error responses to port errors.
 
 use std::cell::Cell;
 
@@ -21,11 +21,11 @@ const NO_FORWARDING: HeaderName = HeaderName::from_static("x-vault-no-request-fo
 pub(super) const TOKEN: HeaderName = HeaderName::from_static("x-vault-token");
 const WRAP_TTL: HeaderName = HeaderName::from_static("x-vault-wrap-ttl");
 
-/// Needs no token, but refuses an invalid one. A standby that could not lead forwards even this
-/// read (`docs/facts/openbao.md` O2, O22).
+/// A path that needs no token but rejects an invalid one. A standby that cannot become active
+/// forwards even this read (`docs/facts/openbao.md` O2, O22).
 pub(super) const MOUNTS: &str = "sys/internal/ui/mounts";
 
-/// What is asked. Not `Debug`: a login's body carries a token.
+/// An OpenBao API request. Does not implement `Debug`, because a login's body contains a token.
 #[derive(Clone)]
 pub(super) struct Call {
     method: Method,
@@ -36,8 +36,8 @@ pub(super) struct Call {
 }
 
 impl Call {
-    /// A read that this node has to answer itself. One that would have to
-    /// forward it answers 307 instead (`docs/facts/openbao.md` O20).
+    /// A GET with forwarding disabled. A server that would have to forward it responds with 307
+    /// instead (`docs/facts/openbao.md` O20).
     pub(super) fn read(path: &str) -> Self {
         Self {
             method: Method::GET,
@@ -48,7 +48,7 @@ impl Call {
         }
     }
 
-    /// A write that only this node may act on.
+    /// A PUT with forwarding disabled, so that only the addressed server can act on it.
     pub(super) fn put(path: &str) -> Self {
         Self {
             method: Method::PUT,
@@ -56,7 +56,7 @@ impl Call {
         }
     }
 
-    /// A write that may as well be acted on by the node this one forwards to.
+    /// A POST that a standby may forward to the active server.
     pub(super) fn post(path: &str, body: Option<&impl Serialize>) -> Result<Self, PortError> {
         let body = body
             .map(serde_json::to_vec)
@@ -70,7 +70,7 @@ impl Call {
         })
     }
 
-    /// The same with a body.
+    /// Sets the JSON body.
     pub(super) fn with(self, body: &impl Serialize) -> Result<Self, PortError> {
         let body = serde_json::to_vec(body).map_err(|error| PortError::Other(error.to_string()))?;
         Ok(Self {
@@ -79,7 +79,7 @@ impl Call {
         })
     }
 
-    /// The same, answered by whichever node can.
+    /// Allows a standby to forward the request.
     pub(super) fn forwarded(self) -> Self {
         Self {
             forwarded: true,
@@ -87,7 +87,7 @@ impl Call {
         }
     }
 
-    /// The same, its answer kept by the server for so long.
+    /// Requests response wrapping with this TTL.
     pub(super) fn wrapped_for(self, ttl: &'static str) -> Self {
         Self {
             wrapped: Some(ttl),
@@ -126,13 +126,11 @@ impl Call {
 
 /// Sends calls and counts them.
 pub(super) struct Caller<T> {
-    /// The way to the pods.
     pub(super) transport: T,
     sent: Cell<u64>,
 }
 
 impl<T: Transport> Caller<T> {
-    /// Nothing sent yet.
     pub(super) const fn new(transport: T) -> Self {
         Self {
             transport,
@@ -145,7 +143,7 @@ impl<T: Transport> Caller<T> {
         self.sent.get()
     }
 
-    /// Sends a call and reads the whole answer, whatever its status.
+    /// Sends a call and reads the whole response, whatever its status.
     pub(super) async fn send(
         &self,
         pod: &Pod,
@@ -157,7 +155,7 @@ impl<T: Transport> Caller<T> {
         self.transport.send(pod, request).await
     }
 
-    /// Sends a call whose answer is to be streamed.
+    /// Sends a call and streams the response body.
     pub(super) async fn open(
         &self,
         pod: &Pod,
@@ -170,13 +168,13 @@ impl<T: Transport> Caller<T> {
     }
 }
 
-/// The payload of a successful answer on a logical path.
+/// Parses the `data` field of a successful response.
 pub(super) fn data<U: DeserializeOwned>(response: &Response<Bytes>) -> Result<U, PortError> {
     let envelope: Envelope<U> = whole(response)?;
     Ok(envelope.data)
 }
 
-/// A successful answer as it stands.
+/// Parses the whole body of a successful response.
 pub(super) fn whole<U: DeserializeOwned>(response: &Response<Bytes>) -> Result<U, PortError> {
     if response.status() != StatusCode::OK {
         return Err(refusal(response.status(), response.body()));
@@ -184,7 +182,7 @@ pub(super) fn whole<U: DeserializeOwned>(response: &Response<Bytes>) -> Result<U
     parse(response.body()).map_err(PortError::Other)
 }
 
-/// Texts of answers that mean "not active, and nothing was done" (O20).
+/// Error messages that mean that the server is not active and changed nothing (O20).
 const NOT_ACTIVE: [&str; 8] = [
     "vault is sealed",
     "local node not active",
@@ -196,16 +194,16 @@ const NOT_ACTIVE: [&str; 8] = [
     "raft storage autopilot is not initialized",
 ];
 
-/// Texts of answers that come when leadership was lost half-way: a write may
-/// have been committed.
+/// Error messages that mean that the server lost leadership during the request. A write may have
+/// been committed.
 const HALF_WAY: [&str; 3] = [
     "leadership lost while committing log",
     "raft is already shutdown",
     "active context canceled after getting state lock",
 ];
 
-/// Whether a change was accepted. An error that nobody has described leaves that open:
-/// the change may have been stored, or queued, before it arose.
+/// Checks that a change was accepted. An unrecognized error becomes `NoAnswer` (outcome unknown),
+/// because the change may have been stored or queued before the error occurred.
 pub(super) fn accepted(status: StatusCode, body: &[u8]) -> Result<(), PortError> {
     if status == StatusCode::NO_CONTENT {
         return Ok(());
@@ -216,7 +214,7 @@ pub(super) fn accepted(status: StatusCode, body: &[u8]) -> Result<(), PortError>
     }
 }
 
-/// What an answer that is no success means (O20, O21).
+/// Maps an unsuccessful response to a port error (O20, O21).
 pub(super) fn refusal(status: StatusCode, body: &[u8]) -> PortError {
     let errors = parse::<Errors>(body).ok();
     let text = errors.as_ref().map(Errors::text).unwrap_or_default();
@@ -239,7 +237,7 @@ pub(super) fn refusal(status: StatusCode, body: &[u8]) -> PortError {
     }
 }
 
-/// The node asked is not, or no longer, the active one.
+/// The error for a request to a server that is not, or is no longer, active.
 pub(super) fn not_active() -> PortError {
     PortError::Conflict {
         what: "the active server".to_owned(),

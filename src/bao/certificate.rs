@@ -1,9 +1,8 @@
-//! What a server's certificate says. Its names are the TLS library's to judge; the
-//! end of its validity is read from its DER form.
+//! Inspects a server's certificate. The TLS library checks the names, and this module reads the
+//! expiry time from the DER encoding.
 //!
-//! Only certificates the TLS library has parsed and verified come here, and
-//! only one field is wanted, so this walks the few elements before it instead
-//! of bringing an X.509 parser and its ASN.1 stack along.
+//! The TLS library has already parsed the certificate and only one field is needed, so this module
+//! skips the few elements before that field instead of depending on an X.509 and ASN.1 parser.
 
 use jiff::{Timestamp, civil::DateTime, tz::TimeZone};
 use rustls::{client::verify_server_name, server::ParsedCertificate};
@@ -18,8 +17,8 @@ const GENERALIZED_TIME: u8 = 0x18;
 const SEQUENCE: u8 = 0x30;
 const EXPLICIT_VERSION: u8 = 0xa0;
 
-/// What a certificate says: its end, and which of these pods it has no name for.
-/// `None` when it cannot be read.
+/// Returns the certificate's expiry time and the pods that it is not valid for, or `None` if it
+/// cannot be parsed.
 pub(super) fn read(
     certificate: &CertificateDer<'_>,
     pods: &[PodName],
@@ -36,9 +35,8 @@ pub(super) fn read(
     })
 }
 
-/// `notAfter` of a certificate; `None` when it has no such field. The year
-/// 9999 stands for "never" (RFC 5280, 4.1.2.5) and comes out as the latest
-/// moment there is.
+/// Returns the certificate's `notAfter`, or `None` if the field is missing. The year 9999 means
+/// "never expires" (RFC 5280, 4.1.2.5) and becomes the maximum timestamp.
 pub(super) fn not_after(certificate: &[u8]) -> Option<Timestamp> {
     let (certificate, _) = expect(SEQUENCE, certificate)?;
     let (mut fields, _) = expect(SEQUENCE, certificate)?;
@@ -54,7 +52,7 @@ pub(super) fn not_after(certificate: &[u8]) -> Option<Timestamp> {
     time(tag, not_after)
 }
 
-/// The content of an element of a known kind, and what follows it.
+/// If the first element has this tag, returns its content and the remaining input.
 fn expect(tag: u8, input: &[u8]) -> Option<(&[u8], &[u8])> {
     element(input)
         .filter(|(found, ..)| *found == tag)

@@ -1,4 +1,4 @@
-//! What is asked of the nodes, and in which order.
+//! The OpenBao API client: which requests each operation sends, and in which order.
 
 use std::{
     cell::{Cell, RefCell},
@@ -45,21 +45,21 @@ pub(super) const AUTOPILOT: &str = "sys/storage/raft/autopilot/state";
 const STEP_DOWN: &str = "sys/step-down";
 const SNAPSHOT: &str = "sys/storage/raft/snapshot";
 
-/// The nodes of one cluster.
+/// A client for the servers of one OpenBao cluster.
 pub struct BaoClient<T, J, C> {
     pub(super) caller: Caller<T>,
     pub(super) tokens: Tokens<J, C>,
-    /// The pod last known to be active: where tokens are revoked.
+    /// The pod last known to be active. Token revocations are sent to it.
     active: RefCell<Option<Pod>>,
     overwrites: Cell<bool>,
-    /// Every further request for the list would add a denial to the audit log.
+    /// Set if the token can list no namespaces. The request is then not repeated, because each
+    /// attempt could add a denial to the audit log.
     pub(super) lacks_namespaces: Cell<bool>,
     pub(super) cleanup: Cell<Option<Cleanup>>,
 }
 
 impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
-    /// A client that has asked nothing yet. It logs in when first something
-    /// needs a token.
+    /// Creates a client. It does not log in until a request needs a token.
     pub fn new(transport: T, clock: C, source: TokenSource<J>) -> Self {
         Self {
             caller: Caller::new(transport),
@@ -71,7 +71,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         }
     }
 
-    /// Lets a snapshot take the place of a file of its name.
+    /// Allows a snapshot to overwrite an existing file.
     pub fn allow_overwriting(&self) {
         self.overwrites.set(true);
     }
@@ -106,8 +106,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             .caller
             .send(pod, Call::read("sys/health"), None)
             .await?;
-        // The state comes with every one of these; an error body with 429 is a
-        // rate limit (`docs/facts/openbao.md` O13).
+        // Each of these status codes comes with a health body. A 429 with an error body is a rate
+        // limit instead (`docs/facts/openbao.md` O13).
         match (answer.status().as_u16(), parse::<HealthBody>(answer.body())) {
             (200 | 429 | 472 | 473 | 501 | 503, Ok(health)) => {
                 let id = answer.headers().get("x-vault-raft-node-id");
@@ -149,9 +149,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         }
     }
 
-    /// Does something with the token. When it is denied because the token has
-    /// ended meanwhile, does it once more with a new one; a denied request was
-    /// not acted on.
+    /// Sends a request with the token. If it is denied because the token is no longer valid,
+    /// retries once with a new token. The retry is safe because a denied request has no effect.
     async fn authorized<'a, B, F>(
         &'a self,
         pod: &'a Pod,
@@ -178,8 +177,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         Ok((answer, session))
     }
 
-    /// Asks a standby. The token is revoked at the server that was asked last, which must stay
-    /// the leader.
+    /// Runs a request to a standby without changing `active`. Every authorized request sets that
+    /// field, but revocations must still go to the leader.
     pub(super) async fn keeping_leader<R>(&self, request: impl Future<Output = R>) -> R {
         let leader = self.active.borrow().clone();
         let response = request.await;
@@ -233,7 +232,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
 
     async fn probe(&self, pod: &Pod) -> NodeView {
         let mut health = match self.health(pod).await {
-            // Nobody there: asking again would cost another dial.
+            // The server did not respond. A second request would only cost another connection
+            // attempt.
             Err(error @ PortError::NoAnswer(_)) => return NodeView::unknown(&error.to_string()),
             health => health,
         };
@@ -244,7 +244,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
             self.add_seal_status(pod, health).await;
         }
         let leader = self.leader(pod).await.map(LeaderAnswer::from);
-        // An unsealed server without a Raft index uses another storage.
+        // An unsealed server without a Raft index uses a storage backend other than Raft.
         if let (Ok(health), Ok(leader)) = (&mut health, &leader)
             && !health.sealed
             && leader.applied_index.is_none()
@@ -281,9 +281,9 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
         } else {
             self.by_autopilot(leader, pods).await?
         };
-        // A standby answers from its own view, and a removed node from one it
-        // is not part of: only a list that calls the node asked its leader is
-        // the truth (O17).
+        // A standby returns its own view of the configuration, and a removed server returns one
+        // that it is not part of. Trust the list only if it names the queried server as leader
+        // (O17).
         if !members.is_led_by(&leader.pod.name) {
             return Err(not_active());
         }
@@ -324,8 +324,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
     async fn autopilot(&self, leader: &Pod) -> Result<Autopilot, PortError> {
         let name = &leader.pod.name;
         let members = self.by_autopilot(leader, slice::from_ref(name)).await?;
-        // Until its first round a new leader has nothing to say, which is not that nobody
-        // is about to lose a vote.
+        // A new leader has no autopilot state until its first autopilot round. Return an error,
+        // because an empty state would wrongly suggest that no voter is about to be demoted.
         if !members.is_led_by(name) {
             return Err(not_active());
         }
@@ -362,7 +362,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
     async fn login(&self, leader: &Pod, paths: &[&str]) -> Result<Login, PortError> {
         let source = || self.tokens.source().unwrap_or_default();
         let (capabilities, session) = match self.capabilities(leader, paths).await {
-            // Preflight reports it. No request is sent with it, apart from its lookup.
+            // Let preflight report the root token. It is used for no request except its own lookup.
             Err(PortError::Forbidden(_)) if self.tokens.is_root.get() => {
                 return Ok(Login::root(source()));
             }
@@ -393,8 +393,9 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
     }
 }
 
-/// An answer of `sys/leader` that is none. Unlike elsewhere a sealed node is
-/// told by its own words: whether it is active was the question.
+/// Maps a failed `sys/leader` response to an error. Keeps the server's message, such as that it is
+/// sealed, instead of the usual "not active" error, because the caller is asking whether the server
+/// is active.
 fn said(answer: &Response<Bytes>) -> PortError {
     match refusal(answer.status(), answer.body()) {
         PortError::Conflict { .. } => {

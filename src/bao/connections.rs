@@ -1,4 +1,4 @@
-//! The kept connections, at most one for each incarnation of a pod.
+//! The connection pool. It keeps at most one connection for each pod incarnation (name and UID).
 
 use std::{
     cell::RefCell,
@@ -28,9 +28,8 @@ use crate::{
     ports::PortError,
 };
 
-/// How long after a failed dial the same incarnation is not dialled again: a
-/// port-forward costs the API server a request, and every pass of the engine
-/// asks every pod.
+/// How long to wait after a failed dial before dialling the same incarnation again. Each
+/// port-forward is a request to the API server, and the engine polls every pod on each pass.
 const DIAL_PAUSE: Duration = Duration::from_secs(1);
 
 /// The body of a request: in memory, or streamed.
@@ -39,7 +38,7 @@ pub(super) type Outgoing =
 
 /// One HTTP/1.1 connection to one incarnation of a pod. Dropping it closes it.
 pub(super) struct Connection {
-    /// The end requests go into.
+    /// Sends requests on this connection.
     pub(super) sender: SendRequest<Outgoing>,
     /// The server's certificate and its intermediates; empty without TLS.
     pub(super) certificates: Vec<CertificateDer<'static>>,
@@ -73,8 +72,8 @@ impl Connection {
     }
 }
 
-/// The task that runs a connection, ended with it: a request whose answer
-/// nobody waits for any more must not linger on a socket.
+/// The task that drives a connection. It is aborted on drop, so that an abandoned request does not
+/// keep a socket open.
 struct Driver(JoinHandle<Option<PortError>>);
 
 impl Drop for Driver {
@@ -83,7 +82,7 @@ impl Drop for Driver {
     }
 }
 
-/// What is remembered of one incarnation.
+/// The connection state of one pod incarnation.
 struct Slot {
     uid: String,
     turn: Rc<Mutex<()>>,
@@ -92,17 +91,17 @@ struct Slot {
     failed: Option<(Duration, String)>,
 }
 
-/// The connections not in use. One in use is not in here, so that a request
-/// abandoned half-way takes its connection with it.
+/// The idle connections. A request takes its connection out of the pool, so cancelling the request
+/// closes the connection.
 #[derive(Default)]
 pub(super) struct Connections {
     slots: RefCell<HashMap<PodName, Slot>>,
 }
 
 impl Connections {
-    /// Whose turn it is to ask this incarnation. Two questions at once would need two
-    /// connections, and one of those costs more (0.1 s on a busy API server) than waiting
-    /// for an answer.
+    /// Returns the lock that serializes requests to this incarnation. Concurrent requests would
+    /// need a second connection, and opening one (0.1 s on a busy API server) takes longer than
+    /// waiting for a response.
     pub(super) fn turn(&self, pod: &PodRef) -> Rc<Mutex<()>> {
         self.with(pod, |slot| Rc::clone(&slot.turn))
     }
@@ -113,10 +112,10 @@ impl Connections {
             .filter(|connection| !connection.is_closed())
     }
 
-    /// Keeps a connection whose last answer was read to its end.
+    /// Returns a connection to the pool. Its last response must have been read completely.
     pub(super) fn put(&self, pod: &PodRef, connection: Connection) {
         let mut slots = self.slots.borrow_mut();
-        // No slot of this UID: a newer incarnation has taken the name.
+        // If the slot has another UID, the pod was recreated and this connection is dropped.
         if let Some(slot) = slots.get_mut(&pod.name).filter(|slot| slot.uid == pod.uid)
             && !connection.is_closed()
         {
@@ -124,7 +123,7 @@ impl Connections {
         }
     }
 
-    /// Why this incarnation is not to be dialled now, if it is not.
+    /// Returns the error of the last dial if it is too recent to try again.
     pub(super) fn reason_not_to_dial(&self, pod: &PodRef, now: Duration) -> Option<String> {
         self.with(pod, |slot| match &slot.failed {
             Some((at, why)) if now.saturating_sub(*at) < DIAL_PAUSE => Some(why.clone()),
@@ -132,7 +131,7 @@ impl Connections {
         })
     }
 
-    /// Whether this incarnation has no connection, none on its way, and no failed attempt.
+    /// Returns true if this incarnation has no idle connection, no pending dial and no failed dial.
     pub(super) fn is_unconnected(&self, pod: &PodRef) -> bool {
         self.with(pod, |slot| {
             slot.idle.as_ref().is_none_or(Connection::is_closed)
@@ -141,12 +140,12 @@ impl Connections {
         })
     }
 
-    /// Takes the connection that is on its way to this incarnation, if one is.
+    /// Takes the pending dial to this incarnation, if any.
     pub(super) fn take_dialling(&self, pod: &PodRef) -> Option<Dialling> {
         self.with(pod, |slot| slot.dialling.take())
     }
 
-    /// Keeps a connection on its way that nobody waits for now.
+    /// Stores a pending dial whose caller stopped waiting, so that the next caller can continue it.
     pub(super) fn keep_dialling(&self, pod: &PodRef, dialling: Dialling) {
         let mut slots = self.slots.borrow_mut();
         if let Some(slot) = slots.get_mut(&pod.name).filter(|slot| slot.uid == pod.uid) {
@@ -154,12 +153,12 @@ impl Connections {
         }
     }
 
-    /// Notes how dialling went; `None` for success.
+    /// Records the time and error of a failed dial, or `None` after a success.
     pub(super) fn dialled(&self, pod: &PodRef, failed: Option<(Duration, String)>) {
         self.with(pod, |slot| slot.failed = failed);
     }
 
-    /// The slot of this incarnation; that of an earlier one is dropped.
+    /// Calls `act` with this incarnation's slot, which replaces the slot of an earlier incarnation.
     fn with<R>(&self, pod: &PodRef, act: impl FnOnce(&mut Slot) -> R) -> R {
         let mut slots = self.slots.borrow_mut();
         let fresh = || Slot {
@@ -177,27 +176,26 @@ impl Connections {
     }
 }
 
-/// How long a connection may take. This is twice what a single observation allows, because during
-/// a run a connection makes progress only while a pass waits for it.
+/// The timeout for opening a connection. It is twice what a single observation allows, because
+/// during a run a dial makes progress only while an engine pass waits for it.
 pub(super) const LONGEST: Duration = Duration::from_secs(20);
 
 /// A connection that takes longer than this to open is reported as slow.
 pub(super) const SLOW: Duration = Duration::from_secs(2);
 
-/// How long a later caller waits for a connection that an earlier one did not
-/// see done. Every pass of the engine asks every pod, and a node that hangs
-/// must not slow down each.
+/// How long a caller waits for a dial that an earlier caller left pending. It is short because the
+/// engine polls every pod on each pass, and one hung server must not slow down every pass.
 pub(super) const AGAIN: Duration = Duration::from_millis(300);
 
-/// A connection on its way. It goes on only while it is polled; what the
-/// other side sends meanwhile waits in the socket.
+/// A connection that is being opened. It makes progress only while it is polled. In between, data
+/// from the server waits in the socket.
 pub(super) struct Dialling {
     began: Duration,
     connected: LocalBoxFuture<'static, Result<Connection, PortError>>,
 }
 
 impl Dialling {
-    /// Begins at this time of the monotonic clock.
+    /// Wraps a connection attempt that starts at `began` on the monotonic clock.
     pub(super) fn begin(
         began: Duration,
         connect: impl Future<Output = Result<Connection, PortError>> + 'static,
@@ -208,7 +206,7 @@ impl Dialling {
         }
     }
 
-    /// Waits for the result and keeps it for the next caller. Returns whether it is a connection.
+    /// Waits for the result and keeps it for the next caller. Returns true if the dial succeeded.
     pub(super) async fn finish(&mut self) -> bool {
         let result = (&mut self.connected).await;
         let is_open = result.is_ok();
@@ -216,7 +214,7 @@ impl Dialling {
         is_open
     }
 
-    /// How long it has been on its way.
+    /// The time since the dial began.
     pub(super) fn age(&self, now: Duration) -> Duration {
         now.saturating_sub(self.began)
     }

@@ -19,7 +19,7 @@ use crate::{
     ports::PortError,
 };
 
-/// An attempt that gave no token.
+/// A failed attempt to obtain a token.
 pub(super) struct NoToken {
     pub(super) error: PortError,
     /// `None` if nothing refused the attempt, for example because a connection broke.
@@ -137,8 +137,8 @@ fn token_in(answer: &Response<Bytes>) -> Result<AuthBody, PortError> {
         })
 }
 
-/// A missing mount and a failed TokenReview get the same response. Only an auth method that exists
-/// rejects an empty login as invalid.
+/// Finds out why a login got "permission denied". A missing mount and a failed TokenReview get the
+/// same response, but only an auth method that exists rejects an empty login as invalid.
 async fn cause_of_denial<T: Transport>(
     caller: &Caller<T>,
     pod: &Pod,

@@ -1,4 +1,4 @@
-//! Changes of the raft membership, asked of the active node.
+//! Promotes, demotes and removes Raft members through the active server.
 
 use serde::Serialize;
 
@@ -14,14 +14,14 @@ use crate::{
     ports::{Clock, PortError},
 };
 
-/// What is to become of a member.
+/// A change to one Raft member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Change {
-    /// It gets a vote.
+    /// Make it a voter.
     Promote,
-    /// It loses its vote.
+    /// Make it a non-voter.
     Demote,
-    /// It is no member any more.
+    /// Remove it from the Raft configuration.
     Remove,
 }
 
@@ -43,17 +43,16 @@ struct ChangeRequest<'a> {
 }
 
 impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
-    /// Asks the active node for a change. What an error says differs from
-    /// release to release, and a change that was there already is one of them
-    /// (`docs/facts/openbao.md` O23): the texts are for people, and the
-    /// configuration tells what came of it.
+    /// Sends a membership change to the active server. Error messages differ between releases, and
+    /// a change that is already in effect can also return an error (`docs/facts/openbao.md` O23).
+    /// So callers only display the message, and read the Raft configuration to learn the result.
     pub(super) async fn change(
         &self,
         leader: &Pod,
         change: Change,
         id: &PodName,
     ) -> Result<(), PortError> {
-        // Accepted, and never answered: the node shuts its own raft down (O11).
+        // A leader accepts its own removal, shuts down its Raft instance and never responds (O11).
         if change == Change::Remove && leader.pod.name == *id {
             return Err(PortError::Invalid(format!(
                 "cannot remove {id} because it is the leader, and the removal would shut it down"

@@ -1,9 +1,8 @@
-//! The nodes of a cluster over HTTPS: the adapter behind
-//! [`BaoNodes`](crate::ports::BaoNodes).
+//! The adapter that implements [`BaoNodes`](crate::ports::BaoNodes) over OpenBao's HTTP API.
 //!
-//! [`BaoClient`] knows what to ask and what answers mean, [`Transport`] how a
-//! request reaches one pod. [`TlsTransport`] is the real one; a simulated
-//! world takes its place below everything else in here.
+//! [`BaoClient`] builds requests and interprets responses. A [`Transport`] delivers a request to
+//! one pod. [`TlsTransport`] is the production transport. The simulator replaces only the
+//! transport, so it exercises the rest of this module.
 
 mod archive;
 mod auth;

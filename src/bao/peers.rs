@@ -1,4 +1,5 @@
-//! The two lists of members OpenBao gives, and which pods they are.
+//! Parses OpenBao's two member lists, the Raft configuration and the autopilot state, and maps the
+//! members to pods.
 
 use std::collections::BTreeMap;
 
@@ -12,8 +13,8 @@ use crate::{
     },
 };
 
-/// `sys/storage/raft/configuration` (`docs/facts/openbao.md` O16). Its `index`
-/// is 0 in every answer seen and therefore not read.
+/// The response of `sys/storage/raft/configuration` (`docs/facts/openbao.md` O16). Its `index` is
+/// ignored, because it was 0 in every observed response.
 #[derive(Deserialize)]
 pub(super) struct ConfigurationBody {
     config: Servers,
@@ -35,7 +36,7 @@ struct ServerBody {
 }
 
 impl ConfigurationBody {
-    /// The members, and the id of the one marked as leader.
+    /// Returns the members, voters first, and the leader.
     pub(super) fn members(self, pods: &[PodName]) -> Members {
         let mut servers = self.config.servers;
         let leader = servers
@@ -85,7 +86,7 @@ struct AutopilotServer {
 }
 
 impl AutopilotBody {
-    /// The members, and the one named as leader.
+    /// Returns the members, voters first, and the leader.
     pub(super) fn members(self, pods: &[PodName]) -> Members {
         let leader = self
             .leader
@@ -124,14 +125,13 @@ impl AutopilotBody {
     }
 }
 
-/// A list of members together with whom it calls leader.
+/// A member list and the leader that it names.
 pub(super) struct Members {
-    /// The list.
     pub(super) membership: Membership,
     leader: Marked,
 }
 
-/// Whom a list calls leader.
+/// The leader according to a member list. `Stranger` is a leader that matches no known pod.
 enum Marked {
     Nobody,
     Stranger,
@@ -153,8 +153,8 @@ impl Marked {
 }
 
 impl Members {
-    /// Whether the list calls this pod its leader, or could not: where no
-    /// member can be told to be this pod, the mark says nothing.
+    /// Returns true if the list names this pod as leader. Also returns true if neither the leader
+    /// nor any other member can be matched to the pod, because the leader may then be this pod.
     pub(super) fn is_led_by(&self, pod: &PodName) -> bool {
         match &self.leader {
             Marked::Nobody => false,

@@ -28,7 +28,7 @@ use crate::{
     },
 };
 
-/// How long a marker proves anything. It is asked to live for an hour longer.
+/// How long baoctl relies on a marker. The requested TTL is one hour longer.
 const MARKER_LIFE: Duration = Duration::from_secs(23 * 3600);
 const MARKER_TTL: &str = "24h";
 /// How much of a snapshot is read at once.

@@ -1,4 +1,4 @@
-//! What the token in use may do.
+//! Finds out which capabilities the token has.
 
 use std::{collections::BTreeMap, rc::Rc};
 
@@ -45,8 +45,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         Ok((found, session))
     }
 
-    /// Whether the configuration is worth requesting: the role for rolling upgrades may not read
-    /// it.
+    /// Returns false if the token is known to be denied the Raft configuration, as the role for
+    /// rolling upgrades is.
     pub(super) async fn reads_configuration(&self, leader: &Pod) -> Result<bool, PortError> {
         let mut session = self.tokens.session(&self.caller, leader).await?;
         if session.reads_configuration.get().is_none() && session.has_policy("default") {

@@ -1,4 +1,4 @@
-//! How a node's listener is spoken to: with TLS, and as whom, or without.
+//! TLS settings for connections to the servers: trusted CAs, server name and client certificate.
 
 use std::{cell::RefCell, sync::Arc};
 
@@ -10,19 +10,18 @@ use crate::{
     ports::PortError,
 };
 
-/// How the listeners of a cluster are spoken to.
+/// How connections to a cluster's listeners are secured.
 pub enum Security {
-    /// They have no TLS: whoever can read the traffic reads all of it.
+    /// No TLS. Anyone who can capture the traffic can read it.
     Plain,
     /// TLS, always verified.
     Tls {
-        /// Whom the servers are verified against.
+        /// The CAs that server certificates are verified against.
         trust: Trust,
-        /// The one name all of them are asked for and verified by, in place of
-        /// each pod's own. Listeners that get their certificate by ACME refuse
-        /// any other (openbao-helm#160).
+        /// One name to request (SNI) and verify for all servers, instead of each pod's own name.
+        /// Listeners with an ACME certificate refuse any other name (openbao-helm#160).
         server_name: Option<String>,
-        /// What is presented to listeners that ask for a certificate.
+        /// The client certificate, for listeners that request one.
         identity: Option<Identity>,
     },
 }
@@ -43,13 +42,13 @@ pub struct Identity {
     key: PrivateKeyDer<'static>,
 }
 
-/// A client certificate that cannot be used. Says nothing of the key's content.
+/// Why a client certificate cannot be used. The error never includes key material.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NoIdentity {
-    /// The certificate is no PEM.
+    /// The certificate is not valid PEM.
     #[error("cannot parse the certificate")]
     Certificate,
-    /// The key is no PEM, or of no kind that is known.
+    /// The key is not valid PEM, or its format is not supported.
     #[error("cannot parse the key: expected an unencrypted PEM key")]
     Key,
     /// The TLS library cannot sign with the key.
@@ -60,11 +59,11 @@ pub enum NoIdentity {
 }
 
 impl Identity {
-    /// Reads both from PEM.
+    /// Parses a PEM certificate chain and its PEM private key.
     ///
     /// # Errors
     ///
-    /// Which of the two cannot be read.
+    /// Fails if either cannot be parsed, or if the key's algorithm is not supported.
     pub fn from_pem(certificate: &[u8], key: &[u8]) -> Result<Self, NoIdentity> {
         let chain = CertificateDer::pem_slice_iter(certificate)
             .collect::<Result<Vec<_>, _>>()
@@ -84,7 +83,7 @@ impl Identity {
     }
 }
 
-/// What makes a stream a TLS one, and the name that is asked for.
+/// The TLS client configuration, and the server name that all pods share, if any.
 pub(super) struct Connector {
     config: RefCell<Arc<ClientConfig>>,
     verifier: RefCell<PodNameVerifier>,
@@ -113,7 +112,7 @@ impl Connector {
 }
 
 impl Security {
-    /// The connector; none where there is no TLS.
+    /// Builds the TLS connector. Returns `None` without TLS.
     pub(super) fn connector(self) -> Result<Option<Connector>, PortError> {
         let Self::Tls {
             trust,

@@ -1,4 +1,4 @@
-//! The way of a snapshot from the wire to a file that can be relied on.
+//! Downloads a snapshot, verifies it and stores it durably.
 
 use std::{
     ffi::OsString,
@@ -28,22 +28,22 @@ const LARGEST_ERROR: usize = 64 << 10;
 /// How much is written and verified at once.
 const PIECE: usize = 1 << 20;
 
-/// How long reading a snapshot back may take: gigabytes from a disk that is far away.
+/// The timeout for reading a snapshot back, which can mean gigabytes from a network disk.
 const READ_BACK: Duration = Duration::from_secs(30 * 60);
 
-/// How long a disk may take to make gigabytes outlive a crash.
+/// The timeout for `fsync`, which can have gigabytes to flush.
 const SYNCED: Duration = Duration::from_secs(10 * 60);
 
-/// Until the first byte: the server reads its whole database before it, which takes minutes
+/// The timeout for the first byte. The server reads its whole database first, which takes minutes
 /// for tens of gigabytes.
 pub(crate) const FIRST_BYTE: Duration = Duration::from_secs(10 * 60);
 
-/// Between two pieces. A download that stands still blocks every step-down and
-/// change of leader (`docs/facts/openbao.md` O10), so it is not waited for.
+/// The timeout between two chunks. It is short because a stalled download blocks every step-down
+/// and leader change (`docs/facts/openbao.md` O10).
 pub(super) const CHUNK: Duration = Duration::from_secs(30);
 
-/// A download under its temporary name, `<file>.partial`; removed unless that
-/// became its name.
+/// A download under its temporary name, `<file>.partial`. That name is removed on drop, unless the
+/// file was renamed to its destination.
 pub(super) struct Partial {
     file: File,
     path: PathBuf,
@@ -53,8 +53,8 @@ pub(super) struct Partial {
 }
 
 impl Drop for Partial {
-    /// On another thread, which is not waited for where the disk hangs: whoever takes the
-    /// next snapshot removes what is left then.
+    /// Removes the file on another thread and waits at most a second, in case the disk hangs. If
+    /// the file remains, the next snapshot removes it.
     fn drop(&mut self) {
         if self.kept {
             return;
@@ -65,7 +65,7 @@ impl Drop for Partial {
             if let Err(error) = fs::remove_file(&path) {
                 tracing::warn!("could not remove {}: {error}", path.display());
             }
-            // Nobody may be left to hear it.
+            // The receiver is gone if the wait timed out.
             let _ = done.send(());
         });
         let _ = removed.recv_timeout(Duration::from_secs(1));
@@ -73,8 +73,8 @@ impl Drop for Partial {
 }
 
 impl Partial {
-    /// Writes on another thread: a disk that is far away may hang, and with this thread the
-    /// lease, every deadline and Ctrl-C.
+    /// Writes on another thread. A network disk can hang, and blocking this thread would also block
+    /// lease renewal, every timeout and Ctrl-C.
     async fn write(&self, piece: Vec<u8>, clock: &impl Clock) -> Result<(), PortError> {
         let file = self.file.try_clone();
         let mut file = file.map_err(|error| failed(&self.path, &error))?;
@@ -90,7 +90,7 @@ impl Partial {
         written.map_err(|error| failed(&self.path, &error))
     }
 
-    /// What lies on the disk, read back and verified.
+    /// Reads the file back from the disk and verifies it.
     async fn verified(&self, clock: &impl Clock) -> Result<Verified, ArchiveError> {
         let mut file = self.file.try_clone().map_err(ArchiveError::File)?;
         let work = clock.beside(move || verify(&mut file));
@@ -102,9 +102,9 @@ impl Partial {
     }
 }
 
-/// Begins a file of its own, readable by its owner only. What is complete is not
-/// overwritten unless that was asked for; what a killed run left half done is
-/// removed, never written into, once its lock shows that nobody is at work on it.
+/// Creates a new temporary file that only its owner can read. Fails if the destination exists,
+/// unless `overwrite` is set. A temporary file that a killed run left is removed rather than
+/// reused, and only if no other process holds its lock.
 pub(super) fn create(destination: &Path, overwrite: bool) -> Result<Partial, PortError> {
     if !overwrite {
         refuse_existing(destination)?;
@@ -114,7 +114,7 @@ pub(super) fn create(destination: &Path, overwrite: bool) -> Result<Partial, Por
     let path = PathBuf::from(path);
     remove_left(&path)?;
     let mut options = OpenOptions::new();
-    // A link that has come meanwhile is not followed either.
+    // `create_new` also refuses to follow a symlink that was created after the check above.
     options.read(true).write(true).create_new(true);
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
@@ -135,7 +135,7 @@ pub(super) fn create(destination: &Path, overwrite: bool) -> Result<Partial, Por
     })
 }
 
-/// Removes what a killed run left, if it is that.
+/// Removes the temporary file of a killed run. Fails if it is locked or is not a regular file.
 fn remove_left(path: &Path) -> Result<(), PortError> {
     match fs::symlink_metadata(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
@@ -153,7 +153,7 @@ fn lock(file: &File, path: &Path) -> Result<(), PortError> {
         TryLockError::WouldBlock => in_the_way(path),
         TryLockError::Error(error) => failed(path, &error),
     })?;
-    // Its last holder may have given it its name, or removed it, just now.
+    // The previous lock holder may have renamed or removed the file since it was opened here.
     if is_at(file, path) {
         Ok(())
     } else {
@@ -182,7 +182,7 @@ fn is_at(_: &File, path: &Path) -> bool {
     path.exists()
 }
 
-/// Writes the body, verifies what lies on the disk, and gives it its name.
+/// Writes the body to the temporary file, verifies the file and moves it to its destination.
 pub(super) async fn save(
     mut partial: Partial,
     mut chunks: Chunks,
@@ -206,8 +206,8 @@ pub(super) async fn save(
         bytes += chunk.len() as u64;
         progress(bytes);
     }
-    // Closed before anything else: on the server it stands in the way of a
-    // change of leader (O10).
+    // Close the connection first, because an open download blocks a leader change on the server
+    // (O10).
     drop(chunks);
     partial.write(piece, clock).await?;
     let verified = partial
@@ -243,7 +243,8 @@ fn verify(file: &mut File) -> Result<Verified, ArchiveError> {
     }
 }
 
-/// Makes content and name outlive a crash.
+/// Syncs the file, moves it to its destination and syncs the directory, so that it survives a
+/// crash.
 async fn keep(partial: &mut Partial, clock: &impl Clock) -> Result<(), PortError> {
     let Partial {
         file,
@@ -257,8 +258,8 @@ async fn keep(partial: &mut Partial, clock: &impl Clock) -> Result<(), PortError
         Err(error) => Err(error),
     };
     synced.map_err(|error| failed(path, &error))?;
-    // A second name is refused where there is one already, at the same instant;
-    // a rename is not. The first name is removed in the end.
+    // Prefer a hard link: unlike a rename, it fails atomically if the destination exists. The
+    // temporary name is then removed on drop.
     let named = fs::hard_link(&*path, &*destination).is_ok();
     if !named {
         if !*overwrite {
@@ -278,8 +279,8 @@ async fn keep(partial: &mut Partial, clock: &impl Clock) -> Result<(), PortError
     synced.map_err(|error| failed(directory, &error))
 }
 
-/// Waits for the disk on another thread: a slow one takes longer than a lease
-/// lasts, and this thread renews it.
+/// Runs `fsync` on another thread. A slow disk can take longer than the lease lasts, and this
+/// thread must keep renewing the lease.
 async fn sync(file: File, clock: &impl Clock) -> io::Result<()> {
     let synced = clock.beside(move || file.sync_all());
     within_or(clock, SYNCED, async { synced.await.flatten() }, |why| {
@@ -290,7 +291,7 @@ async fn sync(file: File, clock: &impl Clock) -> io::Result<()> {
     .await
 }
 
-/// A body that is expected to be an error's, up to a sensible length.
+/// Reads the body of an error response, and stops once it exceeds `LARGEST_ERROR` bytes.
 pub(super) async fn short(mut chunks: Chunks) -> Result<Vec<u8>, PortError> {
     let mut body = Vec::new();
     while let Some(chunk) = chunks.next().await {

@@ -1,5 +1,4 @@
-//! The production transport: HTTP/1.1 over a dialled stream, with TLS wherever the
-//! listeners have it.
+//! The production transport: HTTP/1.1 over a dialled stream, with TLS if the listener uses it.
 
 use std::{error::Error, io, pin::pin, rc::Rc, sync::Arc, time::Duration};
 
@@ -43,8 +42,8 @@ use crate::{
     ports::{Clock, Dial, PortError, Stream},
 };
 
-/// The largest answer that is read into memory. The longest one asked for, a
-/// raft configuration, has a few KiB.
+/// The size limit for a response that is read into memory. The largest expected response, the Raft
+/// configuration, is a few KiB.
 const LARGEST_ANSWER: usize = 4 << 20;
 
 /// How the pods of a cluster are named in their certificates:
@@ -75,18 +74,18 @@ pub struct TlsTransport<D, C> {
     ca_reader: Option<Rc<CaReader>>,
     /// Pods whose spec disables TLS are reached without it.
     allows_plain_pods: bool,
-    /// If they are known, they outrank the pod's spec.
+    /// Each pod's port and scheme, if known. They take precedence over the pod's spec.
     endpoints: Option<Rc<Endpoints>>,
     token_scope: Option<Box<TokenScope>>,
     connections: Connections,
 }
 
 impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
-    /// A transport without connections yet.
+    /// Creates a transport. Connections are opened on demand.
     ///
     /// # Errors
     ///
-    /// When a client certificate and its key do not belong together.
+    /// Fails if the client certificate does not match its key.
     pub fn new(
         dial: D,
         clock: C,
@@ -139,14 +138,14 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         self
     }
 
-    /// A connection out of the map that is ready for a request.
+    /// Takes the pod's idle connection from the pool, if it is still usable.
     async fn kept(&self, pod: &PodRef) -> Option<Connection> {
         let mut connection = self.connections.take(pod)?;
         connection.sender.ready().await.ok()?;
         Some(connection)
     }
 
-    /// Dials, or goes on with what an earlier caller could not wait for.
+    /// Dials the pod, or continues a dial that an earlier caller left pending.
     async fn connect(&self, pod: &Pod) -> Result<Connection, PortError> {
         let now = self.clock.monotonic();
         if let Some(why) = self.connections.reason_not_to_dial(&pod.pod, now) {
@@ -208,7 +207,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         Ok(Dialling::begin(now, connected))
     }
 
-    /// The end of an attempt, noted.
+    /// Ends a connection attempt and records its result in the pool.
     fn connected(
         &self,
         mut attempt: Attempt<'_>,
@@ -232,7 +231,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         self.exchange(pod, request, scope).await
     }
 
-    /// The scope that each connection must satisfy for this request.
+    /// Returns the token scope that applies to this request, if any, after checking the cluster ID.
     async fn scope_of(
         &self,
         pod: &Pod,
@@ -262,7 +261,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
             .map_err(|error| PortError::Invalid(error.to_string()))
     }
 
-    /// An idle connection, or a new one.
+    /// Returns an idle connection, or opens a new one.
     async fn any(&self, pod: &Pod) -> Result<Connection, PortError> {
         match self.kept(&pod.pod).await {
             Some(connection) => Ok(connection),
@@ -318,9 +317,9 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         })
     }
 
-    /// Sends a request and returns the head of the answer. A kept connection
-    /// may have died unnoticed, so a GET on one gets a second try on a fresh
-    /// one. Anything else does not: it may have been acted on.
+    /// Sends a request and returns the response before its body is read. A pooled connection may
+    /// have closed unnoticed, so a GET that fails on one is retried on a new connection. Other
+    /// methods are not retried, because the server may have acted on them.
     async fn exchange(
         &self,
         pod: &Pod,
@@ -422,8 +421,8 @@ impl<D: Dial + 'static, C: Clock> Transport for TlsTransport<D, C> {
         request: Request<Bytes>,
     ) -> Result<Response<Chunks>, PortError> {
         let (response, connection) = self.exchange_in_scope(pod, request).await?;
-        // The connection lives exactly as long as the stream and is not kept:
-        // a download that is over must not hold anything open.
+        // The stream owns the connection, which is not returned to the pool, so that a finished
+        // download leaves nothing open.
         Ok(response.map(|body| stream::unfold(Some((body, connection)), next_chunk).boxed_local()))
     }
 
@@ -437,7 +436,8 @@ impl<D: Dial + 'static, C: Clock> Transport for TlsTransport<D, C> {
                 "the server's listener does not use TLS".to_owned(),
             ));
         };
-        // All of them are asked for by one name, which this one has.
+        // With a shared server name, pod names do not matter, and the handshake has already
+        // verified the shared name.
         let pods = if connector.server_name.is_some() {
             &[]
         } else {
@@ -462,8 +462,8 @@ pub(super) struct PeerRoute {
     pub(super) certificate: Option<CertificateDer<'static>>,
 }
 
-/// One caller's wait for a connection. Dropped at that caller's deadline, it
-/// leaves the connection on its way to whoever asks next.
+/// One caller's wait for a connection. If the caller times out and drops it, the pending dial is
+/// stored for the next caller.
 struct Attempt<'a> {
     connections: &'a Connections,
     pod: &'a PodRef,
@@ -480,7 +480,7 @@ impl Drop for Attempt<'_> {
 
 type Download = Option<(Incoming, Connection)>;
 
-/// The next piece of a body; after an error none.
+/// Returns the next chunk of a body. The stream ends after an error.
 async fn next_chunk(download: Download) -> Option<(Result<Bytes, PortError>, Download)> {
     let (mut body, connection) = download?;
     loop {
@@ -495,12 +495,12 @@ async fn next_chunk(download: Download) -> Option<(Result<Bytes, PortError>, Dow
     }
 }
 
-/// A connection that broke.
+/// Maps the error of a broken connection to a port error.
 fn lost(error: &hyper::Error) -> PortError {
     demands_certificate(error).unwrap_or_else(|| PortError::NoAnswer(clean(&chain(error))))
 }
 
-/// An error with its causes, which hyper's own text leaves out.
+/// Formats an error with its causes, which hyper's own message omits.
 fn chain(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();
@@ -519,8 +519,8 @@ struct TlsTarget {
     name: ServerName<'static>,
 }
 
-/// Dials a pod and shakes hands with the server of this name; with any, where
-/// there is no TLS to tell by.
+/// Dials a pod and performs the TLS and HTTP handshakes. Without TLS, the server's identity is not
+/// verified.
 async fn handshake<D: Dial>(
     dial: Rc<D>,
     tls: Option<TlsTarget>,
@@ -584,7 +584,7 @@ async fn over_tls(stream: TlsStream<Box<dyn Stream>>) -> Result<Connection, Port
     over(stream, certificates).await
 }
 
-/// HTTP/1.1 over what is there.
+/// Starts HTTP/1.1 on a stream, with or without TLS.
 async fn over<S: Stream + 'static>(
     stream: S,
     certificates: Vec<CertificateDer<'static>>,
@@ -602,7 +602,8 @@ async fn over<S: Stream + 'static>(
 
 const ALGORITHMS: ConnectionFailure = ConnectionFailure::UnsupportedAlgorithm;
 
-/// A handshake that failed. What waiting does not mend is told apart.
+/// Maps a failed TLS handshake to a port error. Only failures that a retry may fix become
+/// `NoAnswer`.
 fn no_tls(error: &io::Error) -> PortError {
     if let Some(demanded) = demands_certificate(error) {
         return demanded;
@@ -652,8 +653,8 @@ fn no_tls(error: &io::Error) -> PortError {
     }
 }
 
-/// The server wants to be shown a certificate. Under TLS 1.3 it says so only after
-/// the handshake, in answer to the first request.
+/// Returns an error with advice if the server requires a client certificate. With TLS 1.3, the
+/// server reports this only after the handshake, in response to the first request.
 fn demands_certificate(error: &(dyn Error + 'static)) -> Option<PortError> {
     let mut next = Some(error);
     while let Some(cause) = next {

@@ -29,7 +29,7 @@ pub(crate) const HEALTH_PATH: &str = "/v1/sys/health";
 /// What a command does with the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Purpose {
-    /// It only displays the cluster. A server must prove that the token is its own.
+    /// It only displays the cluster. The token is sent only to a server that proves its identity.
     Display,
     /// It changes the cluster, or checks a change. The token is sent unless the evidence is
     /// against it, because the servers behind an ingress have no way to prove their identity.
@@ -77,11 +77,12 @@ impl TokenOrigin {
     }
 }
 
-/// The result of comparing the cluster's ID with the one at `BAO_ADDR`, unless they differ.
+/// The result of comparing the cluster's ID with the one at `BAO_ADDR`. A mismatch is an error
+/// instead.
 enum IdMatch {
     Same,
     NoAddress,
-    /// The server at `BAO_ADDR` is sealed or uninitialized. The text says so.
+    /// The server at `BAO_ADDR` is sealed or uninitialized. Holds the message for the user.
     Sealed(String),
     /// Why the ID at `BAO_ADDR` is unknown.
     Unknown(String),
@@ -115,7 +116,7 @@ impl TokenScope {
         }
     }
 
-    /// The conditions in words, if there are any.
+    /// Describes the conditions for sending the token, if there are any.
     pub(crate) fn conditions(&self) -> Option<String> {
         let Home {
             certificate,
@@ -189,7 +190,7 @@ impl TokenScope {
         Ok(())
     }
 
-    /// Returns why the token is withheld, or else what remains uncertain.
+    /// Returns `Err` with the reason to withhold the token, or `Ok` with any doubt to warn about.
     fn evaluate(&self, chain: &[CertificateDer<'_>]) -> Result<Option<String>, String> {
         let id_match = self.id_match.get().ok_or("the cluster ID is unchecked")?;
         let is_verified = match (&self.home.certificate, id_match) {

@@ -1,4 +1,4 @@
-//! The seam between what is asked of a node and how it gets there.
+//! The interface between the OpenBao client and the network.
 
 use futures::stream::LocalBoxStream;
 use http::{Request, Response};
@@ -9,35 +9,31 @@ use crate::{
     ports::PortError,
 };
 
-/// A body in pieces, as they arrive. An item that is an error is the last one;
-/// a body that just ends has ended cleanly, which for a snapshot proves
-/// nothing (`docs/facts/openbao.md` O27).
+/// A streamed response body. An error is always the last item. A stream that ends without an error
+/// does not prove that a snapshot is complete (`docs/facts/openbao.md` O27).
 pub type Chunks = LocalBoxStream<'static, Result<Bytes, PortError>>;
 
-/// Carries requests to single pods.
+/// Sends HTTP requests to individual pods.
 ///
-/// Requests have a path and query for a URI (`/v1/sys/health`); whom to ask is
-/// the pod alone. Redirects are answers like any other. There are no deadlines
-/// in here: the caller drops the future, after which the connection it used is
-/// never used again.
+/// A request's URI has only a path and query (`/v1/sys/health`), and the pod determines the
+/// destination. Redirects are returned, not followed. The caller enforces timeouts by dropping the
+/// future, and the connection is then never reused.
 #[expect(
     async_fn_in_trait,
     reason = "only called on one thread, by generic code"
 )]
 pub trait Transport {
-    /// Opens a connection ahead of the next request, which reports a failure.
+    /// Opens a connection in advance. If that fails, the next request reports the error.
     async fn prepare(&self, _pod: &Pod) {}
 
-    /// Sends a request and reads the whole answer, up to a few MiB.
+    /// Sends a request and reads the whole response, up to a few MiB.
     async fn send(&self, pod: &Pod, request: Request<Bytes>) -> Result<Response<Bytes>, PortError>;
 
-    /// Sends a request and hands over the answer's body as it comes. Dropping
-    /// the body closes the connection.
+    /// Sends a request and streams the response body. Dropping the body closes the connection.
     async fn open(&self, pod: &Pod, request: Request<Bytes>)
     -> Result<Response<Chunks>, PortError>;
 
-    /// The certificate this pod presents, and which of these pods it has no name
-    /// for.
+    /// Returns the expiry time of this pod's certificate, and which of `pods` it is not valid for.
     async fn certificate(
         &self,
         pod: &Pod,

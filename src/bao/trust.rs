@@ -1,4 +1,4 @@
-//! Whom a cluster's servers are verified against.
+//! The CAs that server certificates are verified against.
 
 use futures::future::LocalBoxFuture;
 use rustls::{
@@ -10,8 +10,8 @@ use rustls_pki_types::{CertificateDer, ServerName, UnixTime, pem::PemObject};
 use super::certificate::not_after;
 use crate::input::normalize_pem;
 
-/// The certificates a cluster's servers are verified against: these and no
-/// others, the system's roots included.
+/// The certificates that a cluster's servers are verified against. No others are trusted, not even
+/// the system's roots.
 #[derive(Debug, Clone)]
 pub struct Trust {
     pub(super) roots: RootCertStore,
@@ -29,7 +29,7 @@ pub(crate) struct CaReader {
     pub(crate) read: Box<dyn Fn() -> LocalBoxFuture<'static, Result<Trust, String>>>,
 }
 
-/// A CA bundle that cannot be used.
+/// Why a CA bundle cannot be used.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NoTrust {
     /// It is not PEM, or a certificate in it is broken.
@@ -45,7 +45,7 @@ impl Trust {
     ///
     /// # Errors
     ///
-    /// When it has none, or one that cannot be read.
+    /// Fails if the bundle has no certificate, or one that cannot be parsed.
     pub fn from_pem(bundle: &[u8]) -> Result<Self, NoTrust> {
         let mut trust = Self::nobody();
         for certificate in CertificateDer::pem_slice_iter(&normalize_pem(bundle)) {
@@ -63,7 +63,7 @@ impl Trust {
         Ok(trust)
     }
 
-    /// Trusts nobody: for where the bundle is missing, and no node is dialled.
+    /// An empty trust store, for when the CA bundle is missing and no server will be contacted.
     #[must_use]
     pub fn nobody() -> Self {
         Self {

@@ -1,8 +1,7 @@
-//! The answers as OpenBao writes them, and what they are in the model's words.
+//! OpenBao's response bodies, and their conversion to model types.
 //!
-//! Which fields are there differs between 2.4 and 2.7
-//! (`docs/facts/openbao.md`), so all are optional but those that make an answer
-//! the one it claims to be.
+//! The fields differ between 2.4 and 2.7 (`docs/facts/openbao.md`), so only those that identify the
+//! kind of response are required.
 
 use jiff::Timestamp;
 use serde::{Deserialize, de::DeserializeOwned};
@@ -14,13 +13,13 @@ use crate::model::{
     server_config::{SHAMIR, SealStatus},
 };
 
-/// The longest text of a server's that is passed on.
+/// The number of characters after which text from a server is truncated.
 const LONGEST_TEXT: usize = 300;
 
-/// A server's text made fit for a terminal: one line, no control or
-/// direction-changing characters, not endless.
+/// Makes text from a server safe to print: joins its lines, removes control and bidirectional
+/// characters, and truncates it.
 pub(super) fn clean(text: &str) -> String {
-    // Names, addresses and versions: nearly all that a node says.
+    // Fast path for names, addresses and versions, which make up nearly all input.
     if text.len() <= LONGEST_TEXT && text.bytes().all(|byte| byte.is_ascii_graphic()) {
         return text.to_owned();
     }
@@ -39,8 +38,8 @@ pub(super) fn clean(text: &str) -> String {
     line
 }
 
-/// Reads a JSON answer. The error says where it went wrong and not what stood
-/// there: serde would quote it, and some answers carry a token.
+/// Parses a JSON response. The error gives only the position, because serde's message would quote
+/// the content, and some responses contain a token.
 pub(super) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, String> {
     serde_json::from_slice(body).map_err(|error| {
         let (line, column) = (error.line(), error.column());
@@ -75,10 +74,9 @@ impl Errors {
     }
 }
 
-/// The envelope of logical paths (O21).
+/// The JSON object that wraps the responses of logical paths (O21).
 #[derive(Deserialize)]
 pub(super) struct Envelope<T> {
-    /// The payload.
     pub(super) data: T,
 }
 
@@ -124,7 +122,7 @@ pub(super) struct SealBody {
 }
 
 impl SealBody {
-    /// How far the people are who hold the keys; `None` where a server unseals itself.
+    /// Returns the progress of a manual (Shamir) unseal, or `None` with auto-unseal.
     pub(super) fn keys(&self) -> Option<UnsealKeys> {
         // Up to 2.3, a server with auto-unseal also reports the type `shamir`.
         (self.kind == SHAMIR && !self.recovery_seal).then_some(UnsealKeys {
@@ -148,7 +146,7 @@ impl From<SealBody> for SealStatus {
 /// `sys/leader` (O14).
 #[derive(Deserialize)]
 pub(super) struct LeaderBody {
-    /// Always there; only demanded to know the answer for what it is.
+    /// Unused. OpenBao always sends it, so requiring it rejects any other JSON as a response.
     #[serde(rename = "ha_enabled")]
     _ha_enabled: bool,
     #[serde(default)]
@@ -166,7 +164,7 @@ impl From<LeaderBody> for LeaderAnswer {
             is_self: body.is_self,
             leader_address: present(body.leader_address),
             leader_cluster_address: present(body.leader_cluster_address),
-            // 2.4 and 2.5 write Go's zero time on standbys: the year 1.
+            // On standbys, 2.4 and 2.5 report Go's zero time (the year 1).
             active_time: body
                 .active_time
                 .and_then(|time| time.parse::<Timestamp>().ok())
@@ -177,23 +175,21 @@ impl From<LeaderBody> for LeaderAnswer {
     }
 }
 
-/// The answer to a login (O22). Not `Debug`.
+/// The response to a login (O22). Does not implement `Debug`, because it contains a token.
 #[derive(Deserialize)]
 pub(super) struct LoginBody {
-    /// What the login gave.
     pub(super) auth: Option<AuthBody>,
 }
 
-/// The part of a login's answer that matters. Not `Debug`: it has the token.
+/// The `auth` part of a login response. Does not implement `Debug`, because it contains the token.
 #[derive(Deserialize)]
 pub(super) struct AuthBody {
-    /// The token; empty when a second factor is asked for.
+    /// The token. Empty if the login requires a second factor.
     #[serde(default)]
     pub(super) client_token: String,
-    /// Its policies.
     #[serde(default)]
     pub(super) policies: Vec<String>,
-    /// Its life in seconds; 0 without end.
+    /// The token's TTL in seconds, or 0 if it does not expire.
     #[serde(default)]
     pub(super) lease_duration: u64,
 }
@@ -203,10 +199,10 @@ pub(super) struct AuthBody {
 pub(super) struct LookupBody {
     /// The token's policies.
     pub(super) policies: Vec<String>,
-    /// Seconds left; 0 without end.
+    /// The remaining TTL in seconds, or 0 if the token does not expire.
     #[serde(default)]
     pub(super) ttl: u64,
-    /// The seconds that it had when it was created.
+    /// The TTL in seconds when the token was created.
     #[serde(default)]
     pub(super) creation_ttl: u64,
     #[serde(default)]
