@@ -1,14 +1,15 @@
-//! The words for what a run does.
+//! Progress messages for the actions of a run.
 
 use super::run_text::RunText;
 use crate::model::action::{Action, Hold, MemberChange, ReleaseBy};
 
-/// Whether an act is announced when it begins, because what follows takes time.
+/// Returns true if the action is slow, and is therefore reported when it starts rather than when it
+/// completes.
 pub(super) const fn is_long(action: &Action) -> bool {
     action.is_disruptive() || matches!(action, Action::TakeSnapshot { .. })
 }
 
-/// An act that has begun.
+/// The message for an action that has started.
 pub(super) fn begun(action: &Action, verbose: bool) -> String {
     match action {
         Action::StepDown { node } => format!("asking {node} to step down"),
@@ -41,7 +42,8 @@ pub(super) fn begun(action: &Action, verbose: bool) -> String {
     }
 }
 
-/// What an act came to; nothing for bookkeeping that follows every pod.
+/// The message for a completed action. Returns `None` for routine bookkeeping and for actions that
+/// other messages report.
 pub(super) fn done(action: &Action, verbose: bool) -> Option<String> {
     Some(match action {
         Action::Hold { .. }

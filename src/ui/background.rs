@@ -1,5 +1,5 @@
-//! A renderer on a thread of its own. A terminal that is held (Ctrl-S), or a pipe whose
-//! reader stands still, must not keep a run from renewing its lease.
+//! Runs a renderer on its own thread, so that a suspended terminal (Ctrl-S) or a blocked pipe
+//! cannot stop a run from renewing its lease.
 
 use std::{
     io,
@@ -10,29 +10,29 @@ use std::{
 use super::{Renderer, document::Document};
 use crate::event::Event;
 
-/// Events that may wait for who reads them. A run has some hundreds: whoever is further
-/// behind reads no more, and the run stops at its next safe point.
+/// The capacity of the event queue. A run has a few hundred events, so a full queue means that the
+/// output is no longer being read. The run then stops at its next safe point.
 const WAITING: usize = 4096;
 
-/// The renderer, seen from the run.
+/// A renderer that passes events to the rendering thread.
 pub struct Background {
-    /// None once the result was given.
+    /// `None` after `close`.
     parts: Option<SyncSender<Part>>,
     result: SyncSender<Document>,
 }
 
 enum Part {
     Event(Box<Event>),
-    /// All before it is shown; answered by being dropped.
+    /// A flush marker. The thread drops the sender once it has rendered all earlier events.
     Settled(SyncSender<()>),
 }
 
 impl Background {
-    /// Starts the thread. The other end tells how it ended, once all that was given is
-    /// shown: whoever leaves earlier takes the rest with them.
+    /// Starts the rendering thread. The returned receiver yields the thread's result once
+    /// everything is rendered. If the process exits before that, the queued output is lost.
     ///
     /// # Errors
-    /// There can be no further thread.
+    /// Fails if the thread cannot be spawned.
     pub fn new(renderer: Box<dyn Renderer + Send>) -> io::Result<(Self, Receiver<io::Result<()>>)> {
         let (parts, given) = sync_channel(WAITING);
         let (result, closing) = sync_channel(1);
@@ -40,7 +40,7 @@ impl Background {
         thread::Builder::new()
             .name("screen".to_owned())
             .spawn(move || {
-                // Nobody listens where the command has left already.
+                // The receiver is gone if the command has stopped waiting for it.
                 let _ = tell.send(show(renderer, &given, &closing));
             })?;
         let parts = Some(parts);
@@ -61,7 +61,7 @@ fn show(
     }
     match closing.try_recv() {
         Ok(result) => renderer.close(&result),
-        // The command ended with an error, which is told elsewhere.
+        // There is no result, because the command failed with an error that is printed elsewhere.
         Err(_) => Ok(()),
     }
 }
@@ -83,15 +83,15 @@ impl Renderer for Background {
         if let Some(parts) = &self.parts
             && parts.send(Part::Settled(asked)).is_ok()
         {
-            // It ends when the other end is dropped.
+            // Returns when the rendering thread drops the sender.
             let _ = settled.recv();
         }
     }
 
-    /// Waits for nothing: a reader that stands still would keep whoever asks the command
-    /// to end from being heard.
+    /// Does not wait for the output, because a blocked reader would then keep the command from
+    /// handling a request to exit.
     fn close(&mut self, result: &Document) -> io::Result<()> {
-        // There is room for the one there is.
+        // The channel has capacity for the only result that is ever sent.
         let _ = self.result.try_send(result.clone());
         self.parts = None;
         Ok(())

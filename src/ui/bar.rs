@@ -4,12 +4,12 @@ use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 
 use super::style::Look;
 
-/// Shows how much is done; nothing where there is no terminal.
+/// A progress bar that counts items. It is hidden if the output is not a terminal.
 #[derive(Debug)]
 pub struct Bar(ProgressBar);
 
 impl Bar {
-    /// A bar for so many things that are being `done`.
+    /// Creates a bar for `length` items. `done` is the label after the count.
     #[must_use]
     pub fn of(length: u64, done: &str, look: Look) -> Self {
         if !look.terminal {
@@ -21,12 +21,12 @@ impl Bar {
         Self(ProgressBar::new(length).with_style(style))
     }
 
-    /// One more is done.
+    /// Counts one more item as done.
     pub fn advance(&mut self) {
         self.0.inc(1);
     }
 
-    /// Takes the bar away.
+    /// Removes the bar from the terminal.
     pub fn end(self) {
         self.0.finish_and_clear();
     }

@@ -1,4 +1,4 @@
-//! The clusters of one or more Kubernetes clusters, in columns.
+//! The table of OpenBao clusters that `status -A` prints.
 
 use std::io::{self, Write};
 
@@ -8,7 +8,8 @@ use super::{
     table::{self, or_dash},
 };
 
-/// A row for each, then what could not be understood.
+/// Writes a row for each cluster, then the problems, such as unreadable clusters and unreachable
+/// contexts.
 ///
 /// # Errors
 /// When the output cannot be written to.
@@ -16,7 +17,7 @@ pub fn write(out: &mut dyn Write, look: Look, list: &ClusterList) -> io::Result<
     with_unknown(out, look, list, &[])
 }
 
-/// The same, with the versions that the version data does not cover.
+/// Like `write`. `unknown` lists the versions that the version data does not cover.
 pub(super) fn with_unknown(
     out: &mut dyn Write,
     look: Look,

@@ -1,28 +1,28 @@
-//! How wide an output is.
+//! The size of the terminal.
 
 use std::io;
 
 use terminal_size::{Height, Width, terminal_size_of};
 
-/// The columns of an output.
+/// The width of an output, in columns.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Columns {
-    /// No end: a file or a pipe.
+    /// Unlimited, as for a file or a pipe.
     #[default]
     Endless,
-    /// So many.
+    /// A fixed width.
     Exactly(u16),
-    /// Those of the terminal that stdout is, whenever it is asked: people resize it.
+    /// The width of stdout's terminal. It is queried on each use, because the user can resize it.
     OfStdout,
-    /// Those of the terminal that stderr is.
+    /// The width of stderr's terminal, also queried on each use.
     OfStderr,
 }
 
-/// Nothing is laid out for less.
+/// The minimum layout width. A narrower terminal is treated as this wide.
 const LEAST: usize = 20;
 
 impl Columns {
-    /// How many there are now; `None` where lines may be of any length.
+    /// Returns the current width, or `None` if lines can have any length.
     #[must_use]
     pub fn now(self) -> Option<usize> {
         let columns = match self {
@@ -35,7 +35,7 @@ impl Columns {
     }
 }
 
-/// The rows of the terminal that stderr is; `None` where it is none.
+/// Returns the height of stderr's terminal, or `None` if stderr is not a terminal.
 #[must_use]
 pub fn rows() -> Option<usize> {
     terminal_size_of(io::stderr()).map(|(_, Height(rows))| usize::from(rows))

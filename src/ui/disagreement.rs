@@ -1,8 +1,8 @@
-//! Where the operator's word on a cluster is not what its servers say.
+//! Detects when the operator's status contradicts the health that the servers report.
 
 use super::document::UpgradeStatus;
 
-/// Both words, where they differ.
+/// Describes the contradiction, if there is one.
 pub(super) fn told(status: &UpgradeStatus) -> Option<String> {
     let health = status.health.as_ref()?;
     let degraded = status.degraded.is_some();
@@ -10,7 +10,7 @@ pub(super) fn told(status: &UpgradeStatus) -> Option<String> {
         let phase = status.phase.as_deref().filter(|_| !degraded)?;
         return Some(format!("reports {phase} and not Degraded, but {risk}"));
     }
-    // A halt's word stays until the run goes on.
+    // A halted run leaves Degraded set until it is resumed, so that is no contradiction.
     let serves = health.unseen.is_none() && health.serving == health.voters;
     (degraded && serves && status.run.is_none())
         .then(|| "reports Degraded, but all voters are up".to_owned())

@@ -1,11 +1,11 @@
-//! The invariants a rehearsal was judged by, for people.
+//! Formats the results of a rehearsal's invariant checks.
 
 use super::{
     document::{Invariant, Judgement},
     wording::count,
 };
 
-/// What was judged in few words; with a line for each where more is asked for.
+/// Returns a summary line, followed by a line for each invariant if `wordy` is set.
 pub fn lines(invariants: &[Invariant], wordy: bool) -> Vec<String> {
     // Recordings from release 001a41e have no list.
     if invariants.is_empty() {

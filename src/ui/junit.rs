@@ -1,4 +1,4 @@
-//! A report as JUnit XML, which pipelines show beside their tests.
+//! Formats a report as JUnit XML, which CI systems display as test results.
 
 use std::{io, time::Duration};
 
@@ -6,8 +6,8 @@ use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::report::{Case, End};
 
-/// The file: a suite for each category of checks, one for the pods, one for the
-/// command itself.
+/// Returns the XML. It has a test suite for each category of checks, one for the pods and one for
+/// the command itself.
 ///
 /// # Errors
 /// When it cannot be written as XML.

@@ -8,7 +8,7 @@ use super::{
     wording::count,
 };
 
-/// Writes one line a check: its id, and what holds where it passes.
+/// Writes one line for each check: its ID and what it verifies.
 ///
 /// # Errors
 /// When the output cannot be written to.
@@ -22,7 +22,7 @@ pub fn checks(out: &mut dyn Write, look: Look, list: &CheckList) -> io::Result<(
     Ok(())
 }
 
-/// Writes each version, and below it what is known of the step there.
+/// Writes each target version, followed by the known issues of upgrading to it.
 ///
 /// # Errors
 /// When the output cannot be written to.

@@ -1,4 +1,4 @@
-//! Roles and who is given them, as `kubectl apply -f -` takes them.
+//! Prints Roles and their bindings as manifests for `kubectl apply -f -`.
 
 use std::io::{self, Write};
 
@@ -8,7 +8,7 @@ use crate::model::rights::{Grants, Role, Rule, Subject};
 
 const GROUP: &str = "rbac.authorization.k8s.io";
 
-/// YAML documents, with what each rule is for.
+/// Writes YAML documents, with a comment that explains each rule.
 ///
 /// # Errors
 /// When the output cannot be written to.
@@ -69,7 +69,7 @@ const fn kind(role: &Role) -> &'static str {
     }
 }
 
-/// One JSON document, a `List` of the same.
+/// Writes the same objects as one JSON `List`.
 ///
 /// # Errors
 /// When the output cannot be written to.
@@ -125,13 +125,13 @@ fn subject_of(subject: &Subject) -> Value {
     }
 }
 
-/// A text as YAML has it, in quotes where it would be read as anything else.
+/// Formats a string as a YAML scalar, quoted unless it is certain to parse as that string.
 fn word(text: &str) -> String {
     let plain = text
         .chars()
         .all(|c| c.is_ascii_alphanumeric() || matches!(c, '.' | '/' | '-' | '_'));
     let same = || serde_yaml::from_str::<Value>(text).is_ok_and(|read| read == text);
-    // Who reads YAML 1.1 takes these for truth values.
+    // YAML 1.1 parsers read these as booleans.
     let truth = ["y", "n", "yes", "no", "on", "off"].contains(&text.to_lowercase().as_str());
     if plain && !truth && text.starts_with(|c: char| c.is_ascii_alphabetic()) && same() {
         text.to_owned()

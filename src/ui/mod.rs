@@ -1,4 +1,4 @@
-//! What people and scripts get to see of events and results.
+//! Renders events and results, as text and in machine-readable formats.
 
 mod act_wording;
 pub mod background;
@@ -56,8 +56,8 @@ use self::{
 #[doc(hidden)]
 pub use self::released::*;
 
-/// Shows a command's events as they come, then its result. An error means the
-/// screen is gone; the run then stops at its next safe point.
+/// Renders a command's events as they occur, then its result. An error means that the output is no
+/// longer writable, and the run then stops at its next safe point.
 pub trait Renderer {
     /// Shows one event.
     ///
@@ -65,20 +65,20 @@ pub trait Renderer {
     /// When the output cannot be written to.
     fn event(&mut self, event: &Event) -> io::Result<()>;
 
-    /// Returns when all that was given is shown: somebody is about to be asked.
+    /// Blocks until all earlier events are rendered. Call it before prompting the user.
     fn settle(&mut self) {}
 
-    /// Shows the result; nothing comes after it.
+    /// Shows the result. This is the last call to the renderer.
     ///
     /// # Errors
     /// When the output cannot be written to.
     fn close(&mut self, result: &Document) -> io::Result<()>;
 }
 
-/// The form of the result.
+/// The output format of the result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Format {
-    /// Text for people.
+    /// Human-readable text.
     Human,
     /// One JSON document.
     Json,
@@ -86,44 +86,44 @@ pub enum Format {
     Yaml,
     /// The events, then the result.
     Ndjson,
-    /// The names of what the result is about.
+    /// Only the resource names.
     Name,
-    /// What a template takes out of the JSON document.
+    /// The fields that a JSONPath template selects from the JSON document.
     JsonPath(&'static JsonTemplate),
 }
 
 impl Format {
-    /// Whether it is one document, and not text for people or a stream.
+    /// Returns true for every format except human-readable text and the event stream.
     #[must_use]
     pub const fn is_one_document(self) -> bool {
         !matches!(self, Self::Human | Self::Ndjson)
     }
 }
 
-/// The form of the progress on stderr.
+/// How progress is shown on stderr.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Progress {
-    /// A live status line below plain lines on a terminal, else plain lines;
-    /// nothing beside an event stream.
+    /// Plain lines, with a live view below them on a terminal. No progress is shown if the output
+    /// is an event stream.
     Auto,
     /// Plain lines.
     Plain,
-    /// Nothing.
+    /// No progress.
     None,
 }
 
-/// How this invocation shows things.
+/// The output settings of this invocation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Screen {
-    /// The form of the result.
+    /// The output format of the result.
     pub format: Format,
-    /// The form of the progress.
+    /// How progress is shown.
     pub progress: Progress,
-    /// More was asked for.
+    /// Whether to show routine events too (`-v`).
     pub wordy: bool,
-    /// What stdout can show.
+    /// The display settings for stdout.
     pub out: Look,
-    /// What stderr can show.
+    /// The display settings for stderr.
     pub err: Look,
 }
 
@@ -144,7 +144,7 @@ impl Screen {
         }
     }
 
-    /// Shows a result that no events came before.
+    /// Shows the result of a command that has no events.
     ///
     /// # Errors
     /// When the output cannot be written to.
@@ -170,7 +170,7 @@ impl Screen {
         out.flush()
     }
 
-    /// The same without progress.
+    /// Returns these settings with progress turned off.
     #[must_use]
     pub const fn quiet(self) -> Self {
         Self {
@@ -179,7 +179,7 @@ impl Screen {
         }
     }
 
-    /// Says something before the first event, where progress is shown.
+    /// Prints a notice on stderr before the first event, unless progress is off.
     ///
     /// # Errors
     /// When the output cannot be written to.
@@ -202,14 +202,13 @@ impl Screen {
         self.progress().is_some()
     }
 
-    /// Whether a status line is kept moving on the terminal, which log lines
-    /// would tear.
+    /// Returns true if a live view is drawn on the terminal. Log lines would corrupt it.
     #[must_use]
     pub fn is_live(self) -> bool {
         self.progress == Progress::Auto && self.err.terminal && self.format != Format::Ndjson
     }
 
-    /// The renderer of progress alone. The live tree will be chosen here.
+    /// Returns the renderer for progress on stderr, or `None` if progress is off.
     fn progress(self) -> Option<Plain<io::Stderr>> {
         match self.progress {
             Progress::None => None,
@@ -230,7 +229,7 @@ struct Closing<'a> {
     result: &'a SupplementedDocument<'a>,
 }
 
-/// An event stream on stdout, plain progress beside it where asked for.
+/// Writes an event stream to stdout, and plain progress to stderr if requested.
 struct Streamed {
     progress: Option<Plain<io::Stderr>>,
     stream: Ndjson<io::Stdout>,
@@ -261,7 +260,7 @@ struct Presented {
 impl Renderer for Presented {
     fn event(&mut self, event: &Event) -> io::Result<()> {
         match &mut self.progress {
-            // The end says it at length.
+            // Skip the halt event, because the result reports the halt in full.
             Some(progress) if !matches!(event.event, EventKind::Halted { .. }) => {
                 progress.event(event)
             }
@@ -275,7 +274,7 @@ impl Renderer for Presented {
         }
         let screen = self.screen;
         let human = matches!(screen.format, Format::Human | Format::Name);
-        // A list of names has no room for what is wrong.
+        // `-o name` cannot include an error, so print it on stderr.
         let unsaid = screen.format == Format::Name && result.error().is_some();
         if result.halt().is_some() || unsaid || (human && result.is_failure()) {
             // Progress has already shown the findings of a failed preflight.

@@ -6,7 +6,8 @@ use crate::model::next_step::NextStep;
 
 use super::style::{Look, Tone};
 
-/// Steps, with the text form that recordings of earlier releases have in their place.
+/// The next steps to print. Recordings from earlier releases have plain text instead of structured
+/// steps.
 #[derive(Debug, Default)]
 pub(super) struct Steps<'a> {
     structured: Vec<&'a NextStep>,
@@ -19,7 +20,7 @@ impl<'a> Steps<'a> {
         Self::default().and(steps, text)
     }
 
-    /// Appends more of them.
+    /// Appends more steps, with the same fallback to `text`.
     pub(super) fn and(
         mut self,
         steps: &'a [NextStep],
@@ -62,7 +63,7 @@ impl<'a> Steps<'a> {
         text.try_for_each(|line| writeln!(out, "{front}{}", look.paint(Tone::Normal, line)))
     }
 
-    /// Prints them under a heading, if there are any.
+    /// Prints the steps under a heading, if there are any.
     pub(super) fn section(&self, out: &mut dyn Write, look: Look, title: &str) -> io::Result<()> {
         if self.structured.is_empty() && self.text.is_empty() {
             return Ok(());

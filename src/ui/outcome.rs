@@ -1,4 +1,4 @@
-//! The last thing a person reads.
+//! Prints a command's final result as text.
 
 use std::io::{self, Write};
 
@@ -16,7 +16,7 @@ use super::{
     wording::{count, moment, spent},
 };
 
-/// A result that is none of failure.
+/// Prints a result that is not a failure.
 ///
 /// # Errors
 /// When the output cannot be written to.
@@ -65,7 +65,7 @@ pub(crate) fn supplemented(
     lines.try_for_each(|line| writeln!(out, "{}", look.line("", Tone::Faint, &line)))
 }
 
-/// What failed, what was seen, how the cluster stands, what to type next.
+/// Prints a failure: its cause, the evidence, the cluster state, the progress and the next steps.
 ///
 /// # Errors
 /// When the output cannot be written to.
@@ -144,7 +144,8 @@ fn upgraded(out: &mut dyn Write, look: Look, result: &UpgradeResult) -> io::Resu
         let all = result.pods.len();
         let verified = |pod: &&PodResult| pod.timings.total_ms() == 0;
         let replaced = all - result.pods.iter().filter(verified).count();
-        // What was new already was found so, and under blue/green all are.
+        // A pod without timings was only verified: it was already upgraded, or this is a blue/green
+        // run.
         let pods = if result.resumed && replaced == 0 {
             format!("{} verified", count(all as u64, "pod"))
         } else if result.resumed {
@@ -163,7 +164,7 @@ fn upgraded(out: &mut dyn Write, look: Look, result: &UpgradeResult) -> io::Resu
             format!("previously {from}")
         };
         let title = match result.begun_before() {
-            // What an earlier command did is not this one's.
+            // The run was resumed, so report its total time separately from this command's work.
             Some((at, seconds)) => format!(
                 "{cluster} runs {to} ({before}): the run started at {}, {seconds} s ago; this command: {done}",
                 moment(at)
@@ -173,7 +174,7 @@ fn upgraded(out: &mut dyn Write, look: Look, result: &UpgradeResult) -> io::Resu
         writeln!(out, "{}", look.line("", Tone::Good, &title))?;
     }
     for pod in &result.pods {
-        // Under blue/green none is replaced.
+        // A blue/green run replaces no pod, so its pods have no timings.
         let spent = match pod.timings.total_ms() {
             0 => "verified".to_owned(),
             _ => spent(&pod.timings),
@@ -209,7 +210,8 @@ fn so_far(run: &UpgradeResult) -> Vec<String> {
     }
     let halted_for = run.halt.as_ref().and_then(|halt| halt.pod.as_ref());
     let done = run.pods.iter().map(|done| &done.pod);
-    // One that was made again since may be back at what it ran before.
+    // Omit a completed pod that no longer runs the target version. It may have been recreated on
+    // the old one.
     let to = run.to.as_ref().map(ToString::to_string);
     let left = |pod: &PodName| {
         let mut versions = run.health.iter().flat_map(|health| &health.versions);

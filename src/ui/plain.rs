@@ -1,4 +1,4 @@
-//! One line per change, for people.
+//! Prints progress as text, one line for each change.
 
 use std::{
     collections::BTreeSet,
@@ -23,8 +23,8 @@ use super::{
     worth_telling::WorthTelling,
 };
 
-/// Writes timestamped lines (UTC); where it is live, above a status line that
-/// first shows when there is something to wait for, so never under a question.
+/// Writes lines with UTC timestamps. In live mode, they appear above a status line. That line first
+/// appears when there is something to wait for, so it never overlaps a prompt.
 #[derive(Debug)]
 pub struct Plain<W> {
     out: W,
@@ -33,19 +33,20 @@ pub struct Plain<W> {
     status: Option<StatusLine>,
     view: LiveView,
     shown: Vec<Blocker>,
-    /// What was shown to be the matter with pods, in the present wait.
+    /// The pod problems that were already printed during the current wait.
     troubles: BTreeSet<String>,
-    /// The present wait, where it is too young to be told.
+    /// The start time and line of the current wait, held back until the wait has lasted for
+    /// `SHORT`.
     wait: Option<(Timestamp, String)>,
-    /// Leaves out what goes as it should; `None` where all was asked for.
+    /// Filters out routine events. `None` with `-v`.
     worth: Option<WorthTelling>,
 }
 
-/// A wait that is over sooner is no line.
+/// A wait that is shorter than this is not printed.
 const SHORT: SignedDuration = SignedDuration::from_secs(2);
 
 impl<W: Write> Plain<W> {
-    /// A renderer to `out`; `live` only when that is a terminal.
+    /// Creates a renderer that writes to `out`. Set `live` only if `out` is a terminal.
     pub fn new(out: W, look: Look, live: bool, wordy: bool) -> Self {
         Self {
             out,
@@ -60,8 +61,7 @@ impl<W: Write> Plain<W> {
         }
     }
 
-    /// Whether these are other waits than those shown last, whatever their
-    /// numbers.
+    /// Returns true if the blockers differ from those shown last, ignoring their counters.
     fn is_news(&self, blockers: &[Blocker]) -> bool {
         let same = |a: &[Blocker], b: &[Blocker]| {
             a.iter()
@@ -70,7 +70,7 @@ impl<W: Write> Plain<W> {
         !(same(blockers, &self.shown) && same(&self.shown, blockers))
     }
 
-    /// Whether one of them tells of a pod what was not shown yet.
+    /// Records the pod problems among the blockers, and returns true if any is new.
     fn has_new_trouble(&mut self, blockers: &[Blocker]) -> bool {
         let mut new = false;
         for blocker in blockers
@@ -82,7 +82,8 @@ impl<W: Write> Plain<W> {
         new
     }
 
-    /// What a line begins with. What a file keeps is read on another day.
+    /// The timestamp at the start of a line. It includes the date unless the output is live,
+    /// because a log file may be read days later.
     fn stamp(&self, at: Timestamp) -> String {
         let form = if self.live {
             "%H:%M:%SZ "
@@ -92,12 +93,13 @@ impl<W: Write> Plain<W> {
         at.strftime(form).to_string()
     }
 
-    /// The lines an event is worth.
+    /// Renders the lines for an event, which may be none.
     fn lines(&mut self, event: &Event) -> io::Result<Vec<u8>> {
         let mut lines = Vec::new();
         let look = self.look;
         match &event.event {
-            // What an earlier process waited for is told by nobody.
+            // The wait is over, so drop its held-back line. After a preflight, that wait belonged
+            // to an earlier process.
             EventKind::ActionStarted { .. }
             | EventKind::PreflightDone { .. }
             | EventKind::PodDone { .. } => self.wait = None,
@@ -133,7 +135,7 @@ impl<W: Write> Plain<W> {
                 if another {
                     self.troubles.clear();
                 }
-                // What does not pass by itself stays in the scrollback as well.
+                // A problem that will not resolve itself gets a permanent line, even in live mode.
                 let trouble = self.has_new_trouble(blockers);
                 if another || trouble {
                     self.wait = None;
@@ -144,7 +146,7 @@ impl<W: Write> Plain<W> {
                     writeln!(lines, "{line}")?;
                     write_remedies(&mut lines, look, blockers)?;
                 } else if another && !self.live && !blockers.is_empty() {
-                    // As late as it is told: lines stand in the order of their times.
+                    // Use the time at which the line becomes due, so that timestamps stay in order.
                     let told_at = self.stamp(event.at + SHORT);
                     self.wait = Some((event.at, look.line(&told_at, Tone::Faint, &text)));
                 }

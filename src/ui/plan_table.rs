@@ -1,4 +1,4 @@
-//! The plan for people.
+//! Prints an upgrade plan as text.
 
 use std::io::{self, Write};
 
@@ -9,7 +9,8 @@ use super::{
     wording::{count, way},
 };
 
-/// Pod by pod, with what is written where.
+/// Writes the plan's summary and its numbered steps. Verbose output also shows what each step
+/// writes.
 ///
 /// # Errors
 /// When the output cannot be written to.

@@ -1,4 +1,4 @@
-//! The pods of a cluster's status, in columns.
+//! The pod table that `status` prints.
 
 use std::io::{self, Write};
 
@@ -8,10 +8,10 @@ use super::{
     table::{self, or_dash},
 };
 
-/// Columns that go where there is no room, the least needed first.
+/// The columns to drop, in this order, if the table is too wide: IMAGE and LAG.
 const SPARE: [usize; 2] = [4, 6];
 
-/// A row for each, a dash for what is not known.
+/// Writes a row for each pod, with a dash for each unknown value.
 ///
 /// # Errors
 /// When the output cannot be written to.

@@ -1,10 +1,10 @@
-//! The policy of a role in OpenBao, as `bao policy write NAME -` takes it.
+//! Prints an OpenBao policy for `bao policy write NAME -`.
 
 use std::io::{self, Write};
 
 use crate::model::rights::{PathNeed, Purpose, policy_json, policy_needs};
 
-/// HCL, with what each path is for.
+/// Writes the policy as HCL, with a comment that explains each path.
 ///
 /// # Errors
 /// When the output cannot be written to.
@@ -24,7 +24,7 @@ pub(crate) fn hcl_of(
     Ok(())
 }
 
-/// The same in JSON, which OpenBao reads as well.
+/// Writes the policy as JSON, which OpenBao also accepts.
 ///
 /// # Errors
 /// When the output cannot be written to.

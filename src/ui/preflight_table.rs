@@ -1,4 +1,4 @@
-//! Findings for people.
+//! Prints preflight findings as text.
 
 use std::io::{self, Write};
 
@@ -61,7 +61,7 @@ pub fn write(out: &mut dyn Write, look: Look, report: &PreflightReport) -> io::R
     writeln!(out, "\n{}", look.line("", tone, &text))
 }
 
-/// Only what a person must read before an upgrade.
+/// Writes only the findings that need attention, omitting passed and skipped checks.
 ///
 /// # Errors
 /// When the output cannot be written to.
@@ -73,8 +73,8 @@ pub fn notable(out: &mut dyn Write, look: Look, findings: &[Finding]) -> io::Res
         .try_for_each(|(finding, blocked)| row(out, look, finding, blocked, width))
 }
 
-/// A refused run's result for a screen that already shows its findings: the error only names
-/// the checks. Returns `None` for any other result.
+/// Shortens the result of a run that failed preflight, for a screen that already shows the
+/// findings: the error then only names the checks. Returns `None` for any other result.
 #[must_use]
 pub fn without_repetition(result: &Document) -> Option<Document> {
     let Document::UpgradeResult(run) = result else {

@@ -1,19 +1,19 @@
-//! Asking a person once before anything is changed.
+//! The confirmation prompt before a change.
 
 use std::io::{self, BufRead, IsTerminal, Write};
 
 use super::style::{Look, Tone};
 
-/// The answer.
+/// The user's answer to the prompt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Consent {
-    /// Yes, in words or by `--yes`.
+    /// The user confirmed, at the prompt or with `--yes`.
     Given,
-    /// Anything else.
+    /// The user gave any other answer.
     Declined,
 }
 
-/// Why nobody could be asked.
+/// Why the user could not be prompted.
 #[derive(Debug, thiserror::Error)]
 pub enum PromptError {
     /// There is no terminal to ask on.
@@ -30,11 +30,11 @@ pub fn can_ask() -> bool {
     io::stdin().is_terminal()
 }
 
-/// Asks on the process's own terminal, unless `yes` was given. Where a `word`
-/// has to be typed, `yes` is no answer.
+/// Prompts on the process's terminal. `yes` skips the prompt, unless the user must type a
+/// confirmation `word`.
 ///
 /// # Errors
-/// Without a terminal where there is something to ask, at once.
+/// Fails immediately if a prompt is required and stdin is not a terminal.
 pub fn consent(
     question: &str,
     word: Option<&str>,
@@ -47,13 +47,13 @@ pub fn consent(
     if !can_ask() {
         return Err(PromptError::NeedsTerminal);
     }
-    // Whoever is told meanwhile that a signal has ended this writes there, too.
+    // Do not lock stderr: if a signal interrupts the prompt, its message is also written there.
     let (mut input, mut out) = (io::stdin().lock(), io::stderr());
     ask(question, word, look, &mut input, &mut out)
 }
 
-/// Asks on the given terminal. The question names the target; only `y` and
-/// `yes` are consent, or only the `word`, so Enter and end of input are not.
+/// Prompts on the given streams. The question should name the target. Only `y` or `yes` confirms,
+/// or only `word` if one is given. An empty line or end of input declines.
 ///
 /// # Errors
 /// When the terminal cannot be read or written.

@@ -1,4 +1,4 @@
-//! What rehearsals came to, for people.
+//! Prints rehearsal results as text.
 
 use std::io::{self, Write};
 
@@ -11,14 +11,14 @@ use super::{
     wording::{count, without_fault_ids},
 };
 
-/// How a row of halts begins.
+/// The prefix of a row that counts halts.
 const HALTED: &str = "  halted: ";
-/// Seeds that are shown of each reason to halt.
+/// The number of seeds shown for each halt reason.
 const SEEDS: usize = 3;
-/// Most failures that are shown one by one.
+/// The maximum number of failures that are listed individually.
 const SHOWN: usize = 10;
 
-/// The oracle's verdict on one rehearsal.
+/// Writes the invariant checker's results for one rehearsal.
 ///
 /// # Errors
 /// When the output cannot be written to.
@@ -75,7 +75,7 @@ pub fn verdict(out: &mut dyn Write, look: Look, rehearsal: &Rehearsal) -> io::Re
         .try_for_each(|line| writeln!(out, "{}", look.line("  ", tone, line)))
 }
 
-/// What was planned to go wrong, and what of it never did.
+/// Reports how many planned faults were injected, and lists those that were not.
 fn faults(faults: &Faults, look: Look) -> Vec<String> {
     let (struck, never) = (faults.struck.len(), faults.never.len());
     if struck + never == 0 {
@@ -95,14 +95,14 @@ fn faults(faults: &Faults, look: Look) -> Vec<String> {
     lines
 }
 
-/// The first seeds that halted for a reason: each can be seen again.
+/// Lists the first seeds that halted for this reason, so that the user can reproduce the halt.
 fn seeds(report: &RehearsalReport, reason: &str) -> String {
     let seeds = report.halted_seeds.get(reason).into_iter().flatten();
     let first: Vec<String> = seeds.take(SEEDS).map(ToString::to_string).collect();
     format!("  seed {}", first.join(", "))
 }
 
-/// The table of many.
+/// Writes the summary table of a series of rehearsals.
 ///
 /// # Errors
 /// When the output cannot be written to.

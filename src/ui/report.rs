@@ -1,5 +1,4 @@
-//! What a command has judged and done, case by case: for files that are read once
-//! it is over.
+//! Converts a command's checks and progress into test cases, for the JUnit and Markdown reports.
 
 use crate::{
     event::{Event, EventKind},
@@ -14,10 +13,10 @@ use crate::{
 
 use super::document::{Document, FleetReport, MemberFailure, UpgradeResult};
 
-/// The prefix of the suite of a wave.
+/// The prefix of the suite name for a fleet wave.
 pub(super) const WAVE: &str = "wave ";
 
-/// What only events tell: the checks that passed, the pods that were to come.
+/// Collects what the result document lacks: the checks that passed and the pods that were planned.
 #[derive(Debug, Clone, Default)]
 pub struct Report {
     findings: Vec<Finding>,
@@ -32,22 +31,22 @@ pub struct Case {
     pub suite: String,
     /// The check's id, the pod's name, or what the command does.
     pub name: String,
-    /// What came of it.
+    /// The outcome.
     pub end: End,
-    /// What was seen, with its numbers.
+    /// What was observed.
     pub message: String,
-    /// What to do, one line each.
+    /// The evidence and next steps, one on each line.
     pub advice: String,
-    /// How long it took, where that is known.
+    /// The duration in milliseconds, if known.
     pub ms: Option<u64>,
 }
 
-/// What came of a case.
+/// The outcome of a case.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum End {
-    /// As it should be, or no worse than a warning.
+    /// Passed, possibly with a warning.
     Passed,
-    /// Failed, with a stable word for why.
+    /// Failed, with a stable code for the reason.
     Failed(String),
     /// Could not be evaluated.
     Unknown,
@@ -56,7 +55,7 @@ pub enum End {
 }
 
 impl End {
-    /// Whether it needs a person.
+    /// Returns true if the case failed or could not be evaluated.
     #[must_use]
     pub const fn is_bad(&self) -> bool {
         matches!(self, Self::Failed(_) | Self::Unknown)
@@ -72,7 +71,7 @@ impl Report {
         }
     }
 
-    /// Takes an event in.
+    /// Records the findings or the planned pods from an event.
     pub fn record(&mut self, event: &Event) {
         match &event.event {
             EventKind::PreflightDone { findings } => self.findings.clone_from(findings),
@@ -89,7 +88,7 @@ impl Report {
         }
     }
 
-    /// Everything, the checks first; the command itself comes last.
+    /// Returns all cases: the checks, then the pods or clusters, then the command itself.
     #[must_use]
     pub fn cases(&self, document: &Document) -> Vec<Case> {
         let findings = match document {
@@ -116,7 +115,7 @@ impl Report {
         cases
     }
 
-    /// The pods in the order in which they were to go.
+    /// Returns a case for each pod, in the planned order.
     fn pods(&self, result: &UpgradeResult) -> Vec<Case> {
         let halted = result.halt.as_ref().and_then(|halt| halt.pod.as_ref());
         let mut names: Vec<&PodName> = self.planned.iter().collect();
@@ -212,7 +211,8 @@ fn cluster(report: &FleetReport, member: &MemberReport, failures: &[MemberFailur
     }
 }
 
-/// How the command ended. Where a check or a pod says why, it is told once.
+/// The case for the command itself. If another case already reports the failure (`told`), this one
+/// is skipped, so that the failure counts once.
 fn command(document: &Document, told: bool) -> Case {
     let code = document.exit_code();
     let error = document.error();
@@ -237,7 +237,8 @@ fn command(document: &Document, told: bool) -> Case {
     Case {
         end: match code {
             ExitCode::Ok => End::Passed,
-            // As it was asked to, unless an error says more.
+            // A pause or a declined prompt is what the user asked for, unless there is also an
+            // error.
             ExitCode::Paused | ExitCode::Declined if error.is_none() => End::Skipped,
             _ if told => End::Skipped,
             _ => End::Failed(error.map_or(code.outcome(), |error| &error.code).to_owned()),

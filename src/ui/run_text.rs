@@ -9,7 +9,7 @@ pub(crate) struct RunText {
     /// Follows the statement that progress is stored.
     pub(crate) after_safe_stop: &'static str,
     pub(crate) after_forced_exit: &'static str,
-    /// The `paused` row of `status` if the run should have a pause and has none.
+    /// The text of the `paused` row in `status` if the run needs the operator paused and it is not.
     pub(crate) missing_pause: Option<&'static str>,
 }
 

@@ -1,4 +1,4 @@
-//! The lines that move at the bottom of a terminal.
+//! The status lines that are redrawn in place at the bottom of the terminal.
 
 use std::time::Duration;
 
@@ -10,17 +10,17 @@ use super::{
     style::{Look, printable},
 };
 
-/// Where nobody tells how large the terminal is.
+/// The columns and rows to assume if the terminal's size is unknown.
 const USUAL: (usize, usize) = (80, 24);
 
-/// A spinner, and the run behind it.
+/// A spinner, followed by the current status.
 #[derive(Debug)]
 pub struct StatusLine {
     bar: ProgressBar,
 }
 
 impl StatusLine {
-    /// A line on stderr.
+    /// Starts a status line on stderr.
     #[must_use]
     pub fn new(look: Look) -> Self {
         let bar = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr_with_hz(8));
@@ -36,20 +36,20 @@ impl StatusLine {
         Self { bar }
     }
 
-    /// Shows one line, before there is a run to be seen.
+    /// Shows a single line. Used before the run starts.
     pub fn set(&self, text: &str) {
         let (columns, _) = Self::room();
         self.bar.set_message(fit(&printable(text), columns));
     }
 
-    /// Shows the run, as large as the terminal is now.
+    /// Draws the live view at the terminal's current size.
     pub fn draw(&self, view: &LiveView, look: Look) {
         let (columns, rows) = Self::room();
         let lines = view.lines(look, columns, rows);
         self.bar.set_message(lines.join("\n  "));
     }
 
-    /// Shows a whole text, as much of it as there are rows for.
+    /// Shows a multi-line text, truncated to the terminal's height.
     pub fn text(&self, text: &str) {
         let (_, rows) = Self::room();
         let lines: Vec<&str> = text.lines().take(rows.saturating_sub(1)).collect();
@@ -80,18 +80,18 @@ impl StatusLine {
         self.set(text);
     }
 
-    /// Columns beside the spinner, and rows.
+    /// Returns the columns available beside the spinner, and the terminal's rows.
     fn room() -> (usize, usize) {
         let columns = Columns::OfStderr.now().unwrap_or(USUAL.0);
         (columns.saturating_sub(3), rows().unwrap_or(USUAL.1))
     }
 
-    /// Runs `print` while the line is off the screen.
+    /// Hides the status line while `print` runs.
     pub fn aside<R>(&self, print: impl FnOnce() -> R) -> R {
         self.bar.suspend(print)
     }
 
-    /// Removes the line for good.
+    /// Removes the status line permanently.
     pub fn clear(&self) {
         self.bar.finish_and_clear();
     }

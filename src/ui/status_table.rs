@@ -1,4 +1,4 @@
-//! A cluster's status for people.
+//! Prints a cluster's status as text.
 
 use std::io::{self, Write};
 
@@ -25,7 +25,7 @@ pub fn write(out: &mut dyn Write, look: Look, status: &UpgradeStatus) -> io::Res
     with_problems(out, look, status, &[])
 }
 
-/// The same, followed by the evidence and the next steps of each problem.
+/// Like `write`, followed by the evidence and the next steps of each problem.
 pub(crate) fn with_problems(
     out: &mut dyn Write,
     look: Look,
@@ -177,7 +177,7 @@ fn facts(look: Look, status: &UpgradeStatus) -> Vec<(&'static str, Tone, String)
     facts
 }
 
-/// An upgrade that was begun.
+/// Describes an unfinished run.
 fn unfinished(run: &RunRecord, look: Look) -> String {
     let how = match &run.blue_green {
         None => run.order.to_string(),
@@ -192,7 +192,7 @@ fn unfinished(run: &RunRecord, look: Look) -> String {
     )
 }
 
-/// Whether the pods are made from the template, and what it means where some are not.
+/// Reports whether the pods match the pod template, and what happens to those that do not.
 fn followed(template: &TemplateStatus) -> (Tone, String) {
     let of = template.owner.as_deref().unwrap_or("the StatefulSet");
     let behind: Vec<&str> = template.behind.iter().map(PodName::as_str).collect();
@@ -233,7 +233,7 @@ fn followed(template: &TemplateStatus) -> (Tone, String) {
     )
 }
 
-/// Both colours, the phase, and where clients are sent.
+/// Describes a blue/green run: both revisions, the phase, and where client traffic goes.
 fn coloured(colours: &ColoursStatus, look: Look) -> String {
     let phase = colours
         .phase
@@ -252,7 +252,7 @@ fn coloured(colours: &ColoursStatus, look: Look) -> String {
     )
 }
 
-/// Where the run stops by itself, and what opens it.
+/// Describes the `--until` stage at which the run stops, and how to continue.
 fn gate(colours: &ColoursStatus) -> Option<String> {
     match (colours.back, colours.until) {
         (false, Until::Ready) => Some(
@@ -269,7 +269,7 @@ fn raft(health: &ClusterHealth) -> (Tone, String) {
     if health.unseen.is_some() {
         return (Tone::Notice, health.to_string());
     }
-    // The pods stand in the table below.
+    // Use only the summary line, because the table below lists the pods.
     let line = health.lines().into_iter().next().unwrap_or_default();
     match health.risk() {
         Some(risk) => (Tone::Bad, format!("{line}; AT RISK: {risk}")),
@@ -277,7 +277,7 @@ fn raft(health: &ClusterHealth) -> (Tone, String) {
     }
 }
 
-/// Who was at work, and when that was last heard.
+/// Describes a Lease holder that stopped renewing, and when it was last active.
 fn gone(driver: &SilentDriver) -> String {
     format!(
         "no active process; {} was last active {} s ago, at {}",
@@ -287,7 +287,7 @@ fn gone(driver: &SilentDriver) -> String {
     )
 }
 
-/// That the operator is held off, or should be.
+/// The `paused` row, shown if the operator is paused or if an unfinished run needs it to be.
 fn paused(status: &UpgradeStatus) -> Option<(Tone, String)> {
     if status.paused == Some(true) {
         return Some((Tone::Notice, unpausing(status)));
@@ -296,8 +296,7 @@ fn paused(status: &UpgradeStatus) -> Option<(Tone, String)> {
     Some((Tone::Bad, text.to_owned()))
 }
 
-/// That the operator is paused, and what un-pausing it would do in the middle of
-/// a run.
+/// Reports that the operator is paused and, during a run, what unpausing it would do.
 fn unpausing(status: &UpgradeStatus) -> String {
     let pods: Vec<&str> = status
         .replaced_by_unpausing

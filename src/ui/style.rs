@@ -1,4 +1,4 @@
-//! What an output can show.
+//! Colors, symbols and line wrapping for text output.
 
 use std::borrow::Cow;
 
@@ -8,50 +8,50 @@ use crate::model::{ci_commands::escape_text, finding::Verdict};
 
 use super::columns::Columns;
 
-/// How far in a text stands whose front has a line of its own.
+/// The indentation of text whose prefix is so long that it is printed on its own line.
 const ALONE: usize = 6;
 
-/// The abilities of one of the two outputs.
+/// The display settings of stdout or stderr.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Look {
-    /// It is a terminal.
+    /// Whether the output is a terminal.
     pub terminal: bool,
-    /// Colours are wanted.
+    /// Whether to use color.
     pub color: bool,
-    /// The locale can show more than ASCII.
+    /// Whether the locale supports Unicode.
     pub unicode: bool,
-    /// Where lines end.
+    /// The width at which lines wrap.
     pub columns: Columns,
-    /// How much is told.
+    /// The level of detail.
     pub detail: Detail,
 }
 
-/// How much a table tells.
+/// The level of detail in text output.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Detail {
-    /// What most people need.
+    /// The default level.
     #[default]
     Usual,
     /// Also shows internal IDs and update strategy changes (`-v`).
     Verbose,
-    /// All there is.
+    /// Like `Verbose`, and tables keep every column even if they do not fit (`-o wide`).
     Wide,
 }
 
-/// The weight of a piece of text; never its only meaning.
+/// The color or emphasis of a text. The text must convey its meaning without it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Tone {
-    /// As it comes.
+    /// Unstyled text.
     Normal,
     /// A heading.
     Strong,
-    /// Something reached.
+    /// A success.
     Good,
-    /// Something to know.
+    /// A warning or notice.
     Notice,
-    /// Something wrong.
+    /// An error.
     Bad,
-    /// Detail.
+    /// A secondary detail.
     Faint,
 }
 
@@ -62,7 +62,7 @@ impl Look {
         matches!(self.detail, Detail::Verbose | Detail::Wide)
     }
 
-    /// The text in its tone, free of whatever could steer a terminal.
+    /// Removes control characters from the text, and colors it if color is enabled.
     #[must_use]
     pub fn paint(self, tone: Tone, text: &str) -> String {
         let text = printable(text);
@@ -81,15 +81,15 @@ impl Look {
         }
     }
 
-    /// A line of text in its tone after what stands in front of it, broken between
-    /// words where the output ends; what is broken off stands below the text.
+    /// Formats `text` after the prefix `front`, wrapped to the output's width. Continuation lines
+    /// are indented to align with the text.
     #[must_use]
     pub fn line(self, front: &str, tone: Tone, text: &str) -> String {
         let Some(columns) = self.columns.now() else {
             return format!("{front}{}", self.paint(tone, text));
         };
         let width = display_width(front);
-        // A front that leaves too little room stands on a line of its own.
+        // A prefix that takes more than half the width gets its own line.
         let (mut lines, indent) = if width > columns / 2 {
             (vec![front.trim_end().to_owned()], ALONE)
         } else {
@@ -97,7 +97,7 @@ impl Look {
         };
         let options = Options::new(columns - indent)
             .word_separator(WordSeparator::AsciiSpace)
-            // Names of pods and images have hyphens.
+            // Do not break pod and image names at their hyphens.
             .word_splitter(WordSplitter::NoHyphenation);
         for piece in textwrap::wrap(&printable(text), options) {
             let piece = self.paint(tone, &piece);
@@ -110,7 +110,7 @@ impl Look {
         lines.join("\n")
     }
 
-    /// The sign of a verdict, always of the same width in one look.
+    /// The symbol for a verdict. All symbols of one character set have the same width.
     #[must_use]
     pub const fn mark(self, verdict: Verdict) -> &'static str {
         match (verdict, self.unicode) {
@@ -146,8 +146,8 @@ pub const fn tone(verdict: Verdict) -> Tone {
     }
 }
 
-/// The text on one line and without control characters or CI logging commands: what comes
-/// from a cluster may have been written to deceive whoever reads it.
+/// Returns the text on one line, without control characters or CI logging commands. Text from a
+/// cluster is untrusted, and could otherwise forge output.
 #[must_use]
 pub fn printable(text: &str) -> Cow<'_, str> {
     let hostile =

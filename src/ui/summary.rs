@@ -1,4 +1,4 @@
-//! A report as a few lines of Markdown, for the page of a pipeline's run.
+//! Formats a report as a short Markdown summary for a CI job's page.
 
 use std::fmt::Write;
 
@@ -11,7 +11,8 @@ use super::{
     wording::count,
 };
 
-/// The lines: how it ended, what was not as it should be, each pod, what to type.
+/// Returns the summary: the outcome, the checks that did not pass, each pod or cluster, and the
+/// next steps.
 #[must_use]
 pub fn text(cases: &[Case], document: &Document) -> String {
     let (checks, rest): (Vec<&Case>, Vec<&Case>) = cases
@@ -61,13 +62,13 @@ pub fn text(cases: &[Case], document: &Document) -> String {
         let _ = writeln!(text, "\nNext:\n");
     }
     for line in next {
-        // An indented block shows every character as it is.
+        // Markdown does not interpret an indented code block, so it needs no escaping.
         let _ = writeln!(text, "    {}", printable(&line));
     }
     text
 }
 
-/// A pod or a cluster, which has a row whatever its result.
+/// Returns true for a pod or a cluster. These get a row even if they passed.
 fn is_step(case: &Case) -> bool {
     case.suite == "pods" || case.suite.starts_with(WAVE)
 }
@@ -147,7 +148,7 @@ const fn word(end: &End) -> &'static str {
     }
 }
 
-/// The text on one line, without what Markdown or HTML would take for its own.
+/// Returns the text on one line, with Markdown and HTML syntax escaped.
 fn escaped(text: &str) -> String {
     let mut escaped = String::new();
     for c in printable(text).chars() {

@@ -1,4 +1,4 @@
-//! Cells in columns, as many as there is room for.
+//! Prints aligned tables that adapt to the terminal's width.
 
 use std::io::{self, Write};
 
@@ -6,8 +6,8 @@ use textwrap::core::display_width;
 
 use super::style::{Detail, Look, Tone};
 
-/// Writes the rows, the first of them as the head. Columns in `spare` go where they do
-/// not fit, the first of them first; those without a word below the head always do.
+/// Writes a table whose first row is the header. If it is too wide, drops the columns in `spare`,
+/// in that order. A column whose cells are all empty is always dropped.
 ///
 /// # Errors
 /// When the output cannot be written to.
@@ -89,7 +89,7 @@ pub(super) fn write_grouped<const N: usize>(
     Ok(())
 }
 
-/// What stands for a value that is not known.
+/// Returns the value, or a dash if it is unknown.
 #[must_use]
 pub fn or_dash(value: Option<String>) -> String {
     value.unwrap_or_else(|| "-".to_owned())

@@ -1,4 +1,4 @@
-//! A status that is shown again whenever it changes.
+//! The output of `status --watch` and `status --wait`.
 
 use std::io::{self, Write};
 
@@ -11,11 +11,11 @@ use super::{
 };
 use crate::model::{assessment::ProblemId, names::PodName};
 
-/// On a terminal it stays in one place until the end; elsewhere each one that differs
-/// from the last is written below it.
+/// Shows a changing status. On a terminal, it is redrawn in place. Otherwise, each status that
+/// differs from the previous one is appended to the output.
 pub struct Watched {
     screen: Screen,
-    /// Where it stays in place.
+    /// The area that is redrawn in place, on a terminal.
     line: Option<StatusLine>,
     /// Whether each change is written.
     writes_changes: bool,
@@ -27,7 +27,8 @@ pub struct Watched {
 type Summary = (Document, Vec<(ProblemId, Vec<PodName>)>);
 
 impl Watched {
-    /// Without `changes`, what is not drawn in place is written at the end alone.
+    /// Creates the view. Without a live terminal, it prints each change if `changes` is set, and
+    /// otherwise only the final status.
     #[must_use]
     pub fn new(screen: Screen, changes: bool) -> Self {
         let live = screen.is_live();
@@ -40,7 +41,7 @@ impl Watched {
         }
     }
 
-    /// Shows how the cluster stands now.
+    /// Shows the cluster's current status.
     ///
     /// # Errors
     /// When the output cannot be written to.
@@ -72,7 +73,7 @@ impl Watched {
         }
     }
 
-    /// Shows how it stands at the end, on stdout.
+    /// Prints the final status on stdout.
     ///
     /// # Errors
     /// When the output cannot be written to.
@@ -94,7 +95,7 @@ impl Watched {
     }
 }
 
-/// The status without the numbers that move while nothing happens.
+/// Returns the status without the counters that change even on an idle cluster.
 fn without_counters(status: &Document) -> Document {
     let mut status = status.clone();
     if let Document::UpgradeStatus(status) = &mut status {

@@ -1,4 +1,4 @@
-//! The words for events, times and amounts.
+//! Formats events, times and sizes as text.
 
 use jiff::Timestamp;
 
@@ -13,7 +13,8 @@ use super::{
     style::{Look, Tone},
 };
 
-/// The line an event is worth; waits and tables are laid out by the renderer.
+/// Returns the progress line for an event, if it has one. The renderer formats waits and tables
+/// itself.
 #[must_use]
 #[expect(
     clippy::too_many_lines,
@@ -210,7 +211,7 @@ pub fn event(event: &EventKind, look: Look) -> Option<(Tone, String)> {
     })
 }
 
-/// What a status line says after an event, when that changes it.
+/// Returns the new text of the status line, if the event changes it.
 #[must_use]
 pub fn status(event: &EventKind) -> Option<String> {
     match event {
@@ -232,7 +233,7 @@ pub fn status(event: &EventKind) -> Option<String> {
     }
 }
 
-/// A wait that has lasted for a while already.
+/// Describes a continuing wait, with the elapsed time and the time until its timeout.
 fn going_on(waiting_s: u64, left_s: Option<u64>, waits: &[Blocker]) -> String {
     let waits = blockers(waits);
     match left_s {
@@ -241,7 +242,7 @@ fn going_on(waiting_s: u64, left_s: Option<u64>, waits: &[Blocker]) -> String {
     }
 }
 
-/// Several reasons to wait in one sentence.
+/// Joins the reasons for a wait into one line.
 #[must_use]
 pub fn blockers(blockers: &[Blocker]) -> String {
     blockers
@@ -251,7 +252,7 @@ pub fn blockers(blockers: &[Blocker]) -> String {
         .join("; ")
 }
 
-/// Where the time of a pod went, the parts that took any.
+/// Formats the time that a pod took, with a breakdown that omits the phases that took no time.
 #[must_use]
 pub fn spent(timings: &PodTimings) -> String {
     let parts = [
@@ -275,7 +276,8 @@ pub fn spent(timings: &PodTimings) -> String {
     }
 }
 
-/// The versions of a run: of a restart, or another configuration, both are the same.
+/// Formats a run's source and target versions. They are equal for a restart or a configuration
+/// change.
 #[must_use]
 pub fn way(from: &Version, to: &Version, look: Look) -> String {
     if from == to {
@@ -292,7 +294,7 @@ pub fn count(number: u64, noun: &str) -> String {
     format!("{number} {noun}{plural}")
 }
 
-/// Names with commas between them.
+/// Joins pod names with commas.
 #[must_use]
 pub fn names(pods: &[PodName]) -> String {
     pods.iter()
@@ -301,7 +303,7 @@ pub fn names(pods: &[PodName]) -> String {
         .join(", ")
 }
 
-/// Milliseconds as seconds: two decimals where one would say nothing.
+/// Formats milliseconds as seconds, with two decimals below one second and one decimal otherwise.
 #[must_use]
 pub fn seconds(ms: u64) -> String {
     if ms < 1000 {
@@ -311,7 +313,7 @@ pub fn seconds(ms: u64) -> String {
     }
 }
 
-/// A size in the largest unit that leaves a number to read.
+/// Formats a size in the largest binary unit that gives a value of at least 1.
 #[must_use]
 pub fn bytes(size: u64) -> String {
     const UNITS: [(u64, &str); 3] = [(1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB")];

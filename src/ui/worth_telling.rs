@@ -1,4 +1,4 @@
-//! Which events are worth a line to somebody who did not ask for more (`-v`).
+//! Decides which events are printed without `-v`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,29 +7,30 @@ use crate::{
     model::{action::Action, names::PodName},
 };
 
-/// Leaves out what goes as it should: the steps of a pod between its release and
-/// its end, the moment without a leader after a step-down, a write that is refused
-/// once and then done.
+/// Filters out routine events: the intermediate steps of a pod's replacement, the brief loss of a
+/// leader after a step-down, and a write that fails once and then succeeds.
 #[derive(Debug, Default)]
 pub(super) struct WorthTelling {
-    /// Pods that this run lets go, or that are new, until they are done.
+    /// The unfinished pods that this run is replacing or has created. Their state changes are
+    /// routine.
     expected: BTreeSet<PodName>,
-    /// Pods that there were none of before.
+    /// The newly created pods that have not caught up yet.
     created: BTreeSet<PodName>,
-    /// Who was asked to step down last.
+    /// The server that was last asked to step down.
     asked: Option<PodName>,
     /// The action that has started and not yet succeeded. Its first retry is not announced again.
     started: Option<String>,
-    /// How often each act has failed since it was last done, or with other words.
+    /// For each failing action, its last error and failure count. Success or a different error
+    /// restarts the count.
     failures: BTreeMap<String, (String, u32)>,
 }
 
-/// An act that is refused for minutes is tried every second or two: the second failure is
-/// told, and then one a minute.
+/// A failing action is retried every second or two. Print its second failure, and then one in this
+/// many, which is about one a minute.
 const TOLD_AGAIN: u32 = 40;
 
 impl WorthTelling {
-    /// Takes an event in, and says whether it is.
+    /// Records an event, and returns true if it should be printed.
     pub(super) fn is_told(&mut self, event: &EventKind) -> bool {
         match event {
             EventKind::ActionStarted { action } => {
@@ -47,7 +48,7 @@ impl WorthTelling {
             EventKind::ActionFailed { action, error } => {
                 let (known, times) = self.failures.entry(action.to_string()).or_default();
                 if known != error {
-                    // An act that fails in many ways is told of as well.
+                    // Restart the count so that a changed error is printed immediately.
                     *times = (*times).min(1);
                     known.clone_from(error);
                 }
@@ -83,7 +84,7 @@ impl WorthTelling {
             | EventKind::PodStarted { pod, .. }
             | EventKind::NodeUnsealed { pod, .. }
             | EventKind::PodReady { pod } => !self.expected.contains(pod),
-            // Of a pod that is replaced its end tells; green's have none of their own.
+            // Print this only for new (green) pods. A replaced pod gets a "done" line instead.
             EventKind::NodeCaughtUp { pod, .. } => self.created.remove(pod),
             _ => true,
         }

@@ -24,7 +24,7 @@ const NAMED: usize = 5;
 struct Problem<'a> {
     tone: Tone,
     text: String,
-    /// Those of the first cluster.
+    /// The next steps for the first of the clusters.
     steps: &'a [NextStep],
     clusters: Vec<&'a MemberReport>,
     /// Another of the clusters has different steps.
@@ -99,7 +99,8 @@ pub(crate) fn table(
     writeln!(out, "{}", look.line("", Tone::Normal, advice))
 }
 
-/// Names every destination, however many a selector has matched.
+/// Lists every cluster that receives the credential. The list is never shortened, however many
+/// clusters a selector matches.
 fn write_credential(out: &mut dyn Write, look: Look, used: &CredentialUse) -> io::Result<()> {
     let heading = format!("These clusters receive {}:", used.credential);
     writeln!(out, "\n{}", look.line("", Tone::Normal, &heading))?;
@@ -148,7 +149,7 @@ fn of_member(member: &MemberReport, started: bool) -> Vec<(Tone, String, &[NextS
     for (finding, blocked) in reported(&member.findings) {
         let tone = match finding.verdict {
             Verdict::Fail | Verdict::Unknown => Tone::Bad,
-            // The plan has shown them.
+            // Skip warnings once the upgrade has started, because the plan has shown them.
             _ if started => continue,
             _ => Tone::Notice,
         };

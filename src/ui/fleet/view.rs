@@ -166,7 +166,7 @@ impl FleetView {
                 return None;
             }
             EventKind::PodDone { .. } => row.done += 1,
-            // The cluster's last line says it.
+            // The `ClusterFinished` event reports the outcome.
             EventKind::Halted { .. } | EventKind::Finished { .. } => return None,
             _ => {}
         }

@@ -1,4 +1,4 @@
-//! The lines of the view, for a screen of a certain size.
+//! Lays out the live view for a given terminal size.
 
 use textwrap::{Options, WordSeparator, WordSplitter, core::display_width};
 
@@ -12,16 +12,16 @@ use crate::{
 
 use super::{LiveView, NoReturn};
 
-/// Fewest pods that are shown, however low the screen is.
+/// The minimum number of rows for the pod table, however short the terminal is.
 const FEWEST: usize = 3;
-/// Lines of the cluster, and of the wait, at most.
+/// The maximum number of lines for each cluster summary, and for the current wait.
 const MOST: (usize, usize) = (2, 3);
-/// Rows of a screen that has no room for second lines.
+/// On a terminal with fewer rows than this, text is truncated to one line instead of wrapped.
 const LOW: usize = 12;
 
 impl LiveView {
-    /// The lines for so many columns and rows; always fewer than the rows, but for the
-    /// lowest of screens.
+    /// Returns the view's lines for a terminal of this size. There are fewer lines than `rows`,
+    /// unless the terminal is too short for the minimal view.
     #[must_use]
     pub fn lines(&self, look: Look, columns: usize, rows: usize) -> Vec<String> {
         let low = rows < LOW;
@@ -29,14 +29,15 @@ impl LiveView {
         let mut lines = wrap(&self.head(look, columns), columns, cluster);
         lines.extend(wrap(&self.cluster_line(), columns, cluster));
         let wait = wrap(&self.wait(), columns, wait);
-        // The terminal keeps a row for itself.
+        // Reserve one row, so that the view does not fill the terminal.
         let around = lines.len() + wait.len() + 1;
         lines.extend(self.table(look, columns, rows.saturating_sub(around).max(FEWEST)));
         lines.extend(wait);
         lines
     }
 
-    /// How it goes and how far; before it what it is, where there is room.
+    /// The first line: the run's state and progress, preceded by the cluster and versions if they
+    /// fit.
     fn head(&self, look: Look, columns: usize) -> String {
         let mut parts = vec![self.assessment().to_owned()];
         parts.extend(self.progress());
@@ -59,11 +60,11 @@ impl LiveView {
             .unwrap_or(far)
     }
 
-    /// One word for how it goes.
+    /// A short label for the run's state, such as `on track`.
     fn assessment(&self) -> &'static str {
-        /// Seconds of a wait that is worth a word.
+        /// The seconds after which a wait is labelled `waiting`.
         const LONG: u64 = 60;
-        /// Seconds after a step-down within which somebody leads.
+        /// The seconds within which a new leader is expected after a step-down.
         const MOVE: u64 = 10;
         let risk = self.health.as_ref().and_then(ClusterHealth::risk);
         if self.moves_leader && self.waits.for_s < MOVE {
@@ -80,7 +81,7 @@ impl LiveView {
     }
 
     fn progress(&self) -> Option<String> {
-        /// `BlueGreenPhase::rank` of the last one.
+        /// The `BlueGreenPhase::rank` of the last phase.
         const PHASES: u8 = 6;
         if let Some(phase) = &self.phase {
             return Some(match phase.rank() {
@@ -96,7 +97,8 @@ impl LiveView {
         })
     }
 
-    /// Seconds, by what this run's own pods took.
+    /// Estimates the remaining seconds from the average time of the pods that this run has
+    /// replaced.
     fn left(&self) -> Option<u64> {
         let took: Vec<u64> = self
             .done
@@ -119,7 +121,7 @@ impl LiveView {
         Some((each * todo as u64).saturating_sub(spent.min(each)) / 1000)
     }
 
-    /// Leader, quorum, and whether there is a way back.
+    /// The line that shows the leader, the quorum, and whether a rollback is still possible.
     fn cluster_line(&self) -> String {
         let health = self.health.as_ref().map(ClusterHealth::lines);
         let health = health.and_then(|lines| lines.into_iter().next());
@@ -131,7 +133,8 @@ impl LiveView {
         }
     }
 
-    /// What is awaited, its numbers first: they are what a narrow screen must show.
+    /// Describes the current wait. The times come first, so that a narrow terminal does not cut
+    /// them off.
     fn wait(&self) -> String {
         let waits = &self.waits;
         let what = printable(&waits.what);
@@ -148,7 +151,7 @@ fn clock(seconds: u64) -> String {
     format!("{}:{:02}", seconds / 60, seconds % 60)
 }
 
-/// The text in so many lines at most.
+/// Wraps the text, and truncates it with an ellipsis after `most` lines.
 fn wrap(text: &str, columns: usize, most: usize) -> Vec<String> {
     if text.is_empty() {
         return Vec::new();
@@ -169,7 +172,7 @@ fn wrap(text: &str, columns: usize, most: usize) -> Vec<String> {
         .collect()
 }
 
-/// As much of a line as there is room for.
+/// Truncates a line to `columns`, with an ellipsis.
 pub(in crate::ui) fn fit(line: &str, columns: usize) -> String {
     let line = line.trim_end();
     if display_width(line) <= columns {

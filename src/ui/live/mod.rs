@@ -1,4 +1,4 @@
-//! The view of a run that moves at the bottom of a terminal: its events, folded.
+//! The live view at the bottom of the terminal. Its state is built from the run's events.
 
 mod draw;
 mod rows;
@@ -21,33 +21,33 @@ use crate::{
     },
 };
 
-/// What is known of the run under way.
+/// The state of the current run, as far as its events show it.
 #[derive(Debug, Clone, Default)]
 pub struct LiveView {
     cluster: Option<ClusterRef>,
-    /// From which version to which.
+    /// The source and target versions.
     way: Option<(Version, Version)>,
     began: Option<Timestamp>,
     now: Option<Timestamp>,
-    /// The pods that go, in their order; all there are in a blue/green run.
+    /// The pods in replacement order. In a blue/green run, all existing pods.
     pods: Vec<PodName>,
     /// The pods that are done, with the milliseconds each took.
     done: Vec<(PodName, u64)>,
     health: Option<ClusterHealth>,
-    /// The pod that was let go last and is not done, and since when.
+    /// The pod that is being replaced, and when its replacement began.
     released: Option<(PodName, Timestamp)>,
-    /// The colours and the phase of a blue/green run.
+    /// The blue and green revisions, in a blue/green run.
     colours: Option<BlueGreenRun>,
     phase: Option<BlueGreenPhase>,
     no_return: NoReturn,
-    /// What the run does or waits for, with since when and for how long at most.
+    /// The current action or wait.
     waits: Waits,
-    /// The leader was asked to step down, or let go, and no other leads yet.
+    /// True from a step-down or the leader's eviction until a new leader is elected.
     moves_leader: bool,
     stopping: bool,
 }
 
-/// What is awaited.
+/// What the run is waiting for, with the elapsed seconds and the seconds until its timeout.
 #[derive(Debug, Clone, Default)]
 struct Waits {
     what: String,
@@ -56,20 +56,20 @@ struct Waits {
     left_s: Option<u64>,
 }
 
-/// Whether the old version can lead again.
+/// The run's position relative to its point of no return.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 enum NoReturn {
-    /// Always.
+    /// The upgrade is reversible, so it has no such point.
     #[default]
     Never,
-    /// Not once a new node has led.
+    /// A rollback is possible until a server on the new version becomes leader.
     Ahead,
-    /// Not any more.
+    /// A rollback is no longer possible.
     Passed,
 }
 
 impl LiveView {
-    /// Takes an event in.
+    /// Updates the view with an event.
     pub fn take(&mut self, event: &Event) {
         self.now = Some(event.at);
         match &event.event {
@@ -135,19 +135,20 @@ impl LiveView {
         }
     }
 
-    /// Whether there is a run to be seen, and no question under which it would stand.
+    /// Returns true once the run has started. Before that, the view could cover the confirmation
+    /// prompt.
     #[must_use]
     pub const fn is_under_way(&self) -> bool {
         self.began.is_some()
     }
 
     fn health_changed(&mut self, health: &ClusterHealth) {
-        // Blue is gone, or green on the way back.
+        // In a blue/green run, drop the pods that were removed: blue, or green after a rollback.
         let is_known = |pod: &PodName| health.versions.iter().any(|(known, _)| known == pod);
         if self.phase.is_some() {
             self.pods.retain(is_known);
         }
-        // Pods that are found new already are in no plan.
+        // Add the pods that the plan omits because they were already upgraded.
         for (pod, _) in &health.versions {
             if !self.pods.contains(pod) {
                 self.pods.push(pod.clone());
@@ -156,7 +157,7 @@ impl LiveView {
         self.health = Some(health.clone());
     }
 
-    /// Which colour a pod is of.
+    /// Returns whether a pod is blue or green, based on its name.
     fn colour(&self, pod: &PodName) -> Option<Colour> {
         let colours = self.colours.as_ref()?;
         let is_of = |revision: &Revision| pod.as_str().contains(&format!("-{revision}-"));
@@ -181,7 +182,7 @@ impl LiveView {
     }
 }
 
-/// What a row has room for, of the waits that its other columns do not show.
+/// A short text for the pod's row, if the blocker is one that the other columns do not show.
 fn of_pod(blocker: &Blocker) -> Option<String> {
     match blocker {
         Blocker::NotCaughtUp {

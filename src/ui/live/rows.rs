@@ -1,4 +1,4 @@
-//! The pods of the view: a row for each, in the order in which they go.
+//! The pod table of the live view, with one row for each pod in replacement order.
 
 use textwrap::core::display_width;
 
@@ -13,7 +13,7 @@ use crate::{
 
 use super::{LiveView, draw::fit};
 
-/// Columns below which only what matters most is shown.
+/// Below this width, rows omit the target version and shorten blue/green pod names.
 const NARROW: usize = 70;
 
 /// One pod in the view.
@@ -24,7 +24,8 @@ struct Row {
 }
 
 impl LiveView {
-    /// The pods in their columns; those at both ends are folded where there are many.
+    /// Returns the table's lines. If they exceed `room`, the rows at either end are replaced by a
+    /// count.
     pub(super) fn table(&self, look: Look, columns: usize, room: usize) -> Vec<String> {
         let narrow = columns < NARROW;
         let rows = self.pods.iter().map(|pod| self.row(look, narrow, pod));
@@ -47,8 +48,8 @@ impl LiveView {
         if lines.len() <= room {
             return lines;
         }
-        // Two lines say what is folded. The pod at work stands among those that come
-        // next.
+        // Reserve two lines for the counts of hidden pods. Start the visible rows at the first
+        // unfinished pod, so that the current pod and the next ones are shown.
         let room = room.saturating_sub(2).max(1);
         let next = self.pods.iter().position(|pod| !self.is_done(pod));
         let first = next.unwrap_or(0).min(lines.len() - room);
