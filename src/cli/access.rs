@@ -1,10 +1,10 @@
-//! How OpenBao is reached.
+//! The flags for connecting and authenticating to OpenBao.
 
 use std::path::PathBuf;
 
 use clap::{ArgMatches, Args, ValueEnum, parser::ValueSource};
 
-/// The operator's own auth mount, and the audience it asks for.
+/// The auth mount that the operator uses, and the JWT audience that it requires.
 const MOUNT: &str = "jwt-operator";
 const AUDIENCE: &str = "openbao-internal";
 

@@ -52,7 +52,7 @@ pub struct BlueGreenArgs {
     /// Pause the operator and take over the upgrade that it started
     #[arg(long)]
     pub take_over: bool,
-    /// What every change takes.
+    /// The flags shared by all commands that change a cluster.
     #[command(flatten)]
     pub change: ChangeArgs,
 }
@@ -89,7 +89,7 @@ pub struct PromoteArgs {
     /// Pause the operator and take over the upgrade that it started
     #[arg(long)]
     pub take_over: bool,
-    /// What every change takes.
+    /// The flags shared by all commands that change a cluster.
     #[command(flatten)]
     pub change: ChangeArgs,
 }
@@ -102,7 +102,7 @@ pub struct WayBackArgs {
     /// Pause the operator and take over the upgrade that it started
     #[arg(long)]
     pub take_over: bool,
-    /// What every change takes.
+    /// The flags shared by all commands that change a cluster.
     #[command(flatten)]
     pub change: ChangeArgs,
 }

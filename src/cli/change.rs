@@ -1,4 +1,4 @@
-//! What a change may do.
+//! The flags of the commands that change a cluster.
 
 use std::{path::PathBuf, str::FromStr, time::Duration};
 
@@ -15,10 +15,10 @@ use super::{
     version_data::VersionDataArgs,
 };
 
-/// What every command that changes a cluster takes.
+/// The flags shared by all commands that change a cluster.
 #[derive(Debug, Clone, Args)]
 pub struct ChangeArgs {
-    /// How the run goes.
+    /// The flags that control the run.
     #[command(flatten)]
     pub run: RunArgs,
     #[command(flatten)]
@@ -26,13 +26,13 @@ pub struct ChangeArgs {
     /// Waivers.
     #[command(flatten)]
     pub waivers: WaiverArgs,
-    /// Ways through the admission lock.
+    /// The flags for getting past the operator's admission lock.
     #[command(flatten)]
     pub lock: LockArgs,
     /// How to reach OpenBao.
     #[command(flatten)]
     pub access: AccessArgs,
-    /// What it leaves for a pipeline.
+    /// The report and recording files to write.
     #[command(flatten)]
     pub reports: ReportArgs,
 }
@@ -46,7 +46,7 @@ pub(crate) struct ChangeSupplement {
     pub(crate) version_data: VersionDataArgs,
 }
 
-/// In which order the pods of a rolling upgrade go.
+/// The flag that sets the pod order of a rolling upgrade.
 #[derive(Debug, Clone, Args)]
 pub struct OrderArgs {
     /// Order in which to replace the pods. With auto, leadership moves only once, whichever pod
@@ -55,7 +55,7 @@ pub struct OrderArgs {
     pub order: OrderArg,
 }
 
-/// Flags of the commands that carry an upgrade out.
+/// Flags of the commands that run an upgrade.
 #[derive(Debug, Clone, Args)]
 pub struct RunArgs {
     /// Skip the confirmation prompt
@@ -113,7 +113,7 @@ fn step_down_timeout(text: &str) -> Result<Duration, String> {
     Ok(timeout)
 }
 
-/// Safety rules given up by name.
+/// The flags that each waive one safety rule.
 #[derive(Debug, Clone, Default, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "flags, each by itself")]
 #[command(next_help_heading = "Waivers (each is recorded on the cluster)")]
@@ -182,7 +182,7 @@ impl WaiverArgs {
     }
 }
 
-/// Ways through the operator's admission lock.
+/// The flags for getting past the operator's admission lock.
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Operator admission lock")]
 pub struct LockArgs {
@@ -208,9 +208,9 @@ pub struct LockArgs {
 /// The value of `--as-operator`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum OperatorAccount {
-    /// Look for it.
+    /// Discover the operator's ServiceAccount.
     Find,
-    /// Exactly this one.
+    /// Use this ServiceAccount.
     Named {
         /// Its namespace.
         namespace: String,

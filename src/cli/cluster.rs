@@ -1,11 +1,13 @@
-//! CLUSTER as it may be written: `NAME`, `NAMESPACE/NAME`, `KIND/NAME`.
+//! Parses the CLUSTER argument: `NAME`, `NAMESPACE/NAME` or `KIND/NAME`.
 
 use super::{Command, kind::KindArg, target::TargetArgs, upgrade::UpgradeCommand};
 
 impl TargetArgs {
-    /// Leaves the bare name in CLUSTER, and its namespace where `-n` puts one. What is a
-    /// kind is none: a namespace of that name is given with `-n`. `typed` says that `-n`
-    /// itself was typed: a namespace that only the environment names gives way.
+    /// Reduces CLUSTER to the bare name, and moves its prefix into the kind or namespace setting. A
+    /// prefix that names a kind is never a namespace, so such a namespace requires `-n`.
+    ///
+    /// `typed` is true if `-n` was on the command line. A conflicting prefix is then an error,
+    /// whereas it overrides a namespace from the environment.
     pub(super) fn settle_cluster(
         &mut self,
         written: Option<&mut String>,

@@ -1,17 +1,17 @@
-//! Durations as people type them: `90s`, `30m`, `1h30m`, `1d`.
+//! Parses durations such as `90s`, `30m`, `1h30m` and `1d`.
 
 use std::time::Duration;
 
 use jiff::{SignedDuration, Span, SpanRelativeTo};
 
-/// Longer than anybody waits, and short enough for every clock.
+/// The longest accepted duration. It exceeds any real wait, and cannot overflow a clock.
 const LONGEST: Duration = Duration::from_secs(366 * 24 * 3600);
 
-/// Reads a duration; a number without a unit is refused, since half of the
-/// tools of this kind read it as minutes.
+/// Parses a positive duration. A number without a unit is rejected, because similar tools disagree
+/// on whether it means seconds or minutes.
 ///
 /// # Errors
-/// Says what is wrong with the text, and what would be right.
+/// Returns a message that explains what is wrong and what is expected.
 pub fn parse(text: &str) -> Result<Duration, String> {
     match Duration::try_from(signed(text)?) {
         Ok(duration) if !duration.is_zero() => at_most_a_year(duration),
@@ -28,7 +28,7 @@ pub(crate) fn parse_or_zero(text: &str) -> Result<Duration, String> {
 fn signed(text: &str) -> Result<SignedDuration, String> {
     let text = text.trim();
     match text.parse::<f64>() {
-        // A unit would not make it valid.
+        // Let the caller reject a negative number. Asking for a unit would be misleading.
         Ok(number) if number < 0.0 => Ok(SignedDuration::MIN),
         Ok(0.0) => Ok(SignedDuration::ZERO),
         Ok(_) => Err(format!("a unit is required, such as {text}s or {text}m")),

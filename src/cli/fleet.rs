@@ -145,7 +145,8 @@ pub struct RehearseFleetArgs {
     pub(crate) reports: FleetReportArgs,
     #[command(flatten)]
     pub(crate) version_data: VersionDataArgs,
-    /// What the released `RehearseCommand::arguments` returns for this command.
+    /// Unused defaults, because the public `RehearseCommand::arguments` must return a value for
+    /// this command too.
     #[arg(skip)]
     pub(super) single: RehearseArgs,
 }

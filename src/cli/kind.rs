@@ -1,4 +1,4 @@
-//! What goes by the name of a cluster.
+//! The kinds of Kubernetes resource that CLUSTER can name.
 
 use clap::ValueEnum;
 
@@ -16,8 +16,8 @@ pub enum KindArg {
 }
 
 impl KindArg {
-    /// As it is written before a name: as kubectl takes it, and as `kubectl get -o name`
-    /// prints it.
+    /// Parses the KIND in `KIND/NAME`, in the forms that kubectl accepts and that `kubectl get -o
+    /// name` prints.
     #[must_use]
     pub fn written(kind: &str) -> Option<Self> {
         match kind {

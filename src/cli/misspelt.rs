@@ -1,5 +1,5 @@
-//! What a command that does not exist was meant to be, where its spelling tells the wrong
-//! thing: on a cluster in trouble the tip is typed as it stands.
+//! Corrects clap's suggestion for an unknown subcommand if the closest spelling would mislead.
+//! During an incident, users are likely to run the suggestion without checking it.
 
 use std::ffi::OsString;
 
@@ -8,13 +8,13 @@ use clap::{
     error::{ContextKind, ContextValue, ErrorKind},
 };
 
-/// Ways of an upgrade that people look for at the top.
+/// The subcommands of `upgrade`, which users may try as top-level commands.
 const OF_UPGRADE: [&str; 5] = ["rolling", "bluegreen", "promote", "abort", "rollback"];
 
-/// Those of them that ask before they begin.
+/// The subcommands that start an upgrade. They ask for confirmation, so they are safe to suggest.
 const BEGINS: [&str; 2] = ["rolling", "bluegreen"];
 
-/// The same error with a tip that fits.
+/// Returns the error with a better suggestion, if there is one.
 pub(super) fn corrected(mut error: Error, arguments: &[OsString]) -> Error {
     let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidSubcommand) else {
         return error;
@@ -30,7 +30,7 @@ pub(super) fn corrected(mut error: Error, arguments: &[OsString]) -> Error {
         _ => false,
     };
     let meant = if before.is_some_and(|it| it == "upgrade") && !begins {
-        // The cluster, and not a misspelt `promote`.
+        // Treat the word as a cluster name (`upgrade prod`), not as a misspelling of `promote`.
         format!("rolling {word}")
     } else if OF_UPGRADE.contains(&word.as_str()) {
         format!("upgrade {word}")

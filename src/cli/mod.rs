@@ -1,4 +1,4 @@
-//! The command line as it was typed.
+//! Defines and parses the command line.
 
 pub mod access;
 pub mod blue_green;
@@ -79,13 +79,13 @@ pub use self::released::*;
     after_long_help = help::with_exit_codes(help::ROOT_EXAMPLES)
 )]
 pub struct Cli {
-    /// Which Kubernetes, as whom.
+    /// The Kubernetes connection and identity.
     #[command(flatten)]
     pub target: TargetArgs,
-    /// How results look.
+    /// The output settings.
     #[command(flatten)]
     pub output: OutputArgs,
-    /// What to do.
+    /// The command to run.
     #[command(subcommand)]
     pub command: Command,
 }
@@ -99,7 +99,8 @@ pub(crate) struct CliSupplement {
     pub(crate) recovery_purpose: Option<RecoveryPurpose>,
 }
 
-/// A command line of either kind.
+/// A parsed command line. Recovery commands have their own type, because the public `Command` does
+/// not include them.
 #[derive(Debug, Clone)]
 pub(crate) enum Parsed {
     Released(Cli, CliSupplement),
@@ -107,12 +108,12 @@ pub(crate) enum Parsed {
 }
 
 impl Cli {
-    /// Reads a command line, the program's name first. A variable that is set to
-    /// nothing is as one that is not set: so a pipeline leaves one out. The fleet
-    /// commands refuse a blank context or namespace.
+    /// Parses a command line whose first argument is the program name. An empty environment
+    /// variable counts as unset, because that is how CI pipelines omit one. The fleet commands are
+    /// an exception: they reject a blank context or namespace.
     ///
     /// # Errors
-    /// Help that was asked for, or what is wrong with the line.
+    /// Returns a usage error, or the help text if it was requested.
     pub fn of(arguments: &[OsString]) -> Result<Self, clap::Error> {
         match Self::supplemented(arguments)? {
             Parsed::Released(cli, _) => Ok(cli),
@@ -123,7 +124,7 @@ impl Cli {
         }
     }
 
-    /// The same, with the commands and flags that the public types lack.
+    /// Like `of`, but includes the commands and flags that the public types lack.
     pub(crate) fn supplemented(arguments: &[OsString]) -> Result<Parsed, clap::Error> {
         let is_empty = |name: &OsStr| env::var_os(name).is_some_and(|set| set.is_empty());
         let mut command = help::shorten(without_variables(Self::command(), is_empty));
@@ -187,7 +188,7 @@ impl Cli {
         Ok(())
     }
 
-    /// Reads a command line that takes nothing from the environment.
+    /// Parses a command line, ignoring environment variables.
     pub(crate) fn without_environment(arguments: &[OsString]) -> Result<Self, clap::Error> {
         let command = without_variables(Self::command(), |_| true);
         let mut cli = Self::of_matches(command.try_get_matches_from(arguments)?)?;

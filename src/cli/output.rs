@@ -91,7 +91,7 @@ pub enum Format {
     JsonPath(&'static JsonTemplate),
 }
 
-/// The formats, and templates after `jsonpath=`.
+/// Parses `--output`: a format name, or `jsonpath=TEMPLATE`.
 #[derive(Clone)]
 struct Formats;
 
@@ -129,7 +129,7 @@ impl TypedValueParser for Formats {
 const TEMPLATE: &str = "jsonpath=";
 
 impl Format {
-    /// Whether an error is told on stderr alone.
+    /// Returns true if errors are printed only on stderr, and not as a document on stdout.
     #[must_use]
     pub const fn is_for_people(self) -> bool {
         matches!(self, Self::Human | Self::Wide | Self::Name)
@@ -137,7 +137,7 @@ impl Format {
 
     fn read(text: &str) -> Result<Self, String> {
         match text.strip_prefix(TEMPLATE) {
-            // One for each process, and as long as it lives, like its command line.
+            // Leaking is harmless: there is one template, and it is needed until the process exits.
             Some(template) => template
                 .parse()
                 .map(|template| Self::JsonPath(Box::leak(Box::new(template)))),
@@ -145,12 +145,12 @@ impl Format {
         }
     }
 
-    /// The environment variable with the default.
+    /// The environment variable that sets the default format.
     pub const VARIABLE: &'static str = "BAOCTL_OUTPUT";
 
-    /// The format a command line asks for that could not be parsed, so that
-    /// even a usage error has the form the caller reads. `default` is the
-    /// variable's value.
+    /// Finds the requested format in a command line that failed to parse, so that even a usage
+    /// error is printed in the format that the caller expects. `default` is the value of the
+    /// environment variable.
     #[must_use]
     pub fn guess(arguments: &[OsString], default: Option<&str>) -> Self {
         let mut wanted = default.map(str::to_owned);

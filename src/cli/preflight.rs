@@ -12,7 +12,7 @@ use super::{
     reports::ReportArgs,
 };
 
-/// Its flags.
+/// Flags of `baoctl preflight`.
 #[derive(Debug, Clone, Args)]
 pub struct PreflightArgs {
     /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
@@ -55,13 +55,13 @@ pub struct PreflightArgs {
     /// Waivers.
     #[command(flatten)]
     pub waivers: WaiverArgs,
-    /// Ways through the admission lock.
+    /// The flags for getting past the operator's admission lock.
     #[command(flatten)]
     pub lock: LockArgs,
     /// How to reach OpenBao.
     #[command(flatten)]
     pub access: AccessArgs,
-    /// What it leaves for a pipeline.
+    /// The report and recording files to write.
     #[command(flatten)]
     pub reports: ReportArgs,
 }

@@ -1,4 +1,4 @@
-//! What is typed to run the program, where it is not called by its own name.
+//! Adapts help and messages when baoctl runs as a kubectl plugin.
 
 use std::{ffi::OsStr, path::Path};
 
@@ -7,11 +7,12 @@ use clap::{
     builder::{Resettable, StyledStr},
 };
 
-/// The name in every text that is not about a particular call.
+/// The program name as it is written in help and messages.
 const OWN: &str = "baoctl ";
 
-/// kubectl runs the program `kubectl-openbao_upgrade` for `kubectl openbao-upgrade`:
-/// a hyphen stands for a space, and an underscore for a hyphen.
+/// Returns the command that users type if this executable is a kubectl plugin. In the file name, a
+/// hyphen stands for a space and an underscore for a hyphen, so `kubectl-openbao_upgrade` is
+/// `kubectl openbao-upgrade`.
 pub(super) fn as_plugin(called: &OsStr) -> Option<String> {
     let name = Path::new(called).file_name()?.to_str()?;
     let plugin = name.strip_suffix(".exe").unwrap_or(name);
@@ -20,8 +21,8 @@ pub(super) fn as_plugin(called: &OsStr) -> Option<String> {
     Some(format!("kubectl {words}"))
 }
 
-/// A text whose commands are typed like that. Where baoctl is a plugin alone, its own
-/// name is no command.
+/// Replaces `baoctl` with `program` in each command in the text. If baoctl is installed only as a
+/// plugin, there is no `baoctl` command to run.
 #[must_use]
 pub fn retyped(text: &str, program: &str) -> String {
     let mut commands = Command::new("");
@@ -45,7 +46,7 @@ pub fn retyped(text: &str, program: &str) -> String {
     out
 }
 
-/// A command line whose usage and examples are typed like that.
+/// Rewrites the help of a command and its subcommands to use `program` as the program name.
 pub(super) fn called(command: Command, program: &str) -> Command {
     let told = |text: Option<&StyledStr>| {
         let text = text.map(|text| StyledStr::from(retyped(&text.to_string(), program)));

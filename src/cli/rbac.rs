@@ -9,10 +9,10 @@ use crate::model::rights::{Purpose, RecoveryPurpose, Subject};
 
 use super::change::OperatorAccount;
 
-/// The account of the operator's published manifests.
+/// The operator's ServiceAccount in its published manifests.
 const OPERATOR: &str = "openbao-operator-system/openbao-operator-controller";
 
-/// Its flags.
+/// Flags of `baoctl rbac`.
 #[derive(Debug, Clone, Args)]
 pub struct RbacArgs {
     /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
@@ -56,7 +56,7 @@ pub struct RbacArgs {
     pub openbao_policy: bool,
 }
 
-/// The values of `--for` that [`PurposeArg`] cannot gain.
+/// The additional values of `--for`. [`PurposeArg`] is public, so it cannot gain variants.
 const RECOVERY: [(&str, RecoveryPurpose, &str); 3] = [
     (
         "snapshot",
@@ -71,7 +71,7 @@ const RECOVERY: [(&str, RecoveryPurpose, &str); 3] = [
     ("restore", RecoveryPurpose::Repair, "The same as repair"),
 ];
 
-/// Reads those values as `status`, whose permissions they extend.
+/// Parses `--for`. The `RECOVERY` values parse as `status`, whose permissions they extend.
 fn purposes() -> impl TypedValueParser<Value = PurposeArg> {
     let released = PurposeArg::value_variants()
         .iter()
@@ -81,7 +81,8 @@ fn purposes() -> impl TypedValueParser<Value = PurposeArg> {
         .map(|name| PurposeArg::from_str(&name, false).unwrap_or(PurposeArg::Status))
 }
 
-/// `matches` are those of the whole command line.
+/// Returns the recovery purpose that `rbac --for` names, if any. `matches` is the whole command
+/// line.
 pub(super) fn recovery_purpose(matches: &ArgMatches) -> Option<RecoveryPurpose> {
     let given = matches
         .subcommand_matches("rbac")?

@@ -14,7 +14,7 @@ use super::{
     help,
 };
 
-/// The strategies.
+/// The subcommands of `baoctl rehearse`.
 #[derive(Debug, Clone, Subcommand)]
 pub enum RehearseCommand {
     /// Simulate a rolling upgrade
@@ -28,7 +28,7 @@ pub enum RehearseCommand {
 }
 
 impl RehearseCommand {
-    /// Their flags.
+    /// Returns the flags that the strategies share.
     #[must_use]
     pub const fn arguments(&self) -> &RehearseArgs {
         match self {
@@ -46,7 +46,7 @@ impl RehearseCommand {
         }
     }
 
-    /// The same, with the strategy and its own flags among them.
+    /// Returns the shared flags, with `coloured` set for a blue/green rehearsal.
     #[must_use]
     pub fn with_strategy(&self) -> RehearseArgs {
         let coloured = match self {
@@ -63,19 +63,19 @@ impl RehearseCommand {
     }
 }
 
-/// What only `baoctl rehearse bluegreen` is told.
+/// The settings that only `baoctl rehearse bluegreen` has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ColouredArgs {
-    /// Where it stops until it is promoted.
+    /// The stage at which the run stops until it is promoted.
     pub until: Option<UntilArg>,
-    /// How long green is watched.
+    /// How long to monitor green after the cutover.
     pub soak: Option<Duration>,
 }
 
 /// Flags of `baoctl rehearse bluegreen`.
 #[derive(Debug, Clone, Args)]
 pub struct RehearseBlueGreenArgs {
-    /// Those of both strategies.
+    /// The flags shared with `rehearse rolling`.
     #[command(flatten)]
     pub common: RehearseArgs,
     /// Stop at this stage, then promote ten seconds later
@@ -178,10 +178,10 @@ pub struct RehearseArgs {
     /// In a series, each rehearsal uses its own file.
     #[arg(long, value_name = "FILE")]
     pub snapshot: Option<PathBuf>,
-    /// Waivers. Without one for it, a one-way door is accepted.
+    /// Waivers. By default, a rehearsal accepts an irreversible upgrade without `--accept-one-way`.
     #[command(flatten)]
     pub waivers: WaiverArgs,
-    /// It is `rehearse bluegreen`: set from the command's name.
+    /// The blue/green settings. `with_strategy` sets them for `rehearse bluegreen`.
     #[arg(skip)]
     pub coloured: Option<ColouredArgs>,
 }
@@ -189,7 +189,7 @@ pub struct RehearseArgs {
 /// `--speed`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Speed {
-    /// So many times as fast as life.
+    /// This multiple of real time.
     Times(NonZeroU32),
     /// As fast as the machine can.
     Max,
@@ -213,9 +213,9 @@ impl FromStr for Speed {
 /// `--crashes`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Writes {
-    /// Every write of an undisturbed run.
+    /// Crash at each write that a run without faults makes.
     Every,
-    /// The one of this number, counted from 1.
+    /// Crash only at this write, counted from 1.
     Only(u64),
 }
 
@@ -237,14 +237,14 @@ impl FromStr for Writes {
 /// `--faults`.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub enum Chance {
-    /// Nothing goes wrong by chance.
+    /// No random faults.
     #[default]
     None,
-    /// One or two things.
+    /// One or two random faults.
     Some,
-    /// Up to six.
+    /// Up to six random faults.
     All,
-    /// Of these faults, up to three.
+    /// Up to three faults, chosen from these fault numbers.
     Of(Vec<u8>),
 }
 

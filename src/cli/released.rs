@@ -1,4 +1,4 @@
-//! The paths under which earlier releases exported these flags. Only their callers use these.
+//! Aliases for the paths that earlier releases exported. They exist only for external callers.
 
 pub use super::blue_green as colours;
 

@@ -6,7 +6,7 @@ use crate::model::intent::DriverChange;
 
 use super::change::{ChangeArgs, OrderArgs};
 
-/// Its flags.
+/// Flags of `baoctl resume`.
 #[derive(Debug, Clone, Args)]
 pub struct ResumeArgs {
     /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
@@ -26,16 +26,16 @@ pub struct ResumeArgs {
     /// The operator continues the upgrade under its own rules.
     #[arg(long, conflicts_with = "take_over")]
     pub hand_over: bool,
-    /// In which order.
+    /// The order in which to replace the pods.
     #[command(flatten)]
     pub order: OrderArgs,
-    /// What every change takes.
+    /// The flags shared by all commands that change a cluster.
     #[command(flatten)]
     pub change: ChangeArgs,
 }
 
 impl ResumeArgs {
-    /// Whether the upgrade changes hands.
+    /// Returns whether the flags move the upgrade from the operator to baoctl, or the other way.
     #[must_use]
     pub const fn driver_change(&self) -> DriverChange {
         match (self.take_over, self.cr_only, self.hand_over) {

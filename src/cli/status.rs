@@ -6,7 +6,7 @@ use clap::{Arg, ArgAction, ArgMatches, Args};
 
 use super::{access::AccessArgs, duration};
 
-/// Its flags.
+/// Flags of `baoctl status`.
 #[derive(Debug, Clone, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct StatusArgs {
@@ -55,7 +55,7 @@ pub struct StatusArgs {
 }
 
 impl StatusArgs {
-    /// Whether one look is not enough.
+    /// Returns true if the command keeps polling (`--watch` or `--wait`).
     #[must_use]
     pub const fn goes_on(&self) -> bool {
         self.watch || self.wait
@@ -81,7 +81,7 @@ impl StatusSupplement {
             .long_help(format!("{help}\n\n{codes}"))]
     }
 
-    /// `matches` are those of the whole command line.
+    /// Reads the flags from the matches of the whole command line.
     pub(super) fn of(matches: &ArgMatches) -> Self {
         let status = matches.subcommand_matches("status");
         Self {

@@ -1,4 +1,4 @@
-//! Which Kubernetes to talk to.
+//! The flags that select the Kubernetes cluster, namespace and identity.
 
 use std::{path::PathBuf, time::Duration};
 
@@ -79,7 +79,7 @@ pub struct TargetArgs {
         hide_env_values = true
     )]
     pub request_timeout: Duration,
-    /// What is typed in place of `baoctl`, where kubectl runs it as a plugin.
+    /// The command that users type instead of `baoctl`, if it runs as a kubectl plugin.
     #[arg(skip)]
     pub plugin: Option<String>,
 }

@@ -10,7 +10,7 @@ use super::{
     help,
 };
 
-/// The strategies.
+/// The subcommands of `baoctl upgrade`.
 #[derive(Debug, Clone, Subcommand)]
 pub enum UpgradeCommand {
     /// Replace the pods one at a time, leader last
@@ -88,16 +88,16 @@ pub struct RollingArgs {
     /// if the leader fails. Has no effect on a reversible upgrade
     #[arg(long)]
     pub until_point_of_no_return: bool,
-    /// In which order.
+    /// The order in which to replace the pods.
     #[command(flatten)]
     pub order: OrderArgs,
-    /// What every change takes.
+    /// The flags shared by all commands that change a cluster.
     #[command(flatten)]
     pub change: ChangeArgs,
 }
 
 impl UpgradeCommand {
-    /// What every change takes.
+    /// Returns the flags shared by all commands that change a cluster.
     #[must_use]
     pub const fn change(&self) -> &ChangeArgs {
         match self {
@@ -118,7 +118,7 @@ impl UpgradeCommand {
         }
     }
 
-    /// Whether only the plan is asked for.
+    /// Whether `--dry-run` was given.
     #[must_use]
     pub const fn is_dry_run(&self) -> bool {
         match self {

@@ -1,4 +1,4 @@
-//! The user's own smoke test.
+//! The flags for a user-supplied smoke test (`--verify`).
 
 use std::{fmt, str::FromStr, time::Duration};
 
@@ -57,7 +57,8 @@ impl fmt::Debug for Script {
 impl FromStr for Script {
     type Err = &'static str;
 
-    /// An unset shell variable must not become a test that always passes.
+    /// Rejects an empty command, so that an unset shell variable cannot become a test that always
+    /// passes.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         if text.trim().is_empty() {
             return Err("must not be empty");

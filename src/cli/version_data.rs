@@ -8,7 +8,8 @@ use super::{Command, fleet::FleetCommand, rehearse::RehearseCommand};
 
 const ID: &str = "version_data";
 
-/// The flag, for a command whose arguments can gain a field.
+/// The `--version-data` flag. Commands whose public argument types cannot gain a field add it with
+/// `flag` instead of flattening this type.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct VersionDataArgs {
     pub(crate) file: Option<PathBuf>,
@@ -29,7 +30,7 @@ impl VersionDataArgs {
             .long_help(format!("{help}\n\n{details}"))
     }
 
-    /// `matches` are those of the whole command line.
+    /// Reads the flag from the matches of the whole command line.
     pub(super) fn of(mut matches: &ArgMatches) -> Self {
         while let Some((_, inner)) = matches.subcommand() {
             matches = inner;
@@ -61,8 +62,8 @@ impl Args for VersionDataArgs {
 }
 
 impl Command {
-    /// The file in the command's own arguments. Those of `preflight` and `status` have no field
-    /// for it.
+    /// Returns the `--version-data` file from the command's arguments. Returns `None` for
+    /// `preflight` and `status`, whose argument types have no field for it.
     pub(crate) fn version_data(&self) -> Option<&Path> {
         let flag = match self {
             Self::Upgrade(typed) => &typed.change().supplement.version_data,
