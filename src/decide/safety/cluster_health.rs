@@ -1,4 +1,4 @@
-//! Whether the cluster serves, and how much more it can lose.
+//! Whether the cluster serves requests, and how many more failures it can tolerate.
 
 use jiff::Timestamp;
 
@@ -16,8 +16,8 @@ use crate::{
     },
 };
 
-/// What an observation shows of it; `before` are the members as a leader listed
-/// them last, which count where nobody leads now.
+/// Computes the cluster's health from an observation. `before` is the last known Raft
+/// configuration, which is used if the current one is unknown, as it is without a leader.
 #[must_use]
 pub fn cluster_health(observed: &Observation, before: Option<&Membership>) -> ClusterHealth {
     let Some(voters) = observed.voters.known() else {
@@ -26,7 +26,8 @@ pub fn cluster_health(observed: &Observation, before: Option<&Membership>) -> Cl
             ..ClusterHealth::default()
         };
     };
-    // The quorum is that of the leader's list, where it was seen.
+    // Compute the quorum from the Raft configuration if one is known, otherwise from the replica
+    // count.
     let membership = observed
         .membership
         .known()
@@ -49,7 +50,7 @@ pub fn cluster_health(observed: &Observation, before: Option<&Membership>) -> Cl
         let version = node
             .and_then(|node| node.version())
             .map(ToString::to_string);
-        // A node without a vote answers, and carries no quorum.
+        // A non-voter may respond, but does not count towards the quorum.
         let has_vote =
             |membership: &&Membership| membership.peer(&name).is_some_and(|peer| peer.voter);
         let has_one = membership.as_ref().is_none_or(has_vote);
@@ -70,8 +71,8 @@ pub fn cluster_health(observed: &Observation, before: Option<&Membership>) -> Cl
             let why = absence::in_short(&name, observed);
             health.away.insert(name.clone(), why);
         }
-        // A node that is yet to get its vote opens its seal seconds after its
-        // start, and costs nobody anything until then.
+        // Do not report a non-voter as sealed or empty. A joining server unseals seconds after it
+        // starts, and does not affect the quorum until it is promoted.
         match node
             .and_then(|node| node.health.known())
             .filter(|_| has_one)
@@ -82,13 +83,14 @@ pub fn cluster_health(observed: &Observation, before: Option<&Membership>) -> Cl
         }
         health.versions.push((name, version));
     }
-    // Without a list both colours may vote: as many as one of them has are needed.
+    // Without a Raft configuration, both blue and green servers were counted as voters. Cap the
+    // count at the size of one StatefulSet.
     health.serving = health.serving.min(listed);
     health
 }
 
-/// Why the nodes cannot be seen, where none answers although Kubernetes holds
-/// enough of them for Ready: then the way to them is broken, not they.
+/// Returns the error if no server responds although a quorum of pods is Ready. In that case the
+/// connection to the servers is broken, not the servers themselves.
 #[must_use]
 pub fn nodes_unseen(observed: &Observation) -> Option<String> {
     let voters = observed.voters.known()?;
@@ -108,14 +110,13 @@ pub fn nodes_unseen(observed: &Observation) -> Option<String> {
         .map(|why| format!("no server responds: {why}"))
 }
 
-/// Whether an observation shows how the cluster stands.
+/// Whether the observation is complete enough to evaluate the cluster's health.
 #[must_use]
 pub fn is_seen(observed: &Observation) -> bool {
     observed.voters.known().is_some() && nodes_unseen(observed).is_none()
 }
 
-/// The health of the last observation, or of the last one before it that
-/// showed any.
+/// The current health or, if the cluster cannot be observed now, the last known health (`seen`).
 #[must_use]
 pub fn last_known_health(
     observed: &Observation,

@@ -1,5 +1,5 @@
-//! One safety question, one function: what speaks against a pod being fine,
-//! and against disturbing the cluster at all.
+//! The individual safety checks: whether a pod is healthy and on the target, and whether the leader
+//! is stable.
 
 use std::time::Duration;
 
@@ -23,10 +23,11 @@ use crate::{
     },
 };
 
-/// The agreed leader, once it has led long enough.
+/// Returns the agreed leader, if it has been active for at least `LEADER_SETTLES`.
 ///
 /// # Errors
-/// The blocker: no leader, disputed, or unsettled.
+/// Returns a blocker if there is no leader, the servers disagree about it, or it was elected too
+/// recently.
 pub fn settled_leader<'a>(
     observed: &'a Observation,
     history: &History,
@@ -44,8 +45,8 @@ pub fn settled_leader<'a>(
     Ok(leader)
 }
 
-/// Everything that speaks against a pod of a pool being fine as it is, whatever
-/// version it runs: invariants S2 and S7 share these questions.
+/// Returns the reasons why a pod is not healthy, regardless of the version that it runs. Invariants
+/// S2 and S7 both use these checks.
 #[must_use]
 pub fn trouble(
     pool: Pool,
@@ -115,7 +116,8 @@ fn node_trouble(pod: &Pod, record: &RunRecord, observed: &Observation) -> Option
     }
 }
 
-/// That a server is empty, or that it is sealed and how to unseal it.
+/// Returns a blocker if the server is uninitialized or sealed. With manual unsealing, the blocker
+/// includes the unseal command.
 pub(crate) fn sealed(pod: &Pod, record: &RunRecord, observed: &Observation) -> Option<Blocker> {
     let name = &pod.pod.name;
     let health = observed.node(name)?.health.known()?;
@@ -135,7 +137,8 @@ pub(crate) fn sealed(pod: &Pod, record: &RunRecord, observed: &Observation) -> O
 fn vote_trouble(pod: &Pod, observed: &Observation) -> Option<Blocker> {
     let name = &pod.pod.name;
     match observed.membership.known() {
-        // Only the active node's list counts; without one that is the reason.
+        // Only the leader's Raft configuration is trusted, so report the missing leader as the
+        // cause.
         None if leadership::leader(observed).is_err() => leadership::leader(observed).err(),
         None => Some(Blocker::Unseen {
             what: "the Raft configuration".to_owned(),
@@ -167,8 +170,9 @@ fn index_trouble(pod: &Pod, observed: &Observation, history: &History) -> Option
     })
 }
 
-/// A voter that has applied no entry younger than the last few looks: what is
-/// left without the pod that goes might commit nothing.
+/// Returns a blocker if a voter has not applied any entry committed during the last few
+/// observations. It may be cut off, so the remaining voters might be unable to commit once another
+/// pod is removed.
 #[must_use]
 pub fn step_trouble(
     pod: &Pod,
@@ -188,9 +192,9 @@ pub fn step_trouble(
     })
 }
 
-/// Whether this incarnation is on the target in every respect (S7), apart from
-/// [`trouble`]. Its image counts by its revision: admission may write a pod's
-/// otherwise than the template's.
+/// Whether a pod has the target revision and, if its server reports one, the target version (S7).
+/// Health is checked separately by [`trouble`]. The revision is compared instead of the pod's
+/// image, because an admission webhook may rewrite that image.
 #[must_use]
 pub fn on_target(
     pod: &Pod,
@@ -205,8 +209,8 @@ pub fn on_target(
             .is_none_or(|version| *version == record.target.version)
 }
 
-/// Whether a pod was made from the template with the target's image, and a restart has
-/// not yet to replace it.
+/// Whether a pod was created from the current template, that template has the target image, and the
+/// pod is not still due for a restart.
 #[must_use]
 pub fn is_new(pod: &Pod, workload: &Workload, record: &RunRecord) -> bool {
     workload.is_observed()
@@ -215,8 +219,8 @@ pub fn is_new(pod: &Pod, workload: &Workload, record: &RunRecord) -> bool {
         && !record.restarts(&pod.pod)
 }
 
-/// A pod of the target revision whose node says another version: the image does
-/// not contain what its tag promises.
+/// Returns a blocker if a pod on the target revision reports another version, which means that the
+/// image does not contain the version in its tag.
 #[must_use]
 pub fn version_trouble(pod: &Pod, record: &RunRecord, observed: &Observation) -> Option<Blocker> {
     let version = observed.node(&pod.pod.name)?.version()?;
@@ -227,7 +231,8 @@ pub fn version_trouble(pod: &Pod, record: &RunRecord, observed: &Observation) ->
     })
 }
 
-/// Why a pod is not there, where its StatefulSet's warnings say it.
+/// The blocker for a missing pod, with the cause if the StatefulSet has a `FailedCreate` event for
+/// it.
 #[must_use]
 pub fn missing(name: &PodName, workload: Option<&Workload>) -> Blocker {
     let of_it = |warning: &&Warning| {
@@ -245,9 +250,9 @@ pub fn missing(name: &PodName, workload: Option<&Workload>) -> Blocker {
     }
 }
 
-/// A Ready pod that its StatefulSet does not count as available yet: by the
-/// partition the next would not be replaced before, and whoever set
-/// `minReadySeconds` wants no other kind of replacement before either.
+/// Returns a blocker if a pod has been Ready for less than `minReadySeconds`. Kubernetes would not
+/// replace the next pod of a partitioned rollout until then, and baoctl applies the same delay to
+/// evictions.
 fn not_available(pod: &Pod, observed: &Observation) -> Option<Blocker> {
     let workload = observed
         .workloads()

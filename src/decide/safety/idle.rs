@@ -1,4 +1,4 @@
-//! A run without a token on a cluster that no client writes to.
+//! Detects a run that is stalled because it has no token and no client writes to the cluster.
 
 use std::time::Duration;
 

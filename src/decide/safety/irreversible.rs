@@ -1,5 +1,5 @@
-//! The door that opens one way, seen from either side: whoever leads now, or was
-//! ever recorded to have led, decides whether a version can still lead.
+//! Rules for irreversible upgrades. The newest version that leads now, or is recorded as having
+//! led, determines whether an older version can still become leader.
 
 use crate::{
     decide::{
@@ -21,7 +21,7 @@ use crate::{
     },
 };
 
-/// The newest version any node leads with now, or was recorded to have led with.
+/// The newest version that is leading now or is recorded as having led.
 #[must_use]
 pub fn newest_led<'a>(run: &'a RunRecord, observed: &'a Observation) -> Option<&'a Version> {
     newest_leading(run, observed)
@@ -30,9 +30,8 @@ pub fn newest_led<'a>(run: &'a RunRecord, observed: &'a Observation) -> Option<&
         .max()
 }
 
-/// The newest version that leads, or will in a moment: a voter that is alone
-/// elects itself as soon as it is unsealed, and may be gone again before anybody
-/// has seen it lead.
+/// The newest version that is leading or about to lead. A single voter counts as soon as it is
+/// unsealed: it elects itself immediately, and may stop again before it is observed as leader.
 #[must_use]
 pub(crate) fn newest_leading<'a>(
     run: &RunRecord,
@@ -51,7 +50,7 @@ pub(crate) fn newest_leading<'a>(
     leading.chain(alone.and_then(unsealed)).max()
 }
 
-/// The version beyond a door that has led and so keeps this one from leading.
+/// Returns the newer version that has led, if that prevents `version` from becoming leader.
 #[must_use]
 pub fn shut_by<'a>(
     version: &Version,
@@ -111,9 +110,9 @@ pub(crate) fn needs_new_leader(run: &RunRecord, observed: &Observation) -> bool 
     is_leaderless(observed) && shut_by(&run.from, run, observed).is_some()
 }
 
-/// Whether an act may let the new version lead for the first time: leadership is free
-/// then, and somebody new could take it. So does the record that is written right before
-/// a step-down: by it every later run takes the door for shut.
+/// Whether an action can pass the point of no return, by causing an election that a new server
+/// could win. The record write just before a step-down also counts, because later runs treat it as
+/// proof that the point was passed.
 #[must_use]
 pub fn opens(action: &Action, run: &RunRecord, observed: &Observation) -> bool {
     let is_beyond = |version: &Version| is_one_way(&run.from, version);
@@ -136,7 +135,7 @@ pub fn opens(action: &Action, run: &RunRecord, observed: &Observation) -> bool {
     // Restarting one of two voters forces an election, which the new server can win.
     let forces_election = run.target.replicas == 2 && run.kind().replaces_pods();
     let mut leaders = leadership::claimants(observed).peekable();
-    // What comes back new may be what a quorum lacks, and lead.
+    // Without a leader, the recreated pod may restore the quorum and be elected on the new version.
     let leaderless = leaders.peek().is_none();
     let leads = leaders.any(|pod| pod.pod.name == *leaves);
     let another = voters
@@ -161,9 +160,9 @@ pub(crate) fn after_denied_step_down(world: &World<'_>) -> Option<Action> {
     })
 }
 
-/// The pod whose replacement would let somebody lead again, where every voter
-/// serves, all are of the old version, and none can lead: a new one led while
-/// nobody looked, and came back old. The partition brings a pod below it back so.
+/// The pod to upgrade if all voters are unsealed and run the old version, but none can lead. This
+/// happens if a new server led unobserved and its pod, being below the partition, was then
+/// recreated on the old version.
 #[must_use]
 pub(crate) fn pod_to_end_outage<'a>(run: &RunRecord, observed: &'a Observation) -> Option<&'a Pod> {
     let target = &run.target;
@@ -182,8 +181,8 @@ pub(crate) fn pod_to_end_outage<'a>(run: &RunRecord, observed: &'a Observation) 
     last.filter(|_| stranded)
 }
 
-/// Nothing is done towards a target that could not lead: each pod that went there
-/// would be one less that can.
+/// Halts if the target version can no longer become leader. Each pod moved to that version would
+/// leave one fewer server that can lead.
 #[must_use]
 pub(crate) fn halt(world: &World<'_>) -> Option<Halt> {
     let target = &world.run.target.version;
@@ -197,9 +196,9 @@ pub(crate) fn halt(world: &World<'_>) -> Option<Halt> {
     ))
 }
 
-/// On the way back somebody of the version it goes to has to lead now: a newer
-/// node may have shut the door without ever saying that it leads
-/// (`docs/facts/openbao.md` O2).
+/// During a rollback across an irreversible upgrade, waits for an agreed leader while a newer
+/// server is running. That server may have passed the point of no return without ever reporting
+/// itself as leader (`docs/facts/openbao.md` O2).
 #[must_use]
 pub(crate) fn unknown(world: &World<'_>) -> Option<Decision> {
     let target = &world.run.target.version;

@@ -1,9 +1,9 @@
-//! Who leads after a step-down: whether each of them could, and what it makes
-//! of the one-way door.
+//! Checks that every voter that a step-down can elect is able to become active, and records whether
+//! that passes the point of no return.
 //!
-//! A new node whose setup fails is Ready, unsealed, caught up and a voter. When
-//! it is elected it fails to become active, and has shut the door behind it all
-//! the same (`docs/facts/openbao.md` O2).
+//! A new server whose post-unseal setup fails still appears Ready, unsealed, caught up and a voter.
+//! If it is elected, it fails to become active but still passes the point of no return
+//! (`docs/facts/openbao.md` O2).
 
 use super::{gates, irreversible};
 use crate::{
@@ -28,8 +28,7 @@ use crate::{
     },
 };
 
-/// Steps the leader down, once everybody who may be elected then has shown that
-/// it could lead.
+/// Steps the leader down once every possible successor has shown that it can become active.
 #[must_use]
 pub(crate) fn step_down(world: &World<'_>, workload: &Workload, leader: &Pod) -> Decision {
     before_leadership_moves(world, workload, leader).unwrap_or_else(|| {
@@ -39,8 +38,9 @@ pub(crate) fn step_down(world: &World<'_>, workload: &Workload, leader: &Pod) ->
     })
 }
 
-/// What has to come before the leader lets go: whoever may be elected then has shown
-/// that it could lead, and the record says what that makes of the door.
+/// The next prerequisite for moving leadership, or `None` if all are met. Every possible successor
+/// must have shown that it can become active, and the run record must contain the newest version
+/// among them.
 #[must_use]
 pub(crate) fn before_leadership_moves(
     world: &World<'_>,
@@ -52,8 +52,8 @@ pub(crate) fn before_leadership_moves(
     if !blockers.is_empty() {
         return Some(Decision::Wait { blockers });
     }
-    // None of them need ever say that it leads for the door to be shut: whoever
-    // asks later must find it in the record.
+    // Record the version first: a successor can pass the point of no return without ever reporting
+    // itself as leader, so later runs can learn this only from the record.
     let newest = heirs().filter_map(|pod| version(world, pod)).max();
     if let Some(newest) = newest
         && world
@@ -72,9 +72,9 @@ pub(crate) fn before_leadership_moves(
     None
 }
 
-/// The new nodes that have not shown that they could lead, while an old one
-/// does. Each pod that is let go before they have takes away somebody who could
-/// take over, should the leader fail.
+/// While an old server leads, returns a blocker for each new server that has not shown that it can
+/// become active. Replacing more pods before then would remove servers that could take over if the
+/// leader fails.
 #[must_use]
 pub(crate) fn unproven_successors(world: &World<'_>, workload: &Workload) -> Vec<Blocker> {
     let Ok(leader) = leadership::leader(world.observed) else {
@@ -85,13 +85,13 @@ pub(crate) fn unproven_successors(world: &World<'_>, workload: &Workload) -> Vec
     }
     heirs(workload, leader.pod)
         .filter(|pod| gates::is_new(pod, workload, world.run))
-        // Its setup is done once: asked again before a step-down alone.
+        // A server runs its setup once, so a success is rechecked only before a step-down.
         .filter(|pod| !world.history.could_lead.contains(&pod.pod.uid))
         .filter_map(|pod| unproven(world, pod))
         .collect()
 }
 
-/// Remembers which nodes have shown that they could lead, and which that they could not.
+/// Stores in the history which servers have shown that they can, or cannot, become active.
 pub fn remember(history: &mut History, observed: &Observation) {
     for pod in observed.candidates_for_leader() {
         match observed.candidates.get(&pod.pod.name) {
@@ -107,13 +107,13 @@ pub fn remember(history: &mut History, observed: &Observation) {
     }
 }
 
-/// The nodes that have just said that they could not lead.
+/// The pods whose servers showed in this observation that they cannot become active.
 pub(crate) fn that_could_not(observed: &Observation) -> impl Iterator<Item = &PodName> {
     let asked = observed.candidates.iter();
     asked.filter_map(|(pod, could)| (*could == Fact::Known(false)).then_some(pod))
 }
 
-/// The pods whose nodes a decision waits to ask.
+/// The pods that must be probed for their ability to lead before this wait can end.
 #[must_use]
 pub fn to_be_asked(decision: &Decision) -> Vec<PodName> {
     let Decision::Wait { blockers } = decision else {
@@ -128,7 +128,7 @@ pub fn to_be_asked(decision: &Decision) -> Vec<PodName> {
         .collect()
 }
 
-/// The halt of a run that has asked its leader often enough to step down.
+/// The halt for a server that is still the leader after the maximum number of step-downs.
 pub(crate) fn still_leads(world: &World<'_>, leader: &PodRef, tries: usize) -> Halt {
     let name = &leader.name;
     let mut step_downs = world.history.step_downs.iter();
@@ -146,9 +146,9 @@ pub(crate) fn still_leads(world: &World<'_>, leader: &PodRef, tries: usize) -> H
     halt.about(name)
 }
 
-/// Whose log tells why leadership went where nobody wanted it after a step-down
-/// of ours: a node of the target that was to take over, not the one that had
-/// led well. Or why nobody leads, where all could.
+/// The pod whose log is most likely to explain a `StepDownFailed` or `NoLeader` halt. After a
+/// step-down, that is usually a new server that should have taken over, rather than the previous
+/// leader.
 #[must_use]
 pub(crate) fn suspect<'a>(reason: HaltReason, world: &World<'a>) -> Option<&'a PodName> {
     if !matches!(reason, HaltReason::StepDownFailed | HaltReason::NoLeader) {
@@ -158,7 +158,7 @@ pub(crate) fn suspect<'a>(reason: HaltReason, world: &World<'a>) -> Option<&'a P
     if let Some(pod) = stranded.filter(|_| reason == HaltReason::NoLeader) {
         return Some(&pod.pod.name);
     }
-    // What it is busy with keeps leadership where it is.
+    // The step-down is still pending, so the cause is whatever is keeping the leader busy.
     let pending = world.history.pending_step_down();
     if let Some(pending) = pending.filter(|_| reason == HaltReason::StepDownFailed) {
         return world.pod(&pending.node.name).map(|pod| &pod.pod.name);

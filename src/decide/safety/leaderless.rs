@@ -1,4 +1,4 @@
-//! Who is missing where nobody leads.
+//! Explains which voters are missing if the cluster has no leader.
 
 use super::{gates, quorum};
 use crate::{
@@ -12,8 +12,8 @@ use crate::{
     },
 };
 
-/// Completes a halt for want of a leader with whose votes are missing, or with the
-/// pod whose log may say why none of them leads.
+/// Adds the missing voters to a `NoLeader` halt, or the pod whose log may explain why no server
+/// leads.
 pub(crate) fn explain(mut halt: Halt, world: &World<'_>) -> Halt {
     let observed = world.observed;
     let members = world.history.members.as_ref();
@@ -39,8 +39,8 @@ pub(crate) fn explain(mut halt: Halt, world: &World<'_>) -> Halt {
     halt
 }
 
-/// Where strangers vote and so few others that nobody can be elected without them:
-/// who they are. The leader's list of before is the only one there is.
+/// Describes the voters that have no pod, if the responding voters cannot form a quorum without
+/// them. Without a leader, only the last known Raft configuration is available.
 fn outvoted(members: &Membership, observed: &Observation) -> Option<String> {
     let strangers = quorum::strangers(members, observed);
     let voters = members.voters().count();
@@ -58,7 +58,8 @@ fn outvoted(members: &Membership, observed: &Observation) -> Option<String> {
     })
 }
 
-/// All answer and none leads: a new one, whose own setup may have failed, or any.
+/// The pod to investigate if all voters respond but none leads. Prefers a new pod, because its
+/// setup may have failed.
 fn one_that_fails(world: &World<'_>) -> Option<PodName> {
     let pods = || world.observed.candidates_for_leader();
     let is_new = |pod: &&Pod| {
@@ -69,15 +70,15 @@ fn one_that_fails(world: &World<'_>) -> Option<PodName> {
     Some(pod.pod.name.clone())
 }
 
-/// The pods whose votes are missing, each with what is the matter with it: the ones
-/// to mend first where no leader can be elected. None where all of them answer.
+/// The voters that are down, each with the reason. These must be fixed first if no leader can be
+/// elected. Empty if all voters respond and are unsealed.
 #[must_use]
 fn down(observed: &Observation, members: Option<&Membership>) -> Vec<(PodName, String)> {
     let Some(voters) = observed.voters.known() else {
         return Vec::new();
     };
     let has_vote = |name: &PodName| match members {
-        // Under blue/green those of either colour may.
+        // During a blue/green upgrade, both blue and green servers can be voters.
         Some(members) => members.peer(name).is_some_and(|peer| peer.voter),
         None => voters.pod_names().any(|pod| pod == *name),
     };

@@ -1,4 +1,4 @@
-//! What speaks against taking a pod or moving leadership now.
+//! Checks whether it is safe to remove a pod or move leadership now.
 
 use crate::model::{
     blocker::Blocker,
@@ -9,9 +9,9 @@ use crate::model::{
 use super::{gates, quorum};
 use crate::decide::{Decision, world::World};
 
-/// Everything that speaks against taking a pod or moving leadership now
-/// (invariants S2, S5, R8): every voter must be fine, not merely a majority,
-/// for three nodes tolerate exactly the restart we are about to cause.
+/// Returns every reason not to remove a pod or move leadership now (invariants S2, S5, R8). All
+/// voters must be healthy, not only a majority: three servers tolerate one failure, and the planned
+/// restart uses it.
 #[must_use]
 pub fn disturbing(world: &World<'_>, workload: &Workload, kind: Pool) -> Vec<Blocker> {
     if let Some(pending) = world.history.pending_step_down() {
@@ -43,7 +43,8 @@ pub fn disturbing(world: &World<'_>, workload: &Workload, kind: Pool) -> Vec<Blo
             }
         }
     }
-    // A voter that is down is told by its own reason.
+    // Check the quorum only if every pod is healthy. A voter that is down already has a more
+    // specific blocker.
     if blockers.is_empty() {
         blockers.extend(quorum::margin(world, None));
     }
@@ -53,10 +54,9 @@ pub fn disturbing(world: &World<'_>, workload: &Workload, kind: Pool) -> Vec<Blo
     blockers
 }
 
-/// The disturbance, or the wait for voters that may be cut off by now though they
-/// were caught up a while ago. Asked last, when nothing else speaks against it:
-/// it needs an entry that is younger than the last few looks. `down` is a pod that
-/// follows nobody anyhow.
+/// Replaces an action with a wait if a voter has not applied a recent entry, because it may have
+/// been cut off since it caught up. Call this after all other checks, because the entry must come
+/// from the last few observations. `down` names a pod to skip because it is already down.
 #[must_use]
 pub fn in_step(world: &World<'_>, decision: Decision, down: Option<&PodName>) -> Decision {
     if !matches!(decision, Decision::Act(_)) {
@@ -70,7 +70,8 @@ pub fn in_step(world: &World<'_>, decision: Decision, down: Option<&PodName>) ->
     }
 }
 
-/// The voters that have applied no entry younger than the last few looks.
+/// Returns a blocker for each voter, except `down`, that has not applied an entry committed during
+/// the last few observations.
 #[must_use]
 pub fn out_of_step(world: &World<'_>, down: Option<&PodName>) -> Vec<Blocker> {
     let voters = world.observed.voters.known();

@@ -87,9 +87,9 @@ pub(crate) enum Change {
     Broken,
     /// Its namespace is sealed only on the new server.
     Sealed,
-    /// A server responded with an error that may pass.
+    /// A server responded with an error that may be temporary.
     Unclear,
-    /// The responses cannot show it.
+    /// The responses do not show whether the mount still works.
     Hidden,
 }
 

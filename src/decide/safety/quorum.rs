@@ -1,8 +1,8 @@
-//! What a disturbance would leave of the quorum of the voter list: replicas are
-//! not voters.
+//! Checks that a quorum remains after a disruption. The quorum depends on the Raft configuration,
+//! not on the replica count.
 //!
-//! A peer that was never removed votes for ever. With two dead ones beside three
-//! pods the quorum is three, and each restart of a pod stops every write.
+//! A dead peer counts as a voter until it is removed. With two dead peers and three pods, the
+//! quorum is three, so each pod restart stops all writes.
 
 use crate::{
     decide::{
@@ -21,8 +21,8 @@ use crate::{
     },
 };
 
-/// What speaks against taking a voter away now: a voter that is no pod, or too
-/// few alive. `down` is the one that is to be taken, where it is down already.
+/// Returns a blocker if a voter has no pod, or if removing one voter would lose the quorum. `down`
+/// names the pod to be removed, if it is already down.
 #[must_use]
 pub fn margin(world: &World<'_>, down: Option<&PodName>) -> Option<Blocker> {
     world.observed.voters.known()?;
@@ -31,7 +31,7 @@ pub fn margin(world: &World<'_>, down: Option<&PodName>) -> Option<Blocker> {
     }
     let membership = world.observed.membership.known()?;
     let count = membership.voters().count();
-    // One or two voters lose quorum by consent (`--allow-downtime`).
+    // With one or two voters, the user accepts the loss of quorum (`--allow-downtime`).
     if count <= 1 || (count == 2 && downtime::is_accepted(world.run)) {
         return None;
     }
@@ -47,12 +47,12 @@ pub fn margin(world: &World<'_>, down: Option<&PodName>) -> Option<Blocker> {
     })
 }
 
-/// The wait while voters are listed that are no pods, or the list is not seen.
+/// Returns a blocker if a Raft voter has no matching pod, or if the Raft configuration is unknown.
 #[must_use]
 pub fn stranger(world: &World<'_>) -> Option<Blocker> {
     let membership = match &world.observed.membership {
         Fact::Known(membership) => membership,
-        // Only the active node's list counts; without one that is the reason.
+        // Only the leader's Raft configuration is trusted, so report a missing leader as the cause.
         Fact::Unknown(why) => {
             return Some(leadership::leader(world.observed).err().unwrap_or_else(|| {
                 Blocker::Unseen {
@@ -66,8 +66,8 @@ pub fn stranger(world: &World<'_>) -> Option<Blocker> {
     (!ids.is_empty()).then_some(Blocker::VotersAreNoPods { ids })
 }
 
-/// The ids of voters that are no pod of the StatefulSet of either colour, or not
-/// the only one of their pod.
+/// The IDs of the orphaned voters: those that match no pod of the voter StatefulSets (blue or
+/// green), or that match the same pod as an earlier voter.
 #[must_use]
 pub fn strangers(membership: &Membership, observed: &Observation) -> Vec<String> {
     let mut pods = Vec::new();
@@ -85,15 +85,15 @@ pub fn strangers(membership: &Membership, observed: &Observation) -> Vec<String>
         .collect()
 }
 
-/// What to type for each stranger, with what is known of it. Nothing where the other
-/// colour was not seen, or a server that answers is no member by any name: one of the
-/// strangers may be that one.
+/// The command that removes each orphaned voter, with what is known about that voter. Empty if an
+/// apparent orphan could be a live server: the other blue/green StatefulSet could not be read, or
+/// an unsealed server matches no Raft member.
 pub(crate) fn removal_steps(membership: &Membership, observed: &Observation) -> Vec<NextStep> {
     let is_unlisted = |pod: PodName| {
         let serves = observed.node(&pod).is_some_and(NodeView::is_unsealed);
         serves && membership.peer(&pod).is_none()
     };
-    // An unreadable record may be that of a blue/green run, whose servers would be the strangers.
+    // An unreadable record may belong to a blue/green run, whose servers would appear orphaned.
     let is_run_unknown = observed
         .cluster
         .known()
@@ -123,7 +123,7 @@ pub(crate) fn removal_steps(membership: &Membership, observed: &Observation) -> 
         .collect()
 }
 
-/// Voters that answer, unsealed.
+/// The voters that respond and are unsealed.
 pub fn alive<'a>(
     membership: &'a Membership,
     observed: &'a Observation,

@@ -140,7 +140,7 @@ pub(super) fn upgraded_pods<'a>(world: &World<'a>) -> impl Iterator<Item = &'a P
     })
 }
 
-/// What the command is told at a point.
+/// The context that is passed to the command at a verification point.
 pub(crate) fn context(point: &VerifyPoint, world: &World<'_>) -> VerifyContext {
     let leader = || {
         Some(
