@@ -1,4 +1,5 @@
-//! A run that somebody else drove on while this command waited for a person or the lease.
+//! Detects that another process continued the run while this command waited for confirmation or for
+//! the lease.
 
 use crate::{
     decide::{Decision, operator::at_rest::is_at_rest, world::World},
@@ -9,12 +10,12 @@ use crate::{
     },
 };
 
-/// What was typed was decided on another record than there is now: to begin with it would
-/// write what is over across what has happened since. `None` once this process has begun.
+/// Stops the command if the stored record changed after the command read it, because starting would
+/// overwrite newer progress with stale data. Returns `None` once this process has begun the run.
 pub(crate) fn decided_by(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let before = world.history.record_before.as_ref()?;
-    // Another run's is told of as such, what cannot be read as that, and this process may
-    // have written its own before it counts as begun.
+    // Another run's record and an unreadable record are reported elsewhere. This process may also
+    // have written its own record before `history.begun` is set.
     let is_told_or_ours = match &cluster.run {
         Fact::Unknown(_) => true,
         Fact::Known(None) => false,

@@ -1,8 +1,8 @@
-//! The last old pod of an upgrade that an operator before 0.4 left stuck, released by that
-//! operator itself: for whom the admission lock denies every write but those to the
-//! `OpenBaoCluster` (`docs/facts/operator.md` P41).
+//! `--cr-only`: makes an operator older than 0.4 replace the last old pod of its own stuck upgrade.
+//! This is for users whom the admission lock allows to write only the `OpenBaoCluster`
+//! (`docs/facts/operator.md` P41).
 //!
-//! The operator is not paused until then.
+//! The operator is not paused until that pod has been replaced.
 
 use crate::{
     decide::{
@@ -24,12 +24,12 @@ use crate::{
     },
 };
 
-/// Why the operator cannot release what is left, if it cannot.
+/// Returns the reason if the operator cannot safely replace the remaining old pods.
 #[must_use]
 pub fn refused(cluster: &Cluster, observed: &Observation) -> Option<&'static str> {
     let voters = observed.workload(Pool::Voters);
     if voters.is_some_and(|voters| old(voters).is_empty()) {
-        // There is nothing left that it would have to release.
+        // No old pod remains for the operator to replace.
         None
     } else if cluster.operator.finishes_rolling_upgrades() {
         Some(
@@ -42,7 +42,8 @@ pub fn refused(cluster: &Cluster, observed: &Observation) -> Option<&'static str
     } else if voters.is_none_or(|voters| voters.replicas == 1) {
         Some("--cr-only requires more than one server, so that another server can become leader")
     } else if voters.is_none_or(|voters| old(voters).len() > 1) {
-        // It takes an old pod that is still Ready for the new one, and goes on (P26).
+        // The operator mistakes an old pod that is still Ready for its replacement, and continues
+        // with the next (P26).
         Some(
             "--cr-only requires that only one old pod remains: otherwise the operator would \
              replace several pods at once",
@@ -52,7 +53,8 @@ pub fn refused(cluster: &Cluster, observed: &Observation) -> Option<&'static str
     }
 }
 
-/// What comes before the cluster is taken over; `None` once every pod is new.
+/// The next step of a `--cr-only` run before baoctl takes over the cluster. Returns `None` once
+/// every pod is new.
 pub(crate) fn next(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     if !world.run.cr_only || world.history.begun {
         return None;
@@ -66,8 +68,8 @@ pub(crate) fn next(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         let what = "the operator is paused, so it cannot replace the last old pod";
         return Some(Decision::Halt(Halt::new(HaltReason::NotReplaced, what)));
     }
-    // The record first: a snapshot goes into it, and without one nothing is written to a
-    // cluster whose clients are silent, which is how its nodes show that they follow.
+    // Write the record first. The snapshot is noted in it, and without a record baoctl commits no
+    // entry to an idle cluster, whose servers then cannot show that they follow the leader.
     if matches!(&cluster.run, Fact::Known(None)) {
         return Some(Decision::Act(Action::Record {
             record: Box::new(world.run.clone()),

@@ -1,4 +1,4 @@
-//! Which old pod goes next, and by which write.
+//! Chooses the next old pod to replace, and whether to evict it or lower the partition.
 
 use crate::{
     decide::{
@@ -33,7 +33,7 @@ use crate::{
     },
 };
 
-/// Which of the old pods goes next, and how.
+/// Decides which old pod to replace next, and how.
 pub(crate) fn choose(world: &World<'_>, workload: &Workload, kind: Pool, old: &[&Pod]) -> Decision {
     if let Some(decision) = released(world, workload, kind, old) {
         return decision;
@@ -46,15 +46,15 @@ pub(crate) fn choose(world: &World<'_>, workload: &Workload, kind: Pool, old: &[
         Ok(leader) => leader.pod,
         Err(blocker) => return Decision::wait(blocker),
     };
-    // Without a token nobody can ask the leader to step down. It hands over as it ends,
-    // in the same time (`docs/facts/openbao.md` O8).
+    // Without a token, baoctl cannot request a step-down. The leader transfers leadership as it
+    // shuts down, which is equally fast (`docs/facts/openbao.md` O8).
     let ends = world
         .observed
         .membership
         .known()
         .is_some_and(|members| members.assumed);
-    // The active node is the last voter to go: whoever leads next must run the
-    // target already (R5), and a leader is never taken without a step-down (S4).
+    // Replace the leader last: its successor must already run the target (R5), and it must step
+    // down before its pod is removed (S4).
     let standbys = old
         .iter()
         .filter(|pod| kind == Pool::ReadReplicas || pod.pod != leader.pod);
@@ -75,14 +75,16 @@ pub(crate) fn choose(world: &World<'_>, workload: &Workload, kind: Pool, old: &[
     in_step(world, decision, None)
 }
 
-/// A non-voter tries the new version without costing a vote. A partition cannot skip to it.
+/// Whether a pod is a spare non-voter, which is replaced first because that tests the new version
+/// without losing a vote. This needs leader-last order: a partition cannot skip pods.
 pub(crate) fn goes_first(pod: &PodName, run: &RunRecord, observed: &Observation) -> bool {
     run.order == Order::LeaderLast && members::is_spare(pod, observed)
 }
 
-/// An old pod that was let go already, by this run or the one before it.
+/// Handles an old pod that is broken, or that this run or an earlier one has already released for
+/// replacement.
 fn released(world: &World<'_>, workload: &Workload, kind: Pool, old: &[&Pod]) -> Option<Decision> {
-    // No partition replaces a pod that is as its template has it.
+    // A partition never replaces a pod that already has the update revision.
     let past = |pod: &Pod| is_past(workload, pod) && pod.revision != workload.update_revision;
     let by_eviction = |pod: &Pod| {
         workload.strategy == UpdateStrategy::OnDelete || pod.revision == workload.update_revision
@@ -90,8 +92,8 @@ fn released(world: &World<'_>, workload: &Workload, kind: Pool, old: &[&Pod]) ->
     for pod in old {
         let ours = world.history.released.contains_key(&pod.pod.uid);
         let let_go = past(pod) || (ours && by_eviction(pod));
-        // OrderedReady never replaces a broken pod by itself
-        // (kubernetes#67250): it is down already, so taking it costs nothing.
+        // With `OrderedReady`, Kubernetes never replaces a broken pod (kubernetes#67250). The pod
+        // is already down, so evicting it does not reduce availability.
         if pod_failure::class(pod).is_some() && !(ours && by_eviction(pod)) {
             return Some(replace_broken(world, workload, kind, pod));
         }
@@ -103,8 +105,8 @@ fn released(world: &World<'_>, workload: &Workload, kind: Pool, old: &[&Pod]) ->
             .node(&pod.pod.name)
             .is_some_and(NodeView::is_active);
         if past(pod) && active && kind == Pool::Voters && workload.replicas > 1 {
-            // It became active after the partition had let it go (R4): take the
-            // release back at once, before the controller acts on it.
+            // The pod became leader after the partition released it (R4). Raise the partition again
+            // immediately, before the controller deletes the pod.
             return Some(Decision::Act(Action::Hold {
                 pool: kind,
                 hold: Hold::Partition(pod.ordinal + 1),
@@ -117,9 +119,10 @@ fn released(world: &World<'_>, workload: &Workload, kind: Pool, old: &[&Pod]) ->
     None
 }
 
-/// Evicts a pod that cannot come up by itself, when all others are fine and its
-/// replacement could: one on the target's revision, where it is OpenBao's own
-/// container that fails, not a node, a volume, or another container. Below the partition it would come back as it is, for ever.
+/// Evicts a broken pod if all other pods are healthy and the new template could fix it. That
+/// requires the failure to be in the OpenBao container, not in the node, a volume or another
+/// container. A pod below the partition would be recreated unchanged, so the StatefulSet is
+/// switched to `OnDelete` first.
 fn replace_broken(world: &World<'_>, workload: &Workload, kind: Pool, pod: &Pod) -> Decision {
     if !pod_failure::new_template_may_fix(pod) {
         return Decision::wait(pod_state::not_ready(pod));
@@ -128,7 +131,7 @@ fn replace_broken(world: &World<'_>, workload: &Workload, kind: Pool, pod: &Pod)
     blockers.retain(|blocker| {
         blocker.pod() != Some(&pod.pod.name) && !matches!(blocker, Blocker::NoQuorumMargin { .. })
     });
-    // It carries no quorum: taking it costs none.
+    // The pod is already down, so removing it does not reduce the number of live voters.
     blockers.extend(quorum::margin(world, Some(&pod.pod.name)));
     if !blockers.is_empty() {
         return Decision::Wait { blockers };
@@ -137,17 +140,18 @@ fn replace_broken(world: &World<'_>, workload: &Workload, kind: Pool, pod: &Pod)
     passed_over(workload, kind, pod, eviction)
 }
 
-/// Replaces a pod that cannot come up by itself, where nobody says that it leads:
-/// it serves nobody, and its replacement may be the vote that is missing, the only one
-/// included. No other pod can be fine without a leader.
+/// Replaces a broken pod while no server claims to be the leader. The pod serves no clients, and
+/// its replacement may supply the missing vote, or be the only voter. The usual health checks are
+/// skipped, because no pod can pass them without a leader.
 pub(crate) fn where_nobody_leads(
     world: &World<'_>,
     workload: &Workload,
     kind: Pool,
     old: &[&Pod],
 ) -> Option<Decision> {
-    // One that has run may have led, alone, and shut the door behind it. One that
-    // keeps exiting may come up yet, but where its version is being given up.
+    // When rolling back an irreversible upgrade, a pod that has started may have led on its own and
+    // passed the point of no return, so it must keep its version. A crash-looping pod may still
+    // recover, so replace it only if the run is abandoning its version.
     let left = world.run.abandoned.as_ref();
     let door = left.is_some_and(|left| is_one_way(&world.run.target.version, left));
     let pod = old.iter().find(|pod| {
@@ -160,9 +164,9 @@ pub(crate) fn where_nobody_leads(
         };
         !let_go && fails
     })?;
-    // A leader that hangs says nothing, for hours. Whether it leads or not, a pod
-    // whose image was never pulled has no part in it. Taking it helps where it is
-    // made anew at once.
+    // A hung leader can be unresponsive for hours. A pod whose image was never pulled cannot be
+    // that leader, so it can be evicted even if other servers do not respond. That helps only if
+    // the StatefulSet recreates it immediately.
     let replaced_at_once = pod_failure::never_ran(pod)
         && matches!(leadership::leader(world.observed), Err(Blocker::NoLeader))
         && workload.held_up_by(&pod.pod.name).is_none();
@@ -186,8 +190,8 @@ pub(crate) fn release(
     }
     match workload.strategy {
         UpdateStrategy::RollingUpdate { partition, .. } if pod.ordinal + 1 == partition => {
-            // The partition asks no budget, so this run does; the operator's own
-            // order never did.
+            // Lowering the partition bypasses the disruption budget, so check the budget here.
+            // Reverse-ordinal order matches the operator, which does not check it.
             if world.run.order == Order::LeaderLast
                 && let Some(wait) = no_budget(world, kind)
             {
@@ -199,7 +203,8 @@ pub(crate) fn release(
                 by: ReleaseBy::Partition(pod.ordinal),
             })
         }
-        // All above it are new: the partition follows, and lets nothing go.
+        // All higher ordinals are new. Move the partition to just above this pod, which releases no
+        // pod yet.
         UpdateStrategy::RollingUpdate { .. } if highest => Decision::Act(Action::Hold {
             pool: kind,
             hold: Hold::Partition(pod.ordinal + 1),
@@ -210,7 +215,7 @@ pub(crate) fn release(
     }
 }
 
-/// Whether the partition has let a pod go.
+/// Whether a pod's ordinal is at or above the partition, so that Kubernetes may replace it.
 pub(crate) fn is_past(workload: &Workload, pod: &Pod) -> bool {
     match workload.strategy {
         UpdateStrategy::RollingUpdate { partition, .. } => pod.ordinal >= partition,
@@ -218,10 +223,9 @@ pub(crate) fn is_past(workload: &Workload, pod: &Pod) -> bool {
     }
 }
 
-/// The eviction, or what has to come before it where the partition still holds
-/// the pod, which would come back as it is. An old pod above it stays, and a
-/// partition cannot pass over that: `OnDelete` can, from right before the
-/// eviction until the pod is back.
+/// Returns the eviction, or first a switch to `OnDelete` if the pod is below the partition and
+/// would be recreated on its old revision. Lowering the partition instead would also release the
+/// old pods above it. `OnDelete` applies from just before the eviction until the pod is back.
 pub(crate) fn passed_over(
     workload: &Workload,
     kind: Pool,
@@ -287,12 +291,12 @@ pub(crate) fn evict(world: &World<'_>, kind: Pool, pod: &Pod, healthy: bool) -> 
     })
 }
 
-/// A pod that is down already costs no budget.
+/// Whether the wait is for an exhausted budget, which does not apply to a pod that is already down.
 fn is_exhausted(wait: &Decision) -> bool {
     matches!(wait, Decision::Wait { blockers } if blockers.contains(&Blocker::BudgetExhausted))
 }
 
-/// The wait for the disruption budget, where it has no room or was not seen.
+/// Waits if the disruption budget allows no eviction or cannot be read.
 fn no_budget(world: &World<'_>, kind: Pool) -> Option<Decision> {
     match &world.observed.disruptions_allowed {
         Fact::Unknown(why) => Some(Decision::unseen("the PodDisruptionBudget", why)),
@@ -303,8 +307,8 @@ fn no_budget(world: &World<'_>, kind: Pool) -> Option<Decision> {
     }
 }
 
-/// Only the leader is left on the old version, every other voter is on the
-/// target: leadership moves now, once.
+/// Steps down the leader, which is the last voter on the old version. Attempts are spaced out, and
+/// the run halts after too many.
 pub(crate) fn step_down(world: &World<'_>, workload: &Workload, leader: &Pod) -> Decision {
     let tries = world
         .history

@@ -1,4 +1,4 @@
-//! Which order a run takes.
+//! Chooses the order in which a run replaces the pods.
 
 use crate::{
     decide::facts::{leadership, members},
@@ -11,12 +11,12 @@ use crate::{
     },
 };
 
-/// The order, and why.
+/// Returns the order and the reason for it.
 ///
-/// `auto` prefers the partition when ordinal 0 leads already: it is what the
-/// operator itself would do and needs no eviction. Otherwise leader-last, which
-/// moves leadership once wherever it sits; where its writes are denied, the
-/// partition with its tries.
+/// `auto` prefers reverse-ordinal order if ordinal 0 is already the leader and there is no spare
+/// non-voter: it matches the operator and needs no eviction. Otherwise it uses leader-last, which
+/// moves leadership once regardless of which pod leads. If the writes for leader-last are denied,
+/// it falls back to reverse-ordinal, which may need several step-downs.
 #[must_use]
 pub fn choose(choice: OrderChoice, run: &RunRecord, survey: &Survey) -> (Order, String) {
     if run.kind().only_evicts() {
@@ -93,7 +93,7 @@ pub fn expected_moves(order: Order, leader: Option<u32>, replicas: u32) -> u32 {
     match (order, leader) {
         _ if replicas < 2 => 0,
         (Order::LeaderLast, _) | (Order::ReverseOrdinal, Some(0)) => 1,
-        // One at least to bring it to ordinal 0, one at the end.
+        // At least one move to make ordinal 0 the leader, and one before ordinal 0 is replaced.
         (Order::ReverseOrdinal, _) => 2,
     }
 }

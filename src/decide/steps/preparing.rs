@@ -37,10 +37,11 @@ use crate::{
 pub(crate) fn prepare(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let run = world.run;
     if run.is_restart() {
-        // The resource asks for what runs already.
+        // A restart has no new target to declare.
         return snapshot(world);
     }
-    // A change of image that the spec declared first looks complete in the status.
+    // If the spec already declares an image-only change, the status looks complete although the
+    // template still has the old image.
     let voters = world.observed.voters.known();
     let is_pending = voters.is_some_and(|voters| !run.target.is_image(voters.image.as_deref()));
     if is_completed(run, cluster) && !is_pending {
@@ -69,14 +70,14 @@ pub(crate) fn prepare(world: &World<'_>, cluster: &Cluster) -> Option<Decision> 
             image: run.target.image.clone(),
         }));
     }
-    // Whoever looks at the resource learns of each run before it changes a pod.
+    // Publish the run in the OpenBaoCluster's status before any pod is changed.
     if world.history.published.is_none() {
         return published_progress::publish(world, cluster);
     }
     None
 }
 
-/// The snapshot that is wanted, before anything is disturbed (S14).
+/// Takes the requested snapshot before any disruption (S14).
 pub(crate) fn snapshot(world: &World<'_>) -> Option<Decision> {
     let run = world.run;
     let file = run.pending_snapshot()?;
@@ -100,15 +101,14 @@ pub(crate) fn snapshot(world: &World<'_>) -> Option<Decision> {
     })
 }
 
-/// Whether a pod has the image that the run brings, whatever the template asks for. A leader
-/// that has keeps its place: it is not replaced again, and past a one-way door nobody who is
-/// old could take over.
+/// Whether a pod has the target image, regardless of the template. Such a leader is not stepped
+/// down: it is not replaced again, and after an irreversible upgrade no old server could take over.
 pub(crate) fn runs_the_target(run: &RunRecord, pod: &Pod) -> bool {
     run.target.is_image(pod.image.as_deref())
 }
 
-/// Leadership must sit on ordinal 0 while all nodes are old; each attempt is a
-/// step-down that cannot be aimed.
+/// Moves leadership to ordinal 0 while all servers are still old. A step-down cannot choose the
+/// successor, so this may take several attempts.
 fn lead_first(world: &World<'_>) -> Option<Decision> {
     let voters = match &world.observed.voters {
         Fact::Known(voters) => voters,

@@ -24,12 +24,12 @@ use crate::{
     },
 };
 
-/// Whether a pool needs anything.
+/// Whether a pool needs another step.
 #[derive(Debug)]
 pub enum Next {
     /// All its pods were verified on the target in this observation.
     Done,
-    /// This comes next.
+    /// The pool's next step.
     Decided(Decision),
 }
 
@@ -42,7 +42,7 @@ pub(crate) fn first(world: &World<'_>) -> Option<Decision> {
     })
 }
 
-/// Decides for one pool.
+/// Decides the next step for one pool.
 #[must_use]
 pub fn next(world: &World<'_>, kind: Pool) -> Next {
     let workload = match (kind, &world.observed.voters, &world.observed.read_replicas) {
@@ -58,7 +58,7 @@ pub fn next(world: &World<'_>, kind: Pool) -> Next {
     };
     match (workload.replicas, kind) {
         (0, Pool::ReadReplicas) => return Next::Done,
-        // Only the end is left.
+        // The status is already complete, so only the final cleanup remains.
         (0, Pool::Voters) if is_completed(world) => return Next::Done,
         (0, Pool::Voters) => {
             let what = format!(
@@ -79,9 +79,8 @@ pub fn next(world: &World<'_>, kind: Pool) -> Next {
     pods(world, workload, kind)
 }
 
-/// The first write on every StatefulSet, before the target is declared: from
-/// then on a template that the operator applies, should somebody un-pause it,
-/// replaces nothing.
+/// Holds every StatefulSet before the target is declared. If the operator is then unpaused and
+/// applies the new template, no pod is replaced.
 #[must_use]
 pub fn hold(world: &World<'_>) -> Option<Decision> {
     for kind in [Pool::ReadReplicas, Pool::Voters] {
@@ -108,9 +107,11 @@ pub(crate) fn is_held(workload: &Workload) -> bool {
     }
 }
 
-/// Hold first, observed; then the image (invariants R1, R7).
+/// Sets the image, but only after the StatefulSet is held and its controller has observed the hold
+/// (invariants R1, R7).
 fn image(world: &World<'_>, workload: &Workload, kind: Pool) -> Decision {
-    // A restart sets none.
+    // This process already set the image, or is a restart and sets none, so the change came from
+    // elsewhere.
     if world.history.image_set.contains(&kind) || world.run.is_restart() {
         return Decision::Halt(Halt::new(
             HaltReason::WorkloadChanged,
@@ -165,8 +166,8 @@ fn pods(world: &World<'_>, workload: &Workload, kind: Pool) -> Next {
         return match (kind, leadership::leader(world.observed)) {
             (Pool::Voters, Err(blocker)) => Next::Decided(Decision::wait(blocker)),
             (Pool::Voters, Ok(_)) if !is_completed(world) => {
-                // All in one observation, none of them cut off since, and the
-                // voter list holds nobody else (S8).
+                // Finish only if this one observation also shows that every voter still follows the
+                // leader and that Raft lists no other voters (S8).
                 let mut blockers = out_of_step(world, None);
                 blockers.extend(quorum::stranger(world));
                 blockers.extend(services::leader_unreached(world));
@@ -193,7 +194,8 @@ fn pods(world: &World<'_>, workload: &Workload, kind: Pool) -> Next {
     Next::Decided(held(world, workload, kind, &old, decision))
 }
 
-/// The status at rest was written: what is left gives the resource back.
+/// Whether the final status was written, so that all that remains is to return control to the
+/// operator.
 fn is_completed(world: &World<'_>) -> bool {
     let cluster = world.observed.cluster.known();
     world.run.kind().replaces_operator()
