@@ -33,12 +33,11 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
         .unwrap_or(Decision::Act(Action::RemoveRecord))
 }
 
-/// The record, and a template that is still the one that was pinned (S9). `None` once the
-/// pods are next.
+/// Writes the record and checks that the template is still the pinned one (S9). Returns `None` once
+/// the run can proceed to the pods.
 fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let run = world.run;
-    // Some upgrades of the chart need another StatefulSet over the same pods: it is deleted
-    // without them, and made anew.
+    // Some chart upgrades delete the StatefulSet without its pods, and then recreate it.
     if cluster.deleting {
         return Some(Decision::unseen("the StatefulSet", "it is being deleted"));
     }
@@ -56,7 +55,7 @@ fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         Fact::Unknown(why) => return Some(Decision::unseen("the StatefulSet", why)),
     };
     if world.history.begun && stored.is_none() {
-        // It is removed last, once each pod was verified.
+        // The run removes its record last, after verifying every pod.
         return Some(if is_rolled(world, voters) {
             Decision::Done
         } else {
@@ -82,7 +81,7 @@ fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     }
     match &world.observed.active_jobs {
         Fact::Unknown(why) => return Some(Decision::unseen("the snapshot Jobs", why)),
-        // It holds back every step-down for as long as it lasts (`docs/facts/openbao.md` O10).
+        // A running snapshot blocks any step-down until it finishes (`docs/facts/openbao.md` O10).
         Fact::Known(jobs) if !jobs.is_empty() => {
             return Some(Decision::wait(Blocker::JobsRunning { jobs: jobs.clone() }));
         }
@@ -91,18 +90,18 @@ fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     preparing::snapshot(world)
 }
 
-/// What follows the write of the image, where the run makes it itself: its new revision is
-/// pinned, and then whoever writes the template gets it back. In this order, since the mark
-/// that goes last may be all that shows whose the image is.
+/// The steps after baoctl sets the image: pin the new revision in the record, then give up
+/// ownership of the template. The order matters, because baoctl's `managedFields` entry may be the
+/// only evidence that it set the image.
 fn image_set(world: &World<'_>, voters: &Workload) -> Option<Decision> {
     let run = world.run;
-    // Whose the image is may show by its revision alone.
+    // Wait for the controller: the new revision may be the only sign that baoctl set the image.
     let is_pending = run.template_image == Some(TemplateImage::Pending);
     if is_pending && voters.is_managed_by_baoctl && !voters.is_observed() {
         return Some(Decision::wait(Blocker::NotObserved { pool: Pool::Voters }));
     }
     if !has_set_its_image(run, voters) {
-        // Whoever only follows the template may lack the right to write it.
+        // A run that does not set the image may lack permission to write the StatefulSet.
         let owns = voters.is_managed_by_baoctl && run.template_image.is_some();
         return owns.then_some(Decision::Act(Action::DisownTemplate));
     }
@@ -119,8 +118,8 @@ fn image_set(world: &World<'_>, voters: &Workload) -> Option<Decision> {
     }))
 }
 
-/// Why no pod is let go here: under any strategy but `OnDelete` Kubernetes replaces them by
-/// itself, the leader like any other, as soon as the pod before is Ready.
+/// Halts if the update strategy is not `OnDelete`. Kubernetes would then replace each pod,
+/// including the leader, as soon as the previous one is Ready.
 fn replaces_by_itself(run: &RunRecord, voters: &Workload) -> Option<Halt> {
     let waiver = Waiver::IgnoreCheck(check_id::CHART_STRATEGY.to_owned());
     let sets_image = run.template_image == Some(TemplateImage::Pending);
@@ -135,7 +134,7 @@ fn replaces_by_itself(run: &RunRecord, voters: &Workload) -> Option<Halt> {
     Some(Halt::new(HaltReason::WorkloadChanged, what))
 }
 
-/// What has become of the template since the run was begun or resumed.
+/// Describes any change to the replica count or template since the run started or resumed.
 fn moved(world: &World<'_>, voters: &Workload) -> Option<String> {
     let target = &world.run.target;
     if voters.replicas != target.replicas {
@@ -144,7 +143,7 @@ fn moved(world: &World<'_>, voters: &Workload) -> Option<String> {
             voters.name, voters.replicas, target.replicas
         ));
     }
-    // Its revision has no name before the controller has seen it.
+    // The update revision is not known until the controller has observed the template.
     let is_same = !voters.is_observed()
         || target.revision.as_ref() == Some(&voters.update_revision)
         || has_set_its_image(world.run, voters);

@@ -30,7 +30,7 @@ pub(super) fn under_operator(world: &World<'_>, cluster: &Cluster) -> Option<Dec
         )));
     }
     let changed = || target_changed(world, cluster).map(Decision::Halt);
-    // Nothing is written for what has changed while a person was asked.
+    // Write nothing if the target changed while the command waited for confirmation.
     let is_new = !world.history.begun
         && cluster.run == Fact::Known(None)
         && !is_only_locked(world.run, cluster);
@@ -53,8 +53,8 @@ pub(super) fn guards(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         .or_else(|| hung_step_down::next(world))
 }
 
-/// Facts that no later run could observe go into the record as soon as they are
-/// seen.
+/// Immediately records facts that a later run could not observe: the admitted image, and the newest
+/// version that has led.
 fn learned(world: &World<'_>) -> Option<Decision> {
     let run = world.run;
     let stored = world.observed.cluster.known()?.run.known()?.as_ref();

@@ -1,4 +1,4 @@
-//! Where a run may stop because somebody asks.
+//! Decides when a run may stop on request.
 
 use std::time::Duration;
 
@@ -10,12 +10,13 @@ use crate::{
     model::{names::Pool, observation::Observation, record::RunRecord, workload::Pod},
 };
 
-/// Whether a person's request to stop may be granted now: no pod is between two
-/// versions, no step-down is open, and the cluster is not past a point of no
-/// return with an old voter left, which would make it less tolerant than it
-/// looks. A new pod that waits for its keys is let be: people bring them in with
-/// or without the run. Under blue/green no pod is between two versions: there the
-/// clients have to be where the leader is.
+/// Whether the run may stop now. It may not while a pod is being replaced, a step-down is pending,
+/// or an old voter remains after the point of no return. That voter cannot lead, so the cluster
+/// tolerates fewer failures than it appears to.
+///
+/// A new pod that waits for its unseal keys does not prevent a stop, because the key holders can
+/// unseal it without the run. A blue/green run replaces no pods, and may stop once clients are
+/// routed to the side that has the leader.
 #[must_use]
 pub fn safe_point(
     run: &RunRecord,
@@ -84,7 +85,7 @@ pub(crate) fn is_out_of_reach(world: &World<'_>) -> bool {
     waits.any(|(_, waited)| waited >= patience)
 }
 
-/// Whether a pod's server is sealed, and people hold what unseals it.
+/// Whether a pod's server is sealed and waits for manual unsealing.
 fn waits_for_keys(pod: &Pod, observed: &Observation) -> bool {
     let node = observed.node(&pod.pod.name);
     let health = node.and_then(|node| node.health.known());
