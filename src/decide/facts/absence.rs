@@ -1,10 +1,11 @@
-//! Why a pod's node does not serve, in a few words that follow its name.
+//! Short phrases that explain why a pod's server is unavailable.
 
 use crate::model::{names::PodName, node::Health, observation::Observation, workload::Pod};
 
 use super::pod_state;
 
-/// What is the matter with it; `None` where it answers, unsealed.
+/// Why the server is unavailable, as a phrase to follow the pod's name. Returns `None` if it
+/// responds and is unsealed.
 #[must_use]
 pub fn why(name: &PodName, observed: &Observation) -> Option<String> {
     let health = observed.node(name).map(|node| &node.health);
@@ -22,7 +23,7 @@ pub fn why(name: &PodName, observed: &Observation) -> Option<String> {
     })
 }
 
-/// The same, as far as Kubernetes tells: what a list of all pods has room for.
+/// A shorter reason, without the connection error, for use in a list of pods.
 #[must_use]
 pub fn in_short(name: &PodName, observed: &Observation) -> String {
     let health = observed.node(name).and_then(|node| node.health.known());
@@ -36,7 +37,7 @@ pub fn in_short(name: &PodName, observed: &Observation) -> String {
     }
 }
 
-/// No pod that Kubernetes calls Ready says anything.
+/// Whether at least one pod is Ready, but no Ready pod's server responds.
 #[must_use]
 pub fn nobody_answers(observed: &Observation) -> bool {
     let pods = observed.workloads().flat_map(|set| &set.pods);

@@ -1,4 +1,4 @@
-//! Who leads, by the nodes' own answers.
+//! Determines the leader from the servers' own responses.
 
 use std::time::Duration;
 
@@ -14,33 +14,34 @@ use crate::model::{
     workload::{ContainerState, Pod, Workload},
 };
 
-/// The active node, agreed.
+/// The active server, as agreed by a majority.
 #[derive(Debug, Clone, Copy)]
 pub struct Leader<'a> {
-    /// Its pod.
+    /// The leader's pod.
     pub pod: &'a Pod,
-    /// Its answers.
+    /// The leader's responses.
     pub node: &'a NodeView,
 }
 
 impl Leader<'_> {
-    /// How long it has been active by its own clock, when it says so. Both
-    /// times come from the same node, so no clock of ours is involved; the
-    /// server's time has whole seconds, so this errs on the short side.
+    /// How long the leader has been active, if it reports that. Both timestamps come from the
+    /// server, so the local clock is not involved. The server's time is in whole seconds, so the
+    /// result may be slightly too short.
     #[must_use]
     pub fn active_for(&self) -> Option<Duration> {
         let since = self.node.leader.known()?.active_time?;
         Duration::try_from(self.server_time()?.duration_since(since)).ok()
     }
 
-    /// The time by its own clock, in whole seconds.
+    /// The current time on the leader's clock, in whole seconds.
     #[must_use]
     pub fn server_time(&self) -> Option<Timestamp> {
         self.node.health.known()?.server_time
     }
 }
 
-/// Whether nobody leads, and every other pod with a process says so itself.
+/// Whether no server claims to be the leader, and every running server other than `pod` has
+/// responded to confirm that.
 #[must_use]
 pub fn nobody_leads_but_for(observed: &Observation, workload: &Workload, pod: &Pod) -> bool {
     let runs = |other: &Pod| matches!(other.container, ContainerState::Running { .. });
@@ -54,15 +55,15 @@ pub fn nobody_leads_but_for(observed: &Observation, workload: &Workload, pod: &P
         && others.all(|other| answers(other) || !runs(other))
 }
 
-/// The agreed leader, or why there is none.
+/// Returns the agreed leader.
 ///
-/// Leadership is `is_self` answered by exactly one node, named by enough others
-/// that together they are a majority, and contradicted by nobody: a standby
-/// that names another has not caught up with a change yet, and nothing is done
-/// in the middle of a change.
+/// Exactly one server must report `is_self`, a majority (including that server) must name it as
+/// leader, and no server may name another. A standby that names another server has not yet seen a
+/// change of leader, and baoctl does not act during a change.
 ///
 /// # Errors
-/// The blocker that says what was seen instead.
+/// Returns a blocker if the voters cannot be read, or if there is no leader, more than one, or no
+/// agreement.
 pub fn leader(observed: &Observation) -> Result<Leader<'_>, Blocker> {
     let workload = observed.voters.known().ok_or_else(|| Blocker::Unseen {
         what: "the voters".to_owned(),
@@ -103,9 +104,9 @@ pub fn leader(observed: &Observation) -> Result<Leader<'_>, Blocker> {
     }
 }
 
-/// The pod that serves clients: it says that it leads, and a majority says so too.
-/// A node that is cut off goes on naming whoever led before. That is reason enough
-/// to wait with every act ([`leader`]), and no outage.
+/// The pod that serves clients: it claims to be the leader, and a majority agrees. Unlike
+/// [`leader`], this ignores a dissenting minority. A server that is cut off keeps naming the
+/// previous leader, which is a reason to delay actions but is not an outage.
 #[must_use]
 pub fn followed(observed: &Observation) -> Option<PodName> {
     match leader(observed) {
@@ -120,8 +121,8 @@ pub fn followed(observed: &Observation) -> Option<PodName> {
     }
 }
 
-/// The pods of the colour whose members are being removed: from then on each names
-/// whoever led last for as long as it runs (`docs/facts/openbao.md` O17).
+/// The blue or green pods that are being removed from Raft. A removed server keeps naming its last
+/// leader for as long as it runs (`docs/facts/openbao.md` O17).
 fn being_removed(observed: &Observation) -> Vec<PodName> {
     let falling = || {
         let cluster = observed.cluster.known()?;
@@ -146,7 +147,7 @@ pub fn claimants(observed: &Observation) -> impl Iterator<Item = &Pod> {
         .filter(|pod| answers(observed, pod).is_some_and(NodeView::is_active))
 }
 
-/// The only node that says so, if there is just one: not yet agreed.
+/// The server that claims to be active, if there is exactly one. The others may not agree yet.
 #[must_use]
 pub fn sole_claimant(observed: &Observation) -> Option<&Pod> {
     let mut claims = claimants(observed);
@@ -157,8 +158,7 @@ fn answers<'a>(observed: &'a Observation, pod: &Pod) -> Option<&'a NodeView> {
     observed.node(&pod.pod.name)
 }
 
-/// The pod a node names as leader. An address that is no pod of ours is no
-/// opinion.
+/// The pod that a server names as leader. Returns `None` if the address matches no known pod.
 fn named_leader(observed: &Observation, pod: &Pod) -> Option<PodName> {
     let answer = answers(observed, pod)?.leader.known()?;
     if answer.is_self {
@@ -180,8 +180,8 @@ pub(crate) fn pod_named_by<'a>(
     addresses.find_map(|address| pod_at(observed.candidates_for_leader(), address))
 }
 
-/// The pod an API address belongs to: exactly its name as the first label of
-/// the host, or exactly its IP.
+/// Finds the pod for an API address. The first label of the host must equal the pod's name, or the
+/// host must equal its IP.
 #[must_use]
 pub fn pod_at<'a>(pods: impl IntoIterator<Item = &'a Pod>, address: &str) -> Option<&'a Pod> {
     let host = address.split_once("://").map_or(address, |(_, rest)| rest);

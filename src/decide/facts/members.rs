@@ -1,4 +1,4 @@
-//! What the leader's list of members shows about one pod.
+//! What the Raft configuration shows about one pod.
 
 use std::net::IpAddr;
 

@@ -1,4 +1,4 @@
-//! A pod that is to be made elsewhere because its node is away.
+//! Advice for rescheduling a pod whose node is lost.
 
 use super::pod_failure;
 use crate::model::{
@@ -9,8 +9,9 @@ use crate::model::{
     workload::Disruption,
 };
 
-/// How to have a pod made elsewhere whose node is away; `None` where no node is lost,
-/// or others are served from it: the taint would evict them, too.
+/// The command that taints a lost node so that the halt's pod is rescheduled. Returns `None` if the
+/// node is not lost, or if it hosts another Ready pod of the cluster, which the taint would also
+/// evict.
 pub(crate) fn out_of_service(halt: &Halt, observed: &Observation) -> Option<NextStep> {
     let pod = observed.pod(halt.pod.as_ref()?).filter(|pod| !pod.ready)?;
     let is_lost = halt.reason == HaltReason::NodeLost

@@ -1,4 +1,4 @@
-//! What is wrong with a pod that does not come up, by its own state.
+//! Classifies why a pod fails to start, from its Kubernetes status.
 
 use std::time::Duration;
 
@@ -19,18 +19,18 @@ pub enum Class {
     CrashLoop,
     /// The container cannot be created from its configuration.
     Config,
-    /// No node takes it.
+    /// The pod cannot be scheduled on any node.
     Unschedulable,
     /// A volume cannot be attached or mounted.
     Volume,
     /// Its network cannot be set up.
     Network,
-    /// Its node reports nothing.
+    /// Its node has stopped reporting to Kubernetes.
     NodeLost,
 }
 
 impl Class {
-    /// How long it may last.
+    /// How long a pod may stay in this state before the run halts.
     #[must_use]
     pub const fn timeout(self) -> Duration {
         match self {
@@ -39,16 +39,16 @@ impl Class {
             Self::Image | Self::CrashLoop | Self::Config => Duration::from_secs(30),
             // A cluster autoscaler needs minutes for a node.
             Self::Unschedulable | Self::Network => Duration::from_secs(300),
-            // A node that restarts is back by then; after 340 s Kubernetes deletes
-            // its pods, and they stay as they are.
+            // A rebooting node is back within this time. After 340 s Kubernetes deletes the node's
+            // pods, which then remain Terminating.
             Self::NodeLost => Duration::from_secs(240),
-            // A volume that moves is let go by force only after six minutes
-            // (kube-controller-manager, `maxWaitForUnmountDuration`).
+            // Kubernetes force-detaches a volume only after six minutes (kube-controller-manager,
+            // `maxWaitForUnmountDuration`).
             Self::Volume => Duration::from_secs(480),
         }
     }
 
-    /// The halt it ends in.
+    /// The halt reason to report when the timeout expires.
     #[must_use]
     pub const fn reason(self) -> HaltReason {
         match self {
@@ -62,7 +62,8 @@ impl Class {
     }
 }
 
-/// The class of a pod, when its state is one that does not pass by itself.
+/// Classifies a pod's failure. Returns `None` if the pod is Ready, terminating or starting
+/// normally.
 #[must_use]
 pub fn class(pod: &Pod) -> Option<Class> {
     if pod.terminating || pod.ready {
@@ -76,13 +77,13 @@ pub fn class(pod: &Pod) -> Option<Class> {
         .or_else(|| told(pod).map(|(class, _)| class))
 }
 
-/// Whether no server was ever started in it: its image has not been pulled.
+/// Whether the pod's server has never started because its image cannot be pulled.
 #[must_use]
 pub(crate) fn never_ran(pod: &Pod) -> bool {
     own(pod) == Some(Class::Image) && pod.restarts == 0
 }
 
-/// The same by OpenBao's own container alone.
+/// Classifies a failure of the OpenBao container only.
 #[must_use]
 pub fn own(pod: &Pod) -> Option<Class> {
     if pod.terminating || pod.ready {
@@ -91,16 +92,15 @@ pub fn own(pod: &Pod) -> Option<Class> {
     of(&pod.container, pod.restarts)
 }
 
-/// Whether a pod of another template could come up where this one does not: the
-/// container that gets another image is the one that fails, and not for an object
-/// that its configuration names.
+/// Whether a new image could fix the pod: the OpenBao container cannot be pulled or keeps exiting.
+/// A missing object that its configuration references does not count.
 #[must_use]
 pub fn new_template_may_fix(pod: &Pod) -> bool {
     pod.unschedulable.is_none() && matches!(own(pod), Some(Class::Image | Class::CrashLoop))
 }
 
-/// The container that keeps the pod from being Ready, where it is not OpenBao's
-/// own: one that is broken before one that is only not ready.
+/// The init container or sidecar that keeps the pod from being Ready. A failed container is
+/// preferred over one that is only not ready.
 #[must_use]
 pub fn to_blame(pod: &Pod) -> Option<&OtherContainer> {
     if pod.ready || pod.terminating || own(pod).is_some() {
@@ -110,8 +110,8 @@ pub fn to_blame(pod: &Pod) -> Option<&OtherContainer> {
     others()
         .find(|other| of_other(other).is_some())
         .or_else(|| {
-            // An init container that runs is the reason while OpenBao's waits for it;
-            // a sidecar is one once OpenBao's own is ready.
+            // Blame a started init container while the OpenBao container waits for it, and a
+            // sidecar once the OpenBao container is ready.
             let started = |other: &&OtherContainer| {
                 !matches!(
                     other.state,
@@ -153,8 +153,8 @@ fn of(state: &ContainerState, restarts: u32) -> Option<Class> {
     }
 }
 
-/// What only its warnings tell: nothing of it was started yet, or its node is lost.
-/// The newest such warning counts.
+/// Classifies failures that only the pod's warning events show: a volume or network failure before
+/// any container started, or a lost node. Uses the newest such event.
 pub(crate) fn told(pod: &Pod) -> Option<(Class, &Warning)> {
     let waits = |state: &ContainerState| {
         matches!(

@@ -1,4 +1,4 @@
-//! A pod's own state in words, for whoever waits for it.
+//! Describes a pod's state for progress and halt messages.
 
 use std::borrow::Cow;
 
@@ -9,7 +9,7 @@ use crate::model::{
 
 use super::pod_failure;
 
-/// The wait for a pod that is not Ready.
+/// The blocker for a pod that is not Ready.
 #[must_use]
 pub fn not_ready(pod: &Pod) -> Blocker {
     Blocker::PodNotReady {
@@ -21,8 +21,8 @@ pub fn not_ready(pod: &Pod) -> Blocker {
     }
 }
 
-/// What is not OpenBao's and keeps a pod back in which OpenBao is ready: that may
-/// pass by itself, but not by OpenBao's doing.
+/// Whether a sidecar or a readiness gate keeps the pod from being Ready although the OpenBao
+/// container is ready. That may resolve, but does not depend on OpenBao.
 fn beside(pod: &Pod) -> Option<&'static str> {
     if !pod.container_ready {
         None
@@ -35,7 +35,7 @@ fn beside(pod: &Pod) -> Option<&'static str> {
     }
 }
 
-/// What keeps a pod from being Ready in a few words.
+/// A short description of what keeps a pod from being Ready.
 #[must_use]
 pub fn state(pod: &Pod) -> String {
     if let Some(message) = &pod.unschedulable {
@@ -69,7 +69,7 @@ fn in_short(state: &ContainerState) -> Cow<'_, str> {
     }
 }
 
-/// The kubelet's own words for it, where it has any.
+/// The full message from Kubernetes about why a pod is not Ready, if there is one.
 #[must_use]
 pub fn detail(pod: &Pod) -> Option<String> {
     if let Some(message) = &pod.unschedulable {
@@ -102,12 +102,12 @@ fn words(state: &ContainerState) -> Option<String> {
     }
 }
 
-/// What keeps a pod that should go.
+/// Why a terminating pod still exists: its finalizers, or a disruption such as a lost node.
 #[must_use]
 pub fn kept_by(pod: &Pod) -> Option<String> {
     let finalizers = (!pod.finalizers.is_empty())
         .then(|| format!("blocked by the finalizer {}", pod.finalizers.join(", ")));
-    // An eviction explains nothing: it has only to be carried out.
+    // An eviction is the normal reason to terminate, so it does not explain a delay.
     let lost = pod
         .disruption
         .as_ref()

@@ -1,18 +1,17 @@
-//! What a server's own log says about why it does not come up.
+//! Finds the cause of a server's failure in its log.
 //!
-//! The lines are those of servers of 2.6.2 and 2.7.2 that were started with each
-//! of these faults.
+//! The patterns come from 2.6.2 and 2.7.2 servers that were started with each of these faults.
 
 use std::collections::BTreeMap;
 
 use crate::model::halt::HaltReason;
 
-/// Why a server ended, or cannot lead, and the line that says so.
+/// Why a server exited or cannot lead, with the log line that shows it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Cause<'a> {
-    /// In words: a fragment.
+    /// The cause, as a sentence fragment.
     pub what: &'static str,
-    /// The line.
+    /// The log line that shows the cause.
     pub line: &'a str,
 }
 

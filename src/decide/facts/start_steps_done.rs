@@ -1,4 +1,4 @@
-//! What of a run's beginning has been done: a plan holds what is left.
+//! Detects which of a run's initial steps are done, so that the plan lists only the remaining ones.
 
 use super::versions::is;
 use crate::model::{
@@ -9,12 +9,12 @@ use crate::model::{
     workload::Workload,
 };
 
-/// Whether something can be seen on the resource.
+/// Whether the cluster resource was observed and satisfies `what`.
 pub(crate) fn seen(observed: &Observation, what: impl FnOnce(&Cluster) -> bool) -> bool {
     observed.cluster.known().is_some_and(what)
 }
 
-/// The operation lock is the run's.
+/// Whether the run holds the operation lock.
 pub(crate) fn is_locked(run: &RunRecord, observed: &Observation) -> bool {
     seen(observed, |cluster| {
         let lock = cluster.status.operation_lock.as_ref();
@@ -22,7 +22,7 @@ pub(crate) fn is_locked(run: &RunRecord, observed: &Observation) -> bool {
     })
 }
 
-/// The run stands on the resource as it is, and the operator is paused.
+/// Whether the stored record equals `run`, and the operator is paused if the run requires that.
 pub(crate) fn is_recorded(run: &RunRecord, observed: &Observation) -> bool {
     seen(observed, |cluster| {
         let stored = cluster.run.known().and_then(Option::as_ref);
@@ -30,9 +30,9 @@ pub(crate) fn is_recorded(run: &RunRecord, observed: &Observation) -> bool {
     })
 }
 
-/// The run's own image stands in the template, and the revision that came of it is not
-/// pinned yet. Admission may have stored it otherwise than it was asked for, and the answer
-/// that said so may be lost: then baoctl's entry among the managers shows whose it is.
+/// Whether the run has set the template's image but has not yet pinned the resulting revision. An
+/// admission webhook may have rewritten the image, and the response that showed this may be lost.
+/// In that case, baoctl's `managedFields` entry shows that it set the image.
 pub(crate) fn has_set_its_image(run: &RunRecord, voters: &Workload) -> bool {
     let has_moved = || run.target.revision.as_ref() != Some(&voters.update_revision);
     run.template_image == Some(TemplateImage::Pending)
@@ -40,20 +40,20 @@ pub(crate) fn has_set_its_image(run: &RunRecord, voters: &Workload) -> bool {
             || voters.is_managed_by_baoctl && has_moved())
 }
 
-/// No run stands on the resource.
+/// Whether the cluster is known to have no run record.
 pub(crate) fn is_unrecorded(observed: &Observation) -> bool {
     seen(observed, |cluster| cluster.run == Fact::Known(None))
 }
 
-/// The resource asks for the run's target.
+/// Whether the spec declares the run's target version and image.
 pub(crate) fn is_declared(run: &RunRecord, cluster: &Cluster) -> bool {
     is(&cluster.spec.version, &run.target.version)
         && cluster.spec.image.as_deref() == Some(run.target.image.as_str())
 }
 
-/// The resource asks for the version it asked for before, and no phase is written: nothing
-/// was changed but whose it is. With a phase under way another colour may vote, whatever
-/// version somebody has put back there, and an operator that finds both deletes that colour
+/// Whether the run has only taken control of the cluster: the spec still has the original version,
+/// and the status shows no upgrade in progress. During a blue/green phase, green may have voters
+/// even if `spec.version` was reverted, and an operator that finds that combination deletes green
 /// (`docs/facts/operator.md` P33).
 #[must_use]
 pub fn is_untouched(run: &RunRecord, cluster: &Cluster) -> bool {

@@ -1,13 +1,13 @@
-//! Waiting for the people who hold the keys of a seal.
+//! Support for servers that are unsealed manually.
 
 use std::time::Duration;
 
 use crate::model::{command::Command, names::PodName, record::RunRecord, waiver::Waiver};
 
-/// How long they are waited for at each pod, where a start is given no longer.
+/// How long to wait for each pod to be unsealed, unless the start timeout is longer.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
-/// Whether a sealed node of this run is one that waits for people.
+/// Whether the run waits for manual unsealing (`--wait-for-unseal`).
 pub(crate) fn is_by_people(run: &RunRecord) -> bool {
     run.waivers.contains(&Waiver::WaitForUnseal)
 }

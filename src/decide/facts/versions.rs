@@ -4,10 +4,11 @@ use crate::model::{
     blue_green_run::Until, record::RunRecord, version::Version, version_data::VersionData,
 };
 
-/// The most advisories that a message names. It counts a longer list.
+/// The maximum number of advisories that a message lists by name. Above this, it gives only the
+/// count.
 pub(crate) const NAMED_ADVISORIES: usize = 3;
 
-/// Whether a text is that version.
+/// Whether `text` parses as `version`.
 #[must_use]
 pub fn is(text: &str, version: &Version) -> bool {
     text.parse().is_ok_and(|parsed: Version| parsed == *version)
@@ -30,8 +31,8 @@ pub fn has_point_of_no_return_ahead(run: &RunRecord) -> bool {
     is_one_way(&run.from, &run.target.version) && !passed && !stops_before_the_door(run)
 }
 
-/// Whether a blue/green run ends, by what it was asked for, while only the old
-/// version can lead.
+/// Whether a blue/green run was asked to stop before promotion, while only the old version can
+/// lead.
 #[must_use]
 pub fn stops_before_the_door(run: &RunRecord) -> bool {
     run.blue_green
@@ -39,8 +40,8 @@ pub fn stops_before_the_door(run: &RunRecord) -> bool {
         .is_some_and(|colours| colours.until == Until::Ready)
 }
 
-/// Whether a standby of a version answers reads by itself, and so shows whether
-/// its setup has succeeded: one before 2.5 redirects every one of them (O20).
+/// Whether standbys of this version serve reads locally, which shows whether their setup succeeded.
+/// Before 2.5, a standby redirects every read (O20).
 #[must_use]
 pub fn standbys_read(version: &Version) -> bool {
     version.line() >= (2, 5)
