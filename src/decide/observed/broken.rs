@@ -1,4 +1,4 @@
-//! Since when a pod has been broken in its present way.
+//! Tracks how long each pod has been failing in the same way.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -7,14 +7,13 @@ use crate::{
     model::workload::Pod,
 };
 
-/// The pods that do not come up, by UID.
+/// The failure class and start time of each failing pod, by UID.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Broken(BTreeMap<String, (Class, Duration)>);
 
 impl Broken {
-    /// Takes in what is seen of all pods. A pod that keeps exiting runs between
-    /// its exits: until it is Ready, or breaks in another way, it is the same
-    /// trouble.
+    /// Updates the failures from an observation of all pods. A crash-looping pod runs between its
+    /// exits, so a failure lasts until the pod is Ready or fails in another way.
     pub fn observe<'a>(&mut self, pods: impl Iterator<Item = &'a Pod>, now: Duration) {
         let mut before = std::mem::take(&mut self.0);
         for pod in pods.filter(|pod| !pod.ready && !pod.terminating) {
@@ -29,7 +28,7 @@ impl Broken {
         }
     }
 
-    /// Since when a pod that is broken now has been.
+    /// When the pod's current failure began, or `None` if it is not failing now.
     #[must_use]
     pub fn since(&self, pod: &Pod) -> Option<Duration> {
         let (class, since) = self.0.get(&pod.pod.uid)?;

@@ -1,8 +1,8 @@
-//! How a node that is behind the leader gets closer.
+//! Tracks the progress of a server that is catching up with the leader.
 
 use std::time::Duration;
 
-/// The lag of one incarnation, in entries, since it was first seen.
+/// One pod's lag behind the leader, in Raft entries, since it was first observed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CatchUp {
     began: Duration,
@@ -11,12 +11,12 @@ pub struct CatchUp {
     closer_at: Duration,
 }
 
-/// What counts as closer is a part of the first lag so large: so a node that moves
-/// without ever getting there is waited for in the end no longer.
+/// The lag must shrink by at least 1/`STEPS` of its initial value to count as progress. This
+/// ensures that the wait for a server that never quite catches up times out.
 const STEPS: u64 = 60;
 
 impl CatchUp {
-    /// First seen with this lag.
+    /// Starts tracking with the first observed lag.
     #[must_use]
     pub const fn begin(lag: u64, now: Duration) -> Self {
         Self {
@@ -27,7 +27,7 @@ impl CatchUp {
         }
     }
 
-    /// Takes in another look.
+    /// Records the lag from another observation.
     pub fn observe(&mut self, lag: u64, now: Duration) {
         let step = (self.first / STEPS).max(1);
         if lag.saturating_add(step) <= self.least {
@@ -36,13 +36,14 @@ impl CatchUp {
         }
     }
 
-    /// When it last came closer.
+    /// When the server last made progress.
     #[must_use]
     pub const fn closer_at(&self) -> Duration {
         self.closer_at
     }
 
-    /// How long it takes at the rate so far; `None` while there is none to go by.
+    /// Estimates the remaining time at the rate so far. Returns `None` until there is enough
+    /// progress to measure.
     #[must_use]
     pub fn left(&self) -> Option<Duration> {
         let gained = self.first - self.least;

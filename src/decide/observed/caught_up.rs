@@ -1,31 +1,29 @@
-//! How far an incarnation of a node was seen to follow the leader.
+//! Counts the readings that show that a server has caught up with the leader.
 
 use std::time::Duration;
 
 use crate::decide::facts::limits::READING_INTERVAL;
 
-/// How far an incarnation was seen to follow the leader.
+/// The catch-up readings of one pod.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Reading {
-    /// The index it has to reach for the next reading to count.
+    /// The index that the server must apply for the next reading to count.
     pub mark: Option<u64>,
-    /// Readings that counted, 2 at most.
+    /// The number of readings that counted, at most 2.
     pub count: u8,
-    /// When the last one did.
+    /// When the last reading counted.
     pub last: Duration,
 }
 
 impl Reading {
-    /// A reading counts when the node has applied an index the leader had
-    /// committed *before*: a follower learns the commit index only with the
-    /// next append, so it may trail by one for ever under load
-    /// (`docs/facts/openbao.md` O19).
+    /// A reading counts if the server has applied an index that the leader had committed *earlier*.
+    /// A follower learns the commit index only with the next append, so under load it may always
+    /// trail by one (`docs/facts/openbao.md` O19).
     ///
-    /// The first one needs an entry that is younger than the incarnation.
-    /// Equal indexes prove nothing: after a restart the leader may dial the old
-    /// pod's address for 10 s, during which the new node is Ready, answers, and
-    /// is sent no entries (seen on the real stack; with one more voter away
-    /// writes stopped for up to 4.5 s).
+    /// The first reading requires an entry committed after the server started. Equal indexes prove
+    /// nothing: after a restart, the leader may dial the old pod's address for 10 s, while the new
+    /// server is Ready and responds but receives no entries. On a real cluster, removing another
+    /// voter then stopped writes for up to 4.5 s.
     pub(crate) fn note(&mut self, applied: u64, committed: Option<u64>, now: Duration) {
         let Some(mark) = self.mark else {
             self.mark = committed.map(|index| index + 1);

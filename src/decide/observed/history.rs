@@ -1,8 +1,8 @@
-//! What only a sequence of observations can show: readings of the applied
-//! index, how long things have held still, how long a wait has lasted.
+//! State accumulated across observations: readings of the applied index, how long resources have
+//! been unchanged, and how long each wait has lasted.
 //!
-//! A fold over observations, kept in memory. A run that starts again begins with
-//! none of it, which only makes it wait longer.
+//! It is kept only in memory. A resumed run starts with an empty history, which only makes it wait
+//! longer.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -39,29 +39,31 @@ pub use super::{
     unpaused::Unpaused,
 };
 
-/// The memory of one process.
+/// What this process has observed and done so far.
 #[derive(Debug, Clone, Default)]
 pub struct History {
     /// The agreed leader.
     pub leader: Option<LeaderSince>,
-    /// The last node that led, and when it was last seen to.
+    /// The most recent leader, and when it was last observed as leader.
     pub last_led: Option<(PodName, Duration)>,
-    /// The members as an agreed leader listed them last. Without one there is no list: for
-    /// 14 to 370 ms at every second step-down of real servers, or while no majority is there.
+    /// The last Raft configuration that an agreed leader reported. It is kept because none is
+    /// available without a leader: for 14 to 370 ms in about half of the step-downs on real
+    /// servers, or while there is no quorum.
     pub members: Option<Membership>,
-    /// The entries committed lately.
+    /// The recently committed entries.
     pub commits: Commits,
     /// When the leader's committed index was last seen to change.
     pub last_commit_at: Duration,
-    /// The readings of each incarnation, by UID.
+    /// The catch-up readings of each pod, by UID.
     pub readings: BTreeMap<String, Reading>,
-    /// How those get closer that are behind, by UID.
+    /// The progress of each pod that is still catching up, by UID.
     pub catch_ups: BTreeMap<String, CatchUp>,
-    /// The versions of the resource and the StatefulSets when last seen.
+    /// The last observed resource versions of the cluster resource and the StatefulSets, and the
+    /// active Jobs.
     pub fingerprint: Vec<String>,
-    /// Since when they have been these.
+    /// When `fingerprint` last changed.
     pub still_since: Duration,
-    /// What is waited for, and since when.
+    /// The current blockers, each with the time at which its wait began.
     pub waits: Vec<(Blocker, Duration)>,
     /// Step-downs this process asked for, oldest first.
     pub step_downs: Vec<StepDown>,
@@ -69,21 +71,22 @@ pub struct History {
     pub step_down_watch: StepDownWatch,
     /// The evidence that no voter of the old version can lead.
     pub stranded: OutageWatch,
-    /// UIDs this process released, and when.
+    /// The UIDs of the pods that this process released for replacement, and when.
     pub released: BTreeMap<String, Duration>,
-    /// The pods this process evicted, by name, each time once.
+    /// The names of the pods that this process evicted, with one entry for each eviction.
     pub evicted: Vec<PodName>,
-    /// UIDs of the pods whose nodes have shown that they could lead.
+    /// The UIDs of the pods whose servers have shown that they can become active.
     pub could_lead: BTreeSet<String>,
-    /// UIDs of the pods whose nodes have last shown that they could not.
+    /// The UIDs of the pods whose latest probe showed that they cannot become active.
     pub could_not_lead: BTreeSet<String>,
-    /// Who un-paused the operator while this process drove.
+    /// Set if another user or controller unpaused the operator while this process ran the upgrade.
     pub unpaused: Option<Unpaused>,
     /// Whether this process itself has the operator unpaused.
     pub rendering: RenderWindow,
     /// The latest refused eviction.
     pub refused: Option<Refusal>,
-    /// The run record when the command was decided on; `None` where nobody told.
+    /// The stored run record as the command first read it, or `None` if the caller did not provide
+    /// it.
     pub record_before: Option<Fact<Option<RunRecord>>>,
     /// The operator was seen to have stopped since this process began.
     pub operator_quiet: bool,
@@ -93,11 +96,11 @@ pub struct History {
     pub image_set: Vec<Pool>,
     /// The progress last published, as `(partition, completed)`.
     pub published: Option<(u32, Vec<u32>)>,
-    /// This process has written the status at rest.
+    /// This process has written the final status.
     pub completed: bool,
-    /// Pods that do not come up.
+    /// The pods that are failing to start.
     pub broken: Broken,
-    /// The changes of members this process asked for last.
+    /// The latest membership change that this process requested for each pod.
     pub members_asked: BTreeMap<PodName, MemberRequest>,
     /// The Job of the pre-promotion hook.
     pub hook: HookSeen,
@@ -105,12 +108,12 @@ pub struct History {
     pub identities: BTreeMap<String, Option<Identity>>,
     /// The latest reading of the Services, if the run tracks any.
     pub services: Option<Fact<Vec<Service>>>,
-    /// Leader moves seen.
+    /// The number of leader changes observed.
     pub leader_moves: u32,
 }
 
 impl History {
-    /// Takes one observation in.
+    /// Updates the history with one observation.
     pub fn observe(&mut self, observed: &Observation, now: Duration) {
         self.observe_leader(observed, now);
         self.stranded.observe(observed, now);
@@ -133,7 +136,8 @@ impl History {
             // The operator may be in the middle of a pass. Publishing removes the failure.
             (self.operator_quiet, self.published) = (false, None);
         }
-        // Remembered, since what the operator does until it is paused again shows only later.
+        // Keep this after the operator is paused again, because the effects of its work appear only
+        // later.
         if self.begun && self.unpaused.is_none() && !self.rendering.is_open() {
             self.unpaused = Unpaused::seen(observed);
         }
@@ -168,8 +172,8 @@ impl History {
             .pending_step_down()
             .is_some_and(|step_down| step_down.left && step_down.node == pod);
         let renewed = same && (has_left || by_its_clock);
-        // A node that goes on leading and answering long after it accepted a
-        // step-down has lost the request; one that is still at it hangs.
+        // A server that still responds as leader long after accepting a step-down has dropped the
+        // request. One that is still stepping down would not respond.
         if let Some(step_down) = self.step_downs.last_mut()
             && !step_down.settled
             && step_down.node == pod
@@ -206,7 +210,7 @@ impl History {
             let node = observed.node(&pod.pod.name);
             match node.and_then(|node| node.applied_index().filter(|_| node.is_unsealed())) {
                 Some(applied) => reading.note(applied, committed, now),
-                // A node that does not answer may be restarting: start again.
+                // A server that does not respond may be restarting, so reset its readings.
                 None => reading = Reading::default(),
             }
             let applied = node.and_then(NodeView::applied_index);
@@ -224,8 +228,8 @@ impl History {
         self.readings = seen;
     }
 
-    /// Readings at which this incarnation had applied what the leader had
-    /// committed, 2 at most, and the index it has to reach next.
+    /// The number of readings (at most 2) at which this pod had caught up, and the index that it
+    /// must apply next.
     #[must_use]
     pub fn readings(&self, pod: &PodRef) -> (u8, Option<u64>) {
         self.readings
@@ -233,7 +237,7 @@ impl History {
             .map_or((0, None), |reading| (reading.count, reading.mark))
     }
 
-    /// How an incarnation that is behind gets closer.
+    /// The progress of a pod that is still catching up.
     #[must_use]
     pub fn catch_up(&self, pod: &PodRef) -> Option<&CatchUp> {
         self.catch_ups.get(&pod.uid)
@@ -246,14 +250,14 @@ impl History {
         same.count()
     }
 
-    /// How long the resource and the StatefulSets have held still.
+    /// How long the cluster resource and the StatefulSets have been unchanged.
     #[must_use]
     pub fn still_for(&self, now: Duration) -> Duration {
         now.saturating_sub(self.still_since)
     }
 
-    /// How long the agreed leader has led: by what we saw, or by its own clock
-    /// when it led before we looked.
+    /// How long the agreed leader has been active. If it was elected before this process first
+    /// observed it, this also uses the leader's own clock.
     #[must_use]
     pub fn active_for(&self, leader: &leadership::Leader<'_>, now: Duration) -> Duration {
         let same = |leader_since: &&LeaderSince| leader_since.pod == leader.pod.pod;
@@ -267,13 +271,13 @@ impl History {
         }
     }
 
-    /// The step-down whose outcome is still open.
+    /// The latest step-down, if its outcome is not yet known.
     #[must_use]
     pub fn pending_step_down(&self) -> Option<&StepDown> {
         self.step_downs.last().filter(|last| !last.settled)
     }
 
-    /// Notes that an act succeeded.
+    /// Records that an action succeeded.
     pub fn acted(&mut self, action: &Action, now: Duration) {
         match action {
             Action::StepDown { node } => {
@@ -290,7 +294,8 @@ impl History {
                 }
             }
             Action::ClearFailure { pod } => drop(self.released.insert(pod.uid.clone(), now)),
-            // Whatever a partition had let go is held again: it is not going.
+            // The hold cancels any release by partition, so those pods are no longer about to be
+            // replaced.
             Action::Hold { .. } => self.released.clear(),
             Action::Begin { .. } => self.begun = true,
             Action::SetImage { pool, .. } => self.image_set.push(*pool),
@@ -331,9 +336,9 @@ impl History {
         }
     }
 
-    /// Notes that an act's answer was lost. A step-down is taken as accepted: if it was
-    /// not, the leader goes on answering and it is forgotten. So is a hold: if it was not,
-    /// the partition itself shows what it has let go.
+    /// Records that an action's response was lost. A step-down is assumed to be in progress: if it
+    /// is not, the leader keeps responding and the step-down expires. A hold is also assumed to
+    /// have succeeded: if it did not, the partition still shows which pods are released.
     pub fn unanswered(&mut self, action: &Action, now: Duration) {
         if matches!(
             action,
@@ -349,8 +354,7 @@ impl History {
         }
     }
 
-    /// Takes in what the run waits for, and tells since when it has waited for
-    /// each.
+    /// Replaces the current blockers. A wait that continues keeps its start time.
     pub fn wait(&mut self, blockers: &[Blocker], now: Duration) {
         let before = std::mem::take(&mut self.waits);
         self.waits = blockers
@@ -373,7 +377,7 @@ impl History {
             .map_or(Duration::ZERO, |(_, waited)| waited)
     }
 
-    /// What is waited for, with how long.
+    /// The current blockers, each with how long its wait has lasted.
     pub fn waits(&self, now: Duration) -> impl Iterator<Item = (&Blocker, Duration)> {
         self.waits
             .iter()

@@ -1,22 +1,21 @@
-//! The Job of the pre-promotion hook over time: whether it had failed before this
-//! process looked.
+//! Tracks whether the pre-promotion hook's Job had already failed when this process started.
 
 use crate::model::{
     fact::Fact,
     hook::{HookJob, HookState},
 };
 
-/// The memory of one process.
+/// The state of the hook's Job when this process first observed it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct HookSeen {
-    /// Whether there was one has been seen.
+    /// Whether this process has observed the Job, or its absence.
     looked: bool,
-    /// The UID of the one that had failed by then.
+    /// The UID of the Job, if it had already failed at the first observation.
     failed_before: Option<String>,
 }
 
 impl HookSeen {
-    /// Takes one observation in.
+    /// Records the first successful observation, and ignores later ones.
     pub fn observe(&mut self, hook: &Fact<Option<HookJob>>) {
         let Fact::Known(job) = hook else {
             return;
@@ -29,8 +28,8 @@ impl HookSeen {
         }
     }
 
-    /// Whether it was another process that saw it fail: whoever began this one
-    /// wants it tried again.
+    /// Whether the Job failed before this process started. If so, running the command again is a
+    /// request to retry the hook.
     #[must_use]
     pub fn is_from_before(&self, job: &HookJob) -> bool {
         self.failed_before.as_ref() == Some(&job.uid)

@@ -1,4 +1,4 @@
-//! A period of leadership, as a process has seen it.
+//! Tracks how long the current leader has been active.
 
 use std::time::Duration;
 
@@ -11,18 +11,19 @@ use crate::{decide::facts::leadership::Leader, model::names::PodRef};
 pub struct LeaderSince {
     /// The leader.
     pub pod: PodRef,
-    /// Since when, by our clock.
+    /// When this process first observed the period, on the local clock.
     pub since: Duration,
-    /// When it was last seen to last, by the node's own clock, in whole seconds.
+    /// When the period was last observed, on the server's clock, in whole seconds.
     pub seen_at: Option<Timestamp>,
-    /// When it began by the node's own clock, as that was last heard.
+    /// When the period began on the server's clock, as last reported.
     pub active_time: Option<Timestamp>,
-    /// We saw it begin; otherwise it began before we looked.
+    /// Whether this process saw the change of leader. If not, the period began before the first
+    /// observation.
     pub witnessed: bool,
 }
 
 impl LeaderSince {
-    /// First seen now.
+    /// Starts a period that was first observed at `now`.
     pub(crate) fn seen(leader: &Leader<'_>, now: Duration, witnessed: bool) -> Self {
         Self {
             pod: leader.pod.pod.clone(),
@@ -33,19 +34,20 @@ impl LeaderSince {
         }
     }
 
-    /// It lasts.
+    /// Records that the period continues.
     pub(crate) fn seen_again(&mut self, leader: &Leader<'_>) {
         self.seen_at = leader.server_time().or(self.seen_at);
         self.active_time = active_time(leader).or(self.active_time);
     }
 
-    /// Whether the same node has lost and won leadership since it was last seen to
-    /// lead, by its own clock. Ours does not tell: a look may have waited seconds for
-    /// a node that is silent, after the leader had answered.
+    /// Whether the same server has lost and regained leadership since it was last observed. This
+    /// uses the server's clock: the local one is unreliable, because an observation may wait
+    /// seconds for an unresponsive server after the leader has responded.
     pub(crate) fn has_begun_again(&self, leader: &Leader<'_>) -> bool {
         let active = active_time(leader);
-        // It answers in whole seconds, and began at a part of one. Where its clock was set
-        // back since it began, that lies ahead at every look.
+        // Allow one second, because the server's time is truncated to whole seconds. Also require a
+        // changed start time: if the server's clock was set back, the start is in the future at
+        // every observation.
         active != self.active_time
             && matches!((active, self.seen_at), (Some(active), Some(seen))
                 if active > seen + Duration::from_secs(1))

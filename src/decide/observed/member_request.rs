@@ -1,26 +1,26 @@
-//! A change of a member's vote that was asked for.
+//! Tracks repeated requests to change a Raft member.
 
 use std::{collections::BTreeMap, time::Duration};
 
 use crate::model::{action::MemberChange, names::PodName};
 
-/// Requests further apart than this are about two things: one that is not carried out is
-/// made again after half of it.
+/// Requests further apart than this are unrelated. A request that has no effect is repeated after
+/// half of this time.
 const ONE_SERIES: Duration = Duration::from_secs(30);
 
-/// One change, as often as it was asked for without success.
+/// A series of requests for the same change that has not yet taken effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct MemberRequest {
-    /// What was asked for.
+    /// The requested change.
     pub change: MemberChange,
-    /// When for the first time.
+    /// When it was first requested.
     pub first: Duration,
-    /// When for the last time.
+    /// When it was last requested.
     pub last: Duration,
 }
 
 impl MemberRequest {
-    /// Asked for once.
+    /// Starts a series with one request.
     #[must_use]
     pub const fn once(change: MemberChange, at: Duration) -> Self {
         Self {
@@ -30,8 +30,8 @@ impl MemberRequest {
         }
     }
 
-    /// How long this change has been asked for without success; no time where the last
-    /// request lies too far back to be about the same.
+    /// How long this change has been requested without effect. Zero if the last request was for
+    /// another change, or is too old to belong to the same series.
     #[must_use]
     pub fn unheard_for(&self, change: MemberChange, now: Duration) -> Duration {
         if self.change == change && now.saturating_sub(self.last) <= ONE_SERIES {
@@ -41,7 +41,7 @@ impl MemberRequest {
         }
     }
 
-    /// Takes note of a request.
+    /// Records a request, continuing the member's series if there is one.
     pub(crate) fn note(
         requests: &mut BTreeMap<PodName, Self>,
         member: &PodName,

@@ -1,9 +1,10 @@
-//! Whether the operator moves anything, by its own word and by what changes.
+//! Whether the operator has stopped, based on its status condition and on changes to resources.
 
 use crate::model::{cluster::Cluster, observation::Observation};
 
-/// What must not change for the operator to count as quiet: both resources'
-/// versions, but not the pods', which change on their own.
+/// The values that must stay unchanged for the operator to count as idle: the resource versions of
+/// the OpenBaoCluster and the StatefulSets, and the active Jobs. Pods are excluded because they
+/// change without the operator.
 pub(crate) fn fingerprint(observed: &Observation) -> Vec<String> {
     let mut parts = Vec::new();
     if let Some(cluster) = observed.cluster.known() {
@@ -18,8 +19,8 @@ pub(crate) fn fingerprint(observed: &Observation) -> Vec<String> {
     parts
 }
 
-/// The operator's status controller says Available=Unknown/Paused for this
-/// generation (`docs/facts/operator.md` P19).
+/// Whether the operator has acknowledged the pause, by setting Available=Unknown with reason Paused
+/// for this generation (`docs/facts/operator.md` P19).
 #[must_use]
 pub fn acknowledged(cluster: &Cluster) -> bool {
     cluster

@@ -1,4 +1,4 @@
-//! The evidence that `stranded` requires.
+//! The evidence that `no_old_leader` requires before it acts on an outage.
 
 use std::time::Duration;
 
@@ -31,7 +31,7 @@ impl OutageWatch {
         }
     }
 
-    /// Takes in the log lines that contain [`server_log::NEWER_HAS_LED`].
+    /// Records the result of searching the logs for [`server_log::NEWER_HAS_LED`].
     pub(crate) fn read_logs(&mut self, lines: &[String], now: Duration) {
         self.logs_read_at = Some(now);
         self.confirmed = lines

@@ -1,45 +1,44 @@
-//! Whether a node follows the leader now, not only a while ago.
+//! Checks that a server is still following the leader.
 //!
-//! A node that was caught up twice may have been cut off since; it goes on
-//! answering with the index it had. Only an entry that is younger than the last
-//! few looks shows that it is still being sent any, and that what is left of the
-//! quorum could commit.
+//! A server that was caught up at two readings may have been cut off since, and would keep
+//! reporting its old index. Only an entry committed during the last few observations shows that it
+//! still receives entries, and so that the remaining voters could commit.
 
 use std::time::Duration;
 
-/// Looks at the world that an entry may be old.
+/// The number of observations for which an entry counts as recent.
 const LOOKS: usize = 3;
 
-/// An entry that is younger than this counts however many looks it is ago: acts
-/// follow each other within milliseconds, entries need not.
+/// An entry younger than this is recent regardless of the number of observations. Actions can be
+/// milliseconds apart, while entries may be less frequent.
 const YOUNG: Duration = Duration::from_secs(1);
 
-/// What is older than this proves nothing, however few looks it is ago: this
-/// process was suspended, or could not look. Looks are a second apart at most.
+/// An entry older than this is never recent. Observations are normally at most a second apart, so
+/// the process was suspended or could not observe the cluster.
 const LONGEST: Duration = Duration::from_secs(8);
 
-/// The entries that were committed during the last few looks.
+/// The entries that were committed during the last few observations.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Commits {
-    /// When the last few looks were.
+    /// The times of the last few observations.
     pub looks: Vec<Duration>,
-    /// The leader's committed index at the last look that saw one, and when.
+    /// The leader's last observed committed index, and when it was observed.
     pub last: Option<(u64, Duration)>,
-    /// Indexes that were committed meanwhile.
+    /// The commits that still count as recent.
     pub young: Vec<Commit>,
 }
 
-/// An index that was committed between two looks.
+/// An index that was committed between two observations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Commit {
-    /// The index.
+    /// The committed Raft index.
     pub index: u64,
-    /// The look at which it was not committed yet.
+    /// The time of the last observation at which it was not yet committed.
     pub after: Duration,
 }
 
 impl Commits {
-    /// Takes in the leader's committed index, where one was seen.
+    /// Records an observation, with the leader's committed index if it is known.
     pub(crate) fn look(&mut self, committed: Option<u64>, now: Duration) {
         if let Some(index) = committed {
             if let Some((_, after)) = self.last.filter(|(before, _)| *before < index) {
@@ -57,8 +56,7 @@ impl Commits {
         });
     }
 
-    /// Whether a node that has applied this index has applied an entry that was
-    /// committed during the last few looks.
+    /// Whether a server with this applied index has applied a recently committed entry.
     #[must_use]
     pub fn are_followed(&self, applied: u64, now: Duration) -> bool {
         self.young
@@ -66,7 +64,8 @@ impl Commits {
             .any(|commit| commit.index <= applied && now.saturating_sub(commit.after) <= LONGEST)
     }
 
-    /// The index after which an entry has to come for the next proof.
+    /// The index of the next entry to be committed, which a server can apply to show that it
+    /// follows the leader.
     #[must_use]
     pub fn next(&self) -> u64 {
         self.last.map_or(0, |(index, _)| index + 1)

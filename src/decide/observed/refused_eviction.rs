@@ -1,4 +1,4 @@
-//! An eviction that was refused, for as long as it keeps the next one back.
+//! The latest refused eviction, which delays the next attempt.
 
 use std::time::Duration;
 
@@ -7,13 +7,13 @@ use crate::model::names::PodRef;
 /// An eviction the API server refused.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refusal {
-    /// The pod.
+    /// The pod that was to be evicted.
     pub pod: PodRef,
-    /// When.
+    /// When the eviction was refused.
     pub at: Duration,
-    /// The server's text.
+    /// The API server's message.
     pub why: String,
-    /// The precondition failed: the budget is used up all the same for up to
-    /// two minutes (`docs/facts/kubernetes.md` K20).
+    /// Whether the precondition failed. Such an eviction still consumes the disruption budget for
+    /// up to two minutes (`docs/facts/kubernetes.md` K20).
     pub conflict: bool,
 }

@@ -2,7 +2,7 @@
 
 use crate::model::cluster::Cluster;
 
-/// Tells this process's own unpausing from someone else's.
+/// Distinguishes this process's own unpausing from that of another user or controller.
 #[derive(Debug, Clone, Default)]
 pub struct RenderWindow {
     /// The generation of the resource in the latest observation.

@@ -1,4 +1,4 @@
-//! A step-down that was asked for, and the evidence that `hung_step_down` requires about it.
+//! A requested step-down, and the evidence that `hung_step_down` requires about it.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -10,20 +10,22 @@ use crate::{
 /// A step-down asked for by this process.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StepDown {
-    /// The node that was asked.
+    /// The server that was asked to step down.
     pub node: PodRef,
-    /// When it accepted, or may have.
+    /// When the server accepted the request, or may have.
     pub at: Duration,
-    /// It said that it accepts; otherwise its answer was lost.
+    /// Whether the server confirmed the request. False if the response was lost.
     pub accepted: bool,
-    /// It has let go since, by its own word or because a later leadership was seen.
+    /// Whether the server has given up leadership: it reported that, or a later election was
+    /// observed.
     pub left: bool,
-    /// Another leader, or the same one anew, has been seen since.
+    /// Whether the step-down is over: a leader was elected since, possibly the same server, or the
+    /// request was dropped.
     pub settled: bool,
 }
 
 impl StepDown {
-    /// One that was accepted just now.
+    /// A step-down that the server accepted at `at`.
     #[must_use]
     pub const fn accepted(node: PodRef, at: Duration) -> Self {
         Self {

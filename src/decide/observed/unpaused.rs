@@ -1,16 +1,16 @@
-//! Who un-paused the operator while this process drove.
+//! Detects that another user or controller unpaused the operator during a run.
 
 use crate::model::observation::Observation;
 
-/// Somebody set `spec.paused` to false, or removed it.
+/// Another user or controller set `spec.paused` to false, or removed it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Unpaused {
-    /// The field manager that did, where `managedFields` still tells.
+    /// The field manager that made the change, if `managedFields` still shows it.
     pub by: Option<String>,
 }
 
 impl Unpaused {
-    /// `None` while it is paused, and where a run needs no pause.
+    /// Returns `None` if the operator is paused, or if the run does not need it paused.
     pub(crate) fn seen(observed: &Observation) -> Option<Self> {
         let cluster = observed.cluster.known()?;
         let run = cluster.run.known()?.as_ref()?;

@@ -1,4 +1,5 @@
-//! Who votes, by the servers' own logs: where nobody leads, nobody else tells.
+//! Reads the Raft configuration from the servers' logs, which are the only source while there is no
+//! leader.
 
 use std::time::Duration;
 
@@ -11,29 +12,29 @@ use crate::model::{
 
 use super::history::History;
 
-/// What every line has that lists the members: a leader writes one at each change,
-/// and every server one as it starts.
+/// Text that appears in every log line that lists the members. A leader logs such a line at each
+/// change, and every server logs one at startup.
 pub const LISTS_MEMBERS: &str = " configuration: ";
 
 /// The members as a log lists them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Listed {
-    /// When, by that server's clock.
+    /// When the line was logged, on that server's clock.
     pub at: Timestamp,
-    /// The members, the ones without a vote too.
+    /// The members, including non-voters.
     pub members: Membership,
 }
 
-/// The newest list in these lines of any server's log. A server that was down at a
-/// change starts with the list of before it, so this one may be a change behind.
+/// The newest member list in these log lines, which may come from any server. It can be one change
+/// out of date, because a server that was down during a change starts with the earlier list.
 #[must_use]
 pub fn newest<'l>(lines: impl IntoIterator<Item = &'l str>, pods: &[PodName]) -> Option<Listed> {
     let lists = lines.into_iter().filter_map(|line| list(line, pods));
     lists.max_by_key(|listed| listed.at)
 }
 
-/// Keeps the list among the memories of a process, unless a leader has told of the
-/// members since; returns whether it says anything new.
+/// Stores the list in the history, unless a leader has reported the members more recently. Returns
+/// true if the stored members changed.
 pub fn learn(history: &mut History, listed: Listed, at: Timestamp, now: Duration) -> bool {
     let ago = |(_, led): &(PodName, Duration)| now.saturating_sub(*led);
     let told = history.last_led.as_ref().map(ago);
@@ -46,9 +47,9 @@ pub fn learn(history: &mut History, listed: Listed, at: Timestamp, now: Duration
     is_new
 }
 
-/// `TIME [INFO]  storage.raft: updating configuration: command=… servers="[{Suffrage:Voter
-/// ID:prod-0 Address:prod-0.prod.vault.svc:8201} …]"`, as servers of 2.6.2 and 2.7.2
-/// write it.
+/// Parses a line in the format of 2.6.2 and 2.7.2: `TIME [INFO]  storage.raft: updating
+/// configuration: command=… servers="[{Suffrage:Voter ID:prod-0 Address:prod-0.prod.vault.svc:8201}
+/// …]"`.
 fn list(line: &str, pods: &[PodName]) -> Option<Listed> {
     let (at, rest) = line.split_once(' ')?;
     let (_, servers) = rest
