@@ -1,5 +1,4 @@
-//! What is one wait: several blockers may have one cause, and a cause has one
-//! patience.
+//! Merges blockers that have the same cause, so that only that cause's timeout applies.
 
 use std::time::Duration;
 
@@ -15,11 +14,11 @@ use crate::{
 /// A budget normally allows the next eviction within 2 s (`docs/facts/kubernetes.md` K21).
 const BUDGET_IS_SLOW: Duration = Duration::from_secs(10);
 
-/// The waits behind these blockers.
+/// Replaces blockers that are only symptoms with the blocker for their cause.
 #[must_use]
 pub fn joined(mut blockers: Vec<Blocker>, world: &World<'_>) -> Vec<Blocker> {
     if let Some(why) = cluster_health::nodes_unseen(world.observed) {
-        // No answer to be had says nothing about any single node.
+        // If no server can be reached, the blockers for individual servers are meaningless.
         return vec![Blocker::Unseen {
             what: "the OpenBao servers".to_owned(),
             why,
@@ -28,7 +27,7 @@ pub fn joined(mut blockers: Vec<Blocker>, world: &World<'_>) -> Vec<Blocker> {
     if let Some(node) = stepping_down(world)
         && blockers.iter().any(is_about_leadership)
     {
-        // Who leaves answers nothing until it has left.
+        // A server that is stepping down does not respond until it has finished.
         blockers.retain(|blocker| {
             let asked = blocker.pod() == Some(node) && is_about_start(blocker);
             !asked && !is_about_leadership(blocker)
@@ -38,7 +37,7 @@ pub fn joined(mut blockers: Vec<Blocker>, world: &World<'_>) -> Vec<Blocker> {
     if stepping_down(world).is_none()
         && let Err(leaderless) = leadership::leader(world.observed)
     {
-        // Who was asked is gone, and its step-down with it.
+        // The step-down is no longer what the run waits for, so report the missing leader instead.
         for blocker in &mut blockers {
             if matches!(blocker, Blocker::SteppingDown { .. }) {
                 *blocker = leaderless.clone();
@@ -58,7 +57,7 @@ pub fn joined(mut blockers: Vec<Blocker>, world: &World<'_>) -> Vec<Blocker> {
             !matches!(blocker, Blocker::NoLeader | Blocker::LeaderDisputed { .. })
         });
     }
-    // Whoever has its keys is waited for: before that it cannot be Ready.
+    // A sealed pod cannot become Ready, so wait only for the manual unsealing.
     let sealed: Vec<PodName> = blockers
         .iter()
         .filter(|blocker| {
@@ -102,8 +101,8 @@ pub fn joined(mut blockers: Vec<Blocker>, world: &World<'_>) -> Vec<Blocker> {
     blockers
 }
 
-/// The pod that one which is missing waits for. One that may still become Ready by
-/// itself is not blamed: it would be waited for as long as for a start.
+/// The blocker for the pod that keeps the StatefulSet from creating `missing`. A pod that may still
+/// become Ready is not blamed, because the longer start timeout would then apply.
 fn held_up_by(missing: &PodName, world: &World<'_>) -> Option<Blocker> {
     let pod = world.observed.set_of(missing)?.held_up_by(missing)?;
     if pod.terminating {
@@ -113,12 +112,13 @@ fn held_up_by(missing: &PodName, world: &World<'_>) -> Option<Blocker> {
         })
     } else {
         let failed = pod_failure::class(pod).map(|_| pod_state::not_ready(pod));
-        // Nor does a sealed one become Ready before somebody or something opens its seal.
+        // A sealed pod also cannot become Ready until it is unsealed.
         failed.or_else(|| gates::sealed(pod, world.run, world.observed))
     }
 }
 
-/// The node whose step-down is open, while it is still there to carry it out.
+/// The server with a pending step-down, if it is still running and the other voters could elect a
+/// successor.
 fn stepping_down<'w>(world: &World<'w>) -> Option<&'w PodName> {
     let step_down = world.history.pending_step_down()?;
     let node = &step_down.node;
@@ -127,8 +127,8 @@ fn stepping_down<'w>(world: &World<'w>) -> Option<&'w PodName> {
     (open && others_could_elect(world, &node.name)).then_some(&node.name)
 }
 
-/// Enough of the others answer to elect one of them once the leader lets go. Where
-/// they do not, it is not the step-down that is waited for: nobody could follow.
+/// Whether enough other servers respond to elect a successor. If not, the run is waiting for a
+/// quorum rather than for the step-down.
 fn others_could_elect(world: &World<'_>, leader: &PodName) -> bool {
     let observed = world.observed;
     let Some(voters) = observed.voters.known() else {
@@ -140,7 +140,7 @@ fn others_could_elect(world: &World<'_>, leader: &PodName) -> bool {
         .filter_map(|pod| observed.node(&pod.pod.name))
         .filter(|node| node.leader.known().is_some())
         .count();
-    // Its own vote counts: what hangs is its API.
+    // Count the leader's own vote: only its API hangs, not its Raft process.
     others + 1 >= quorum(voters.replicas as usize)
 }
 

@@ -1,8 +1,8 @@
-//! How soon to look again at what is waited for.
+//! How soon to observe the cluster again during a wait.
 //!
-//! What Kubernetes knows wakes the run by itself: its watches tell. What only
-//! the nodes know has to be asked for, and each round of asking costs every
-//! node two requests. So the length depends on who would tell.
+//! Watches wake the run when a Kubernetes object changes. Server state must be polled, and each
+//! poll costs two requests per server. The interval therefore depends on which of the two reports
+//! the awaited change.
 
 use std::time::Duration;
 
@@ -18,12 +18,12 @@ use crate::{
     model::{blocker::Blocker, names::PodName, node::NodeView, workload::UpdateStrategy},
 };
 
-/// How long an entry that is on its way is looked for that often.
+/// How long to poll at the fast rate for a change that is expected immediately, such as a new
+/// entry.
 pub(crate) const SOON: Duration = Duration::from_secs(2);
 
-/// How long a run may wait at the most before it looks at everything again:
-/// the shortest of what each reason asks for, and at most [`RECHECK`], so that
-/// a leader that moves meanwhile is seen.
+/// The maximum time until the next observation: the shortest interval that any blocker needs. It is
+/// capped at [`RECHECK`], so that a change of leader is noticed.
 #[must_use]
 pub fn after(blockers: &[Blocker], world: &World<'_>) -> Duration {
     blockers
@@ -34,7 +34,7 @@ pub fn after(blockers: &[Blocker], world: &World<'_>) -> Duration {
         .clamp(Duration::from_millis(1), RECHECK)
 }
 
-/// The same for one reason.
+/// The polling interval for one blocker.
 pub(crate) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
     match blocker {
         Blocker::SteppingDown { .. } => {
@@ -46,7 +46,7 @@ pub(crate) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
             };
             TRANSFER_BEGINS.saturating_sub(asked).max(again)
         }
-        // Of known length: looking again right then costs nothing.
+        // These waits have a known length, so observe again exactly when they end.
         Blocker::LeaderUnsettled {
             active_ms,
             needed_ms,
@@ -73,15 +73,15 @@ pub(crate) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
             if *readings < 2 {
                 reading(pod, world)
             } else if world.history.waited(blocker, world.now) < SOON {
-                // An entry is made for it, or clients write all the time: applied
-                // within a few milliseconds.
+                // baoctl commits an entry for this check, or clients write continuously. Either
+                // way, the server applies one within a few milliseconds.
                 RECHECK_ENTRY
             } else {
                 RECHECK_NODE
             }
         }
-        // The node may answer, and follow, long before its probe lets the pod
-        // be Ready; its first reading must not be late.
+        // The server may respond and catch up long before its pod is Ready. Keep polling so that
+        // its first reading is not delayed.
         Blocker::PodNotReady { pod, .. } => {
             let answers = world.observed.node(pod).is_some_and(NodeView::is_unsealed);
             if answers {
@@ -90,7 +90,7 @@ pub(crate) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
                 RECHECK_NODE
             }
         }
-        // A released pod that becomes active must be taken back at once (R4).
+        // A released pod that becomes leader must be held again immediately (R4).
         Blocker::AwaitingReplacement { .. }
         | Blocker::NoLeader
         | Blocker::TwoLeaders { .. }
@@ -131,12 +131,13 @@ pub(crate) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
     }
 }
 
-/// Whether the next look is likely to find a pod's turn: that is decided on what the API
-/// server says, and looking at the watches' copy first would put it off by one more look.
+/// Whether the next observation is likely to lead to the release of a pod. That decision requires a
+/// direct read from the API server, so reading the watch cache first would cost an extra
+/// observation.
 #[must_use]
 pub fn ends_in_release(blockers: &[Blocker], world: &World<'_>) -> bool {
     match blockers {
-        // Nothing but an eviction is held back that way.
+        // Under `OnDelete`, this wait precedes only an eviction.
         [Blocker::NotObserved { .. }] => {
             let voters = world.observed.voters.known();
             voters.is_some_and(|voters| voters.strategy == UpdateStrategy::OnDelete)
@@ -152,7 +153,7 @@ fn since_step_down(world: &World<'_>) -> Option<Duration> {
     last.map(|step_down| world.now.saturating_sub(step_down.at))
 }
 
-/// When a pod's next reading may count.
+/// The time until a pod's next catch-up reading can count.
 fn reading(pod: &PodName, world: &World<'_>) -> Duration {
     let last = world
         .pod(pod)
@@ -160,7 +161,8 @@ fn reading(pod: &PodName, world: &World<'_>) -> Duration {
     match last {
         Some(Reading { count: 1, last, .. }) => {
             let since = world.now.saturating_sub(*last);
-            // It was due and did not count: it is the node's turn.
+            // If the reading was due but did not count, the server is behind, so poll at the normal
+            // rate.
             READING_INTERVAL
                 .checked_sub(since)
                 .filter(|left| !left.is_zero())

@@ -1,4 +1,4 @@
-//! How long each wait may last, and the halt it becomes.
+//! The timeout of each wait, and the halt reason when it expires.
 
 use std::time::Duration;
 
@@ -26,9 +26,9 @@ use crate::{
 const SECOND: Duration = Duration::from_secs(1);
 const MINUTE: Duration = Duration::from_secs(60);
 
-/// Turns a wait that has lasted too long into a halt. Every deadline belongs to
-/// one wait, none to the run: the third pod has as much time as the first
-/// (strimzi#3710 is what happens otherwise).
+/// Turns a wait that has timed out into a halt. Deadlines apply to each wait, not to the whole run,
+/// so the third pod has as much time as the first (strimzi#3710 shows the problem with a shared
+/// deadline).
 #[must_use]
 pub fn bounded(mut decision: Decision, world: &World<'_>) -> Decision {
     let Decision::Wait { blockers } = &mut decision else {
@@ -81,15 +81,16 @@ pub(crate) fn until_removal(
     limit.checked_sub(longest)
 }
 
-/// How long a wait has lasted, from its own beginning.
+/// How much of a blocker's timeout has elapsed.
 fn waited(blocker: &Blocker, world: &World<'_>) -> Duration {
     let since = match blocker {
         Blocker::SteppingDown { .. } => world.history.pending_step_down().map(|pending| pending.at),
-        // A pull that fails after a long start has only just failed.
+        // Count from the start of the failure, which may come late in a slow start.
         Blocker::PodNotReady { pod, .. } => world
             .pod(pod)
             .and_then(|pod| world.history.broken.since(pod)),
-        // One that comes closer is not pod_failure, however long it takes (vault#11983).
+        // Count from the last progress: a server that is catching up is not stuck, however long it
+        // takes (vault#11983).
         Blocker::NotCaughtUp { pod, .. } => {
             let closer = world
                 .pod(pod)
@@ -124,7 +125,8 @@ fn overdue(blocker: &Blocker, world: &World<'_>) -> Option<Halt> {
                 )
             }
             _ if timeout.is_zero() => blocker.to_string(),
-            // By this process: whoever waited before it may have seen the same.
+            // This is only this process's wait. An earlier process may have waited for the same
+            // thing.
             _ => format!("{blocker}; waited {} s", waited.as_secs()),
         },
     );
@@ -169,7 +171,7 @@ fn is_new(pod: &Pod, world: &World<'_>) -> bool {
     workload_of(pod, world).is_some_and(|workload| gates::is_new(pod, workload, world.run))
 }
 
-/// How long a pod may take to end, as its template has it: an hour is as good as for ever.
+/// The pod's termination grace period from its template, capped at one hour.
 fn grace(pod: &Pod, world: &World<'_>) -> Duration {
     let seconds = workload_of(pod, world).map_or(0, |workload| workload.grace_seconds);
     Duration::from_secs(seconds.clamp(0, 3600).unsigned_abs())
@@ -179,7 +181,7 @@ fn is_on_a_lost_node(pod: &Pod) -> bool {
     pod.disruption.as_ref().is_some_and(Disruption::is_by_taint)
 }
 
-/// The default gives way to a longer startup probe, which says how long a start may take here.
+/// The start timeout. The default is extended if the startup probe allows a longer start.
 pub(crate) fn for_start(chosen: Duration, observed: &Observation) -> Duration {
     if chosen != START_TIMEOUT {
         return chosen;
@@ -189,7 +191,7 @@ pub(crate) fn for_start(chosen: Duration, observed: &Observation) -> Duration {
     START_TIMEOUT.max(probe + 2 * MINUTE)
 }
 
-/// The timeout for one wait, and what it becomes when it is used up.
+/// The timeout for one blocker, and the halt reason when it expires.
 #[expect(clippy::too_many_lines, reason = "one arm for each wait")]
 fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
     let pod = blocker.pod().and_then(|name| world.pod(name));
@@ -226,13 +228,12 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
             (2 * MINUTE, HaltReason::NoLeader)
         }
         Blocker::LeaderUnsettled { .. } => (5 * MINUTE, HaltReason::NoLeader),
-        // The leader first finishes the requests that run there; a snapshot
-        // download has no cap (O10). This applies if `hung_step_down` cannot
-        // evict the leader.
+        // The leader first finishes the requests in progress, and a snapshot download has no time
+        // limit (O10). This applies if `hung_step_down` cannot evict the leader.
         Blocker::SteppingDown { .. } => (30 * MINUTE, HaltReason::StepDownFailed),
         Blocker::PodMissing { why: None, .. } => (5 * MINUTE, HaltReason::NotReplaced),
-        // A webhook that does not answer is back within minutes; a quota or a
-        // policy stays what it is.
+        // An unresponsive webhook usually recovers within minutes. A rejection by a quota or a
+        // policy persists.
         Blocker::PodMissing { why: Some(why), .. } if why.contains("failed calling webhook") => {
             (5 * MINUTE, HaltReason::PodRefused)
         }
@@ -245,7 +246,8 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         Blocker::PodTerminating { .. } if pod.is_some_and(is_on_a_lost_node) => {
             (MINUTE, HaltReason::NodeLost)
         }
-        // 30 s of grace by default; a paused node needs up to 10 s of it.
+        // The default grace period is 30 s. A server that has just stepped down needs up to 10 s of
+        // it.
         Blocker::PodTerminating { .. } => (
             (3 * MINUTE).max(pod.map_or(Duration::ZERO, |pod| grace(pod, world)) + MINUTE),
             HaltReason::StuckTerminating,
@@ -269,8 +271,8 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
             (10 * SECOND, HaltReason::UnexpectedRevision)
         }
         Blocker::WrongCluster { .. } => (10 * SECOND, HaltReason::ForeignNode),
-        // Autopilot removes dead servers by itself, where it may; a pod that is
-        // restarting is back within minutes.
+        // Autopilot removes dead servers automatically if cleanup is enabled. A restarting pod is
+        // back within minutes.
         Blocker::VotersAreNoPods { .. } => (MINUTE, HaltReason::VotersAreNoPods),
         // Every voter is up, so waiting adds none.
         Blocker::NoQuorumMargin { alive, voters, .. }
@@ -292,24 +294,25 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         {
             (5 * SECOND, HaltReason::NotCaughtUp)
         }
-        // One that lost its volume gets its vote back once it is in step.
+        // A server that lost its volume is promoted again once it has caught up.
         Blocker::NotVoter { .. } => (start(10 * MINUTE), HaltReason::NotVoter),
         Blocker::NotCaughtUp { .. } => (start(10 * MINUTE), HaltReason::NotCaughtUp),
         Blocker::NeedsWrite => (
             world.start_timeout.max(10 * MINUTE),
             HaltReason::NotCaughtUp,
         ),
-        // It joins before it is unsealed, or never (O25, O26).
+        // A server joins before it is unsealed, or not at all (O25, O26).
         Blocker::NotMember { .. } => (MINUTE, HaltReason::NotMember),
-        // Six of autopilot's rounds.
+        // Six autopilot intervals.
         Blocker::VotePending { vote: true, .. } => (MINUTE, HaltReason::NotVoter),
         Blocker::VotePending { vote: false, .. } => (MINUTE, HaltReason::WaitedTooLong),
-        // As long as was asked for, and then it is over.
+        // These waits end after the requested duration, so the timeout is only a backstop.
         Blocker::Syncing { needed_ms, .. } | Blocker::Soaking { needed_ms, .. } => (
             Duration::from_millis(*needed_ms) + 10 * MINUTE,
             HaltReason::WaitedTooLong,
         ),
-        // Its Job ends with its deadline, unless nobody acts on that.
+        // The Job normally fails at its own deadline. This applies if Kubernetes does not enforce
+        // that.
         Blocker::HookRunning { limit_ms, .. } => (
             Duration::from_millis(*limit_ms) + 2 * MINUTE,
             HaltReason::HookFailed,
@@ -323,7 +326,7 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         Blocker::VolumesOwned { .. } => (30 * SECOND, HaltReason::VolumesOwned),
         // Measured: 0.3 to 0.5 s (`docs/facts/kubernetes.md` K26).
         Blocker::EndpointsLag { .. } => (2 * MINUTE, HaltReason::WaitedTooLong),
-        // Its setup takes moments, and is not tried again.
+        // A server's setup is quick, and is not retried after a failure.
         Blocker::CannotLead { .. } => (15 * SECOND, HaltReason::CannotLead),
         _ if blocked_eviction::is_permanent(blocker, world) => {
             (Duration::ZERO, HaltReason::EvictionBlocked)
