@@ -1,4 +1,4 @@
-//! The status at rest: what the operator accepts as such, and when it is written.
+//! The final status of an upgrade: what the operator treats as idle, and when baoctl writes it.
 
 use super::rollout_hold::is_on_delete_at_rest;
 use crate::{
@@ -14,8 +14,9 @@ use crate::{
     },
 };
 
-/// `docs/facts/operator.md` P6: the version is current, no upgrade, no lock, no
-/// stale error of the upgrade's.
+/// Whether the operator treats the cluster as idle on `version`: the spec and the status have that
+/// version, and there is no lock and no upgrade status, and so no stale upgrade error
+/// (`docs/facts/operator.md` P6).
 #[must_use]
 pub fn at_rest_with(cluster: &Cluster, version: &str) -> bool {
     let same = |text: &str| {
@@ -31,15 +32,15 @@ pub fn at_rest_with(cluster: &Cluster, version: &str) -> bool {
         && cluster.status.operation_lock.is_none()
 }
 
-/// The status at rest was written for this run. A restart changes no version, so a status
-/// without a lock says nothing of it but to the process that completed it: somebody may
-/// have removed the lock.
+/// Whether the final status was written for this run. A restart changes no version, and the lock
+/// may have been removed externally, so a restart counts only if this process completed it.
 pub(crate) fn is_at_rest(world: &World<'_>, cluster: &Cluster) -> bool {
     at_rest_with(cluster, &world.run.target.version.to_string())
         && (world.history.completed || !world.run.is_restart())
 }
 
-/// The status was completed, by this process or an earlier one: only the end is left.
+/// Whether this process or an earlier one completed the status, so that only the final cleanup
+/// remains.
 pub(crate) fn is_completed(run: &RunRecord, cluster: &Cluster) -> bool {
     let current = cluster.status.current_version.as_deref();
     current.is_some_and(|current| is(current, &run.target.version))
@@ -47,8 +48,8 @@ pub(crate) fn is_completed(run: &RunRecord, cluster: &Cluster) -> bool {
         && asks_for_target(run, cluster)
 }
 
-/// The resource asks for the run's target. Without an image the operator takes its own, which
-/// is the one that runs, with the version for its tag and no digest.
+/// Whether the spec requests the run's target. Without `spec.image`, the operator uses its default
+/// image: the running repository, with the version as its tag and no digest.
 pub(crate) fn asks_for_target(run: &RunRecord, cluster: &Cluster) -> bool {
     let target = &run.target;
     let is_the_operators = || {
@@ -57,8 +58,8 @@ pub(crate) fn asks_for_target(run: &RunRecord, cluster: &Cluster) -> bool {
         }
         let before = run.from_image.as_deref();
         let own = repository(&target.image);
-        // An upgrade that is taken over has the template's image, in which the operator may
-        // have put a digest.
+        // An upgrade that was taken over uses the template's image, which the operator may have
+        // pinned to a digest.
         let is_own = target.image == format!("{own}:{}", cluster.spec.version)
             || run.took_over && run.superseded.is_none();
         before.is_none_or(|before| repository(before) == own) && is_own
@@ -68,8 +69,8 @@ pub(crate) fn asks_for_target(run: &RunRecord, cluster: &Cluster) -> bool {
         && image.map_or_else(is_the_operators, |image| *image == target.image)
 }
 
-/// What is left to do until a StatefulSet is as the operator has it at rest;
-/// `None` when it is, or there is none.
+/// The next step to restore a StatefulSet to the operator's idle state. Returns `None` if it is
+/// already in that state or does not exist.
 #[must_use]
 pub fn unheld(world: &World<'_>, kind: Pool) -> Option<Decision> {
     let workload = world.observed.workload(kind)?;
@@ -78,20 +79,20 @@ pub fn unheld(world: &World<'_>, kind: Pool) -> Option<Decision> {
             workload.strategy,
             UpdateStrategy::RollingUpdate { partition: 0, .. }
         );
-    // By partition the last release leaves it at 0 already; the annotation
-    // that opened the operator's lock must go all the same.
+    // In a rollout by partition, the last release already leaves the partition at 0. The annotation
+    // that bypasses the operator's lock must still be removed.
     if held || workload.maintenance_ours || workload.operator_hold {
         return Some(Decision::Act(Action::Unhold { pool: kind }));
     }
     (!workload.is_observed()).then(|| Decision::wait(Blocker::NotObserved { pool: kind }))
 }
 
-/// The status at rest, once the operator has answered the write before it.
+/// Writes the final status, once the operator has had time to react to the previous write.
 #[must_use]
 pub fn complete(world: &World<'_>) -> Decision {
-    // The paused operator answers each status write of ours, from what it read
-    // a moment before, under the same field manager: an answer that is still on
-    // its way would put the version that is current now back.
+    // Even when paused, the operator reacts to each of baoctl's status writes with its own. It uses
+    // the same field manager and the status that it read just before, so a write still in flight
+    // would restore the old current version.
     let still = world.history.still_for(world.now);
     if still < STILL_ACKNOWLEDGED {
         return Decision::wait(Blocker::NotStill {

@@ -1,9 +1,8 @@
-//! An unfinished rolling upgrade is given to the operator, which goes on from what the
-//! resource says.
+//! Hands an unfinished rolling upgrade over to the operator, which continues from the progress in
+//! the status.
 //!
-//! No `requests.retry` is written: a retry deletes every pod that is not on the target at
-//! once, the leader included (`docs/facts/operator.md` P27). Without a failure there is
-//! nothing to retry.
+//! baoctl does not write `requests.retry`: a retry deletes all outdated pods at once, including the
+//! leader (`docs/facts/operator.md` P27). The status has no failure, so no retry is needed.
 
 use super::{published_progress::progress, rendering, rollout_hold::not_on_target};
 use crate::{
@@ -25,7 +24,7 @@ use crate::{
     },
 };
 
-/// Why this run is not the operator's to finish, if it is not.
+/// Returns the reason if the operator cannot finish this run.
 #[must_use]
 pub fn refused(run: &RunRecord, cluster: &Cluster) -> Option<&'static str> {
     if run.kind().changes_membership() {
@@ -48,20 +47,21 @@ pub fn refused(run: &RunRecord, cluster: &Cluster) -> Option<&'static str> {
     }
 }
 
-/// The same, for what only the StatefulSets show.
+/// Returns the reason if the state of the read replicas prevents a hand-over.
 pub(crate) fn refused_by_pods(run: &RunRecord, observed: &Observation) -> Option<&'static str> {
     let set = observed.workload(Pool::ReadReplicas)?;
     let is_outdated = |pod: &Pod| {
         pod.revision != set.update_revision || !run.target.is_image(set.image.as_deref())
     };
-    // It waits for them before the first voter (`docs/facts/operator.md` P30).
+    // The operator waits for the read replicas before it upgrades the first voter
+    // (`docs/facts/operator.md` P30).
     set.pods.iter().any(is_outdated).then_some(
         "some read replicas are not upgraded yet. The operator does not lower their partition, \
          so it would wait for them forever",
     )
 }
 
-/// The plan: all that is left, or what comes before the operator does it.
+/// Replaces the plan's steps with those of the hand-over, if one was requested.
 #[must_use]
 pub fn plan(plan: Plan, driver_change: DriverChange) -> Plan {
     if driver_change != DriverChange::ToOperator {
@@ -99,8 +99,9 @@ pub(crate) fn add_rendering(plan: &mut Plan, run: &RunRecord, observed: &Observa
     }
 }
 
-/// The next step: every pod is well, what is old is held by the partition, which an
-/// operator leaves alone until it is that pod's turn, and the status says how far it is.
+/// The next step of a hand-over. Every pod must be healthy, the old pods must be held by the
+/// partition, and the status must show the progress. The operator keeps the partition until it
+/// upgrades the next pod.
 pub(crate) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
     if let Fact::Unknown(why) = &world.observed.read_replicas {
         return Decision::unseen("the read replicas", why);
@@ -115,8 +116,8 @@ pub(crate) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
         }
         let old = not_on_target(world, workload);
         let needed = old.iter().map(|pod| pod.ordinal + 1).max().unwrap_or(0);
-        // Not `OnDelete`, whatever holds better while baoctl drives: an operator that goes on
-        // makes it a partition of 0 (`docs/facts/operator.md` P20).
+        // Always use a partition here, even if `OnDelete` is the safer hold during a run: the
+        // unpaused operator turns `OnDelete` into a partition of 0 (`docs/facts/operator.md` P20).
         let holds = matches!(workload.strategy, UpdateStrategy::RollingUpdate { partition, .. } if partition >= needed);
         if !holds {
             let hold = Hold::Partition(needed);
@@ -146,7 +147,7 @@ pub(crate) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
     })
 }
 
-/// The resource is the operator's again: the last write has arrived.
+/// Whether this is a hand-over and the run no longer holds the operation lock.
 pub(crate) fn is_done(world: &World<'_>, cluster: &Cluster) -> bool {
     let lock = cluster.status.operation_lock.as_ref();
     world.driver_change == DriverChange::ToOperator

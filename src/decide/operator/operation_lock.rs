@@ -1,4 +1,5 @@
-//! Whether the cluster is this run's to drive: lock, record, pause and a quiet operator.
+//! Takes and keeps control of the cluster: the operation lock, the run record, and a paused, idle
+//! operator.
 
 use super::{
     at_rest::is_at_rest, hand_over, pinned_target::version_changed, rollout_hold, safe_to_unpause,
@@ -24,7 +25,8 @@ use crate::{
     },
 };
 
-/// Lock, record and pause. `None` when all three are ours.
+/// The next step to take the lock, write the record and pause the operator. Returns `None` once all
+/// three are in place.
 pub(crate) fn own(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let run = world.run;
     let stored = match stored_run(run, cluster) {
@@ -38,8 +40,9 @@ pub(crate) fn own(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         return Some(Decision::Done);
     }
     if world.history.begun && stored.is_none() {
-        // Whoever replaces the whole resource removes `spec.paused` with it. An operator that
-        // is at work again undoes `OnDelete`, and leaves a partition alone.
+        // Replacing the whole OpenBaoCluster removes `spec.paused` as well as the record. The
+        // unpaused operator undoes `OnDelete` but keeps a partition, so only a partition is worth
+        // writing.
         let lasts = |act: &Action| {
             matches!(
                 act,
@@ -83,7 +86,7 @@ pub(crate) fn paused_before(cluster: &Cluster) -> Option<bool> {
     }
 }
 
-/// The run record as it is stored, where it is not another run's.
+/// Returns the stored record, or a halt if it is unreadable or belongs to another run.
 pub(crate) fn stored_run<'a>(
     run: &RunRecord,
     cluster: &'a Cluster,
@@ -104,7 +107,7 @@ pub(crate) fn stored_run<'a>(
     }
 }
 
-/// Of a run that had recorded itself.
+/// The halt for a run whose record was removed after it was written.
 pub(crate) fn record_removed() -> Halt {
     Halt::new(
         HaltReason::RecordLost,
@@ -115,9 +118,9 @@ pub(crate) fn record_removed() -> Halt {
     )
 }
 
-/// Somebody un-paused the operator: pods are held with the partition, which its
-/// controllers leave alone, before it is paused again; then a person has to say
-/// who drives.
+/// Handles an operator that was unpaused during the run. Holds the pods with the partition, which
+/// the operator does not change, then pauses it again and halts so that the user can decide who
+/// continues.
 fn unpaused(world: &World<'_>, paused: bool) -> Option<Decision> {
     let unpaused = world.history.unpaused.as_ref()?;
     if let Some(hold) = safe_to_unpause::before_leaving(world) {
@@ -153,7 +156,7 @@ fn lock(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     match &cluster.status.operation_lock {
         Some(lock) if lock.holder == holder => None,
         Some(lock) => {
-            // The lease is ours, so a baoctl holder is a run that is dead.
+            // This process holds the lease, so a lock held by baoctl belongs to a dead run.
             let takes_over = world.driver_change.takes_over() && lock.may_be_taken_over();
             let may = takes_over || lock.is_baoctl();
             // A pass that the operator began before the pause can write its lock back.
@@ -178,7 +181,7 @@ fn lock(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     }
 }
 
-/// Who has the lock, and what for, where that is to be seen.
+/// Describes who holds the lock and, if known, why.
 #[must_use]
 pub fn lock_held(lock: &OperationLock, run: &RunRecord, cluster: &Cluster) -> String {
     let held = format!(
@@ -192,28 +195,28 @@ pub fn lock_held(lock: &OperationLock, run: &RunRecord, cluster: &Cluster) -> St
     format!("{held}, so the operator is running its own operation{why}")
 }
 
-/// Whether the run is under way on the resource as it is: its record, its lock,
-/// the pause. A process that resumes one need not write any of them again.
+/// Whether the run's record, lock and operator pause are all in place, and no stop was requested. A
+/// process that resumes the run then need not write them again.
 #[must_use]
 pub fn is_under_way(run: &RunRecord, cluster: &Cluster) -> bool {
     cluster.pause_requested.is_none() && is_driven_by(run, cluster)
 }
 
-/// The same, whether somebody asks the run to stop or not.
+/// Whether the run's record, lock and operator pause are in place, even if a stop was requested.
 #[must_use]
 pub fn is_driven_by(run: &RunRecord, cluster: &Cluster) -> bool {
     !run.is_unpaused(cluster) && is_held_by(run, cluster)
 }
 
-/// The same, whether the operator keeps off or not: the record and the lock are the run's.
+/// Whether the record and the lock belong to the run, even if the operator is unpaused.
 #[must_use]
 pub fn is_held_by(run: &RunRecord, cluster: &Cluster) -> bool {
     (!run.kind().replaces_operator() || is_locked_by(run, cluster))
         && matches!(&cluster.run, Fact::Known(Some(stored)) if stored == run)
 }
 
-/// The run has the lock, and does not stand on the resource yet: whoever stopped it here
-/// would leave a lock that no `resume` knows of.
+/// Whether the run holds the lock but has not yet written its record. Stopping here would leave a
+/// lock that `resume` cannot find a run for.
 #[must_use]
 pub fn is_only_locked(run: &RunRecord, cluster: &Cluster) -> bool {
     is_locked_by(run, cluster) && cluster.run == Fact::Known(None)
@@ -224,13 +227,14 @@ fn is_locked_by(run: &RunRecord, cluster: &Cluster) -> bool {
     lock.is_some_and(|lock| lock.holder == run.holder())
 }
 
-/// The operator has stopped: it said so or left no trace for a pass length.
+/// Waits until the operator has stopped. Returns `None` once it has acknowledged the pause or has
+/// written nothing for a whole reconciliation period.
 pub(crate) fn quiet(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     if world.history.operator_quiet {
         return None;
     }
-    // Un-paused while nobody drove, it may have let Kubernetes take the old pods, which goes
-    // on however still it is itself.
+    // If the operator was unpaused while baoctl was not running, it may have started a rollout.
+    // Kubernetes continues that rollout even after the operator stops.
     if let Some(hold) = rollout_hold::against_rollouts(world) {
         return Some(Decision::Act(hold));
     }

@@ -1,4 +1,4 @@
-//! What a run aims at is pinned: what the resource asks for otherwise stops it (S9).
+//! A run's target is pinned: the run halts if the spec is changed to anything else (S9).
 
 use serde_json::json;
 
@@ -17,7 +17,7 @@ use crate::{
     },
 };
 
-/// Why the run may not go on, if somebody has changed what it aims at.
+/// Returns a halt if the replicas, version or image in the spec no longer match the run.
 pub(crate) fn target_changed(world: &World<'_>, cluster: &Cluster) -> Option<Halt> {
     let run = world.run;
     let halt = |what: String| Some(Halt::new(HaltReason::TargetChanged, what));
@@ -31,8 +31,8 @@ pub(crate) fn target_changed(world: &World<'_>, cluster: &Cluster) -> Option<Hal
         return halt(what);
     }
     let declared = is(&cluster.spec.version, &run.target.version);
-    // An unfinished run may have been given another image; until this process
-    // has declared it, the earlier one still stands there.
+    // An unfinished run may be resumed with another image. The spec keeps the earlier image until
+    // this process declares the new one.
     let image = cluster.spec.image.as_deref();
     if declared
         && (world.history.published.is_some() || run.is_restart())
@@ -47,8 +47,8 @@ pub(crate) fn target_changed(world: &World<'_>, cluster: &Cluster) -> Option<Hal
     None
 }
 
-/// What the resource asks for, and who wrote it, where that is neither the target
-/// nor, before it was declared, what the run leaves.
+/// Describes an unexpected `spec.version` and who wrote it. The target is always expected. The
+/// run's earlier versions are expected only until the target is published.
 #[must_use]
 pub fn version_changed(run: &RunRecord, cluster: &Cluster) -> Option<String> {
     let version = cluster.spec.version.as_str();
@@ -75,9 +75,9 @@ pub fn version_changed(run: &RunRecord, cluster: &Cluster) -> Option<String> {
     ))
 }
 
-/// What the resource asks for where a blue/green run has declared its target, and
-/// somebody took it back: each phase is written after the declaration (S9). An operator
-/// that finds the version that is current with a phase under way deletes green
+/// Describes the spec if it was reverted during a blue/green run. Phases are written only after the
+/// target is declared (S9), so a phase without that target means that the spec was changed. An
+/// operator that finds the current version in the spec during a phase deletes green
 /// (`docs/facts/operator.md` P33).
 #[must_use]
 pub fn taken_back(run: &RunRecord, cluster: &Cluster) -> Option<String> {
@@ -100,7 +100,7 @@ pub fn taken_back(run: &RunRecord, cluster: &Cluster) -> Option<String> {
     })
 }
 
-/// Whether the resource asks for anything but what the run aims at.
+/// Whether the spec conflicts with the run's target.
 #[must_use]
 pub(crate) fn asks_for_another(run: &RunRecord, cluster: &Cluster) -> bool {
     cluster.spec.replicas != run.target.replicas

@@ -20,8 +20,8 @@ use crate::{
     },
 };
 
-/// Writes the progress where the run would have to wait, or end, anyway: no pod's
-/// turn is put off for it, and no client that waits for a leader.
+/// Publishes the progress only if the run would otherwise wait or stop. The write must not delay
+/// the replacement of a pod, or clients that are waiting for a leader.
 pub(crate) fn publish_meanwhile(
     world: &World<'_>,
     cluster: &Cluster,
@@ -46,7 +46,8 @@ pub(crate) fn publish_meanwhile(
     }
 }
 
-/// A pod between two incarnations is on no target, for tens of milliseconds.
+/// Whether publishing would mark a completed pod as incomplete only because it is being recreated,
+/// which takes tens of milliseconds.
 fn takes_back_for_a_moment(publish: &Decision, wait: &Decision, world: &World<'_>) -> bool {
     let (Decision::Act(Action::Publish { completed_pods, .. }), Decision::Wait { blockers }) =
         (publish, wait)
@@ -62,19 +63,19 @@ fn takes_back_for_a_moment(publish: &Decision, wait: &Decision, world: &World<'_
     takes_back && blockers.iter().any(is_new)
 }
 
-/// What the next look is likely to find gone.
+/// Whether a blocker is likely to be gone by the next observation.
 fn passes_at_once(blocker: &Blocker, world: &World<'_>) -> bool {
     match blocker {
         Blocker::NotObserved { .. } | Blocker::NotAsked { .. } => true,
-        // Its controller counts a pod that has become Ready within tens of milliseconds.
+        // The budget's controller counts a newly Ready pod within tens of milliseconds.
         Blocker::BudgetExhausted => world.history.waited(blocker, world.now) < requeue::SOON,
         Blocker::NotCaughtUp { .. } => requeue::after_one(blocker, world) <= RECHECK_ENTRY,
         _ => false,
     }
 }
 
-/// Keeps `status.upgrade` in step with what is seen. Each value is written once
-/// by a process: whoever rewrites it afterwards is not fought with.
+/// Updates `status.upgrade` to match the observed progress. A process writes each value only once,
+/// so it does not fight another writer that changes it afterwards.
 pub(crate) fn publish(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     if is_completed(world.run, cluster) {
         return None;
@@ -100,7 +101,7 @@ pub(crate) fn publish(world: &World<'_>, cluster: &Cluster) -> Option<Decision> 
             .collect::<Vec<_>>(),
     );
     let wanted = (partition, order);
-    // As a set: once `status.upgrade` is gone its order is gone with it.
+    // Compare as sets, because the order is lost if `status.upgrade` is removed.
     let told = world
         .history
         .published
@@ -130,11 +131,11 @@ fn same_set(a: &[u32], b: &[u32]) -> bool {
     a.len() == b.len() && a.iter().all(|ordinal| b.contains(ordinal))
 }
 
-/// The lowest ordinal from which on every voter is done, and all that are.
-/// A voter counts as done once it was, for as long as it is on the target.
+/// Returns the lowest ordinal at and above which every voter is done, and the ordinals of all
+/// voters that are done. A voter that was published as done stays done while it is on the target.
 #[must_use]
 pub fn progress(world: &World<'_>) -> Option<(u32, Vec<u32>)> {
-    // Which revision is the target's shows once the controller has acted.
+    // The target revision is known only after the controller has observed the StatefulSet.
     let voters = world
         .observed
         .voters
@@ -160,7 +161,7 @@ pub fn progress(world: &World<'_>) -> Option<(u32, Vec<u32>)> {
     Some((partition, done))
 }
 
-/// It is not only that the pod was caught up: it has not been cut off since (S7).
+/// Whether the pod still follows the leader, and has not been cut off since it caught up (S7).
 fn is_in_step(pod: &Pod, voters: &Workload, world: &World<'_>) -> bool {
     voters.replicas <= 1
         || gates::step_trouble(pod, world.observed, world.history, world.now).is_none()

@@ -34,7 +34,7 @@ use crate::{
 /// The preflight check. If it is waived, baoctl sets the image itself.
 pub(crate) const CHECK: &str = check_id::OPERATOR_TEMPLATE;
 
-/// How often one process unpauses the operator.
+/// The maximum number of times that one process unpauses the operator.
 const ATTEMPTS: u32 = 3;
 
 /// Why setting the image is not enough.
@@ -66,7 +66,7 @@ pub(crate) fn needed(run: &RunRecord, observed: &Observation, to: DriverChange) 
     (!pools(observed).all(|(_, workload)| is_rendered(workload))).then_some(reason)
 }
 
-/// The same, unless the user waived it.
+/// Why the operator has to render the template, or `None` if the user waived that.
 pub(crate) fn due(run: &RunRecord, observed: &Observation, to: DriverChange) -> Option<Reason> {
     needed(run, observed, to).filter(|_| !is_waived(run))
 }

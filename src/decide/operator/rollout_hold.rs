@@ -1,21 +1,19 @@
-//! Which hold fits the pods that are still old.
+//! Chooses how to keep Kubernetes from replacing the old pods: a partition or `OnDelete`.
 //!
-//! Two things may undo a hold. An operator that somebody un-pauses turns
-//! `OnDelete` into `RollingUpdate` without a partition within 2 s, and
-//! Kubernetes then replaces every old pod, an old leader included, without a
-//! step-down; a partition it leaves alone, for it does not own that field
-//! (`docs/facts/operator.md` P20). And a pod that is lost below a partition
-//! comes back on the old revision, which past a one-way door cannot lead.
+//! Each has a weakness. If the operator is unpaused, it turns `OnDelete` into `RollingUpdate`
+//! without a partition within 2 s, and Kubernetes then replaces every old pod, including an old
+//! leader, without a step-down. The operator keeps a partition, because it does not own that field
+//! (`docs/facts/operator.md` P20). However, a pod that is lost below a partition is recreated on
+//! the old revision, which cannot lead after the point of no return.
 //!
-//! So the partition holds for as long as an old node leads, but for the moments
-//! in which a pod below it is away and must come back new. Once a new node
-//! leads beyond the door, `OnDelete` holds where a new pod would come back old:
-//! whatever an operator then replaces is no leader.
+//! baoctl therefore uses a partition while an old server leads, except while a pod below it is
+//! being recreated on the new revision. After the point of no return, it uses `OnDelete` if a new
+//! pod would otherwise be recreated as old. The leader is then new, so an unpaused operator would
+//! not replace it.
 //!
-//! Tried on paper and left: `minReadySeconds` as a brake, which the operator
-//! does not own either. `OrderedReady` makes no pod before all below it are
-//! available, so a brake that outlives its run would keep a lost pod from
-//! coming back.
+//! `minReadySeconds`, which the operator does not own either, is unsuitable as a hold.
+//! `OrderedReady` creates no pod until all lower ordinals are available, so a value left behind by
+//! a run would keep a lost pod from being recreated.
 
 use crate::{
     decide::{
@@ -33,7 +31,7 @@ use crate::{
     },
 };
 
-/// The hold for a pool in which these pods are old; `None` without any.
+/// The hold to use for a pool with these old pods. Returns `None` if there are no old pods.
 #[must_use]
 pub fn fitting(world: &World<'_>, workload: &Workload, kind: Pool, old: &[&Pod]) -> Option<Hold> {
     let partition = old.iter().map(|pod| pod.ordinal).max()? + 1;
@@ -51,8 +49,8 @@ pub fn fitting(world: &World<'_>, workload: &Workload, kind: Pool, old: &[&Pod])
     )
 }
 
-/// Pods that run the target and that the template would replace again: somebody has
-/// changed it since they were made, as a reloader does, or `kubectl rollout restart`.
+/// The pods that run the target but would be replaced again, because the template changed after
+/// they were created, for example by a reloader or `kubectl rollout restart`.
 pub fn old_again<'a>(world: &World<'a>, workload: &'a Workload) -> impl Iterator<Item = &'a Pod> {
     workload
         .pods
@@ -61,8 +59,8 @@ pub fn old_again<'a>(world: &World<'a>, workload: &'a Workload) -> impl Iterator
         .filter(|pod| !world.history.released.contains_key(&pod.pod.uid))
 }
 
-/// Whether a StatefulSet has `OnDelete` at rest: the plain chart's, and the voters' under
-/// blue/green. There it is no hold, and none is needed.
+/// Whether `OnDelete` is the StatefulSet's normal strategy, as it is for the Helm chart and for the
+/// voters of a blue/green cluster. Such a StatefulSet needs no hold.
 pub(crate) fn is_on_delete_at_rest(world: &World<'_>, kind: Pool) -> bool {
     let cluster = world.observed.cluster.known();
     let coloured = cluster.is_some_and(|cluster| cluster.spec.blue_green);
@@ -72,7 +70,8 @@ pub(crate) fn is_on_delete_at_rest(world: &World<'_>, kind: Pool) -> bool {
 
 fn was_new(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
     if world.run.kind().target_source() != TargetSource::Spec {
-        // That it was changed, and not when, is why the run is there.
+        // Such a run exists to replace the pods that differ from the template, whenever it was
+        // changed.
         return false;
     }
     let target = &world.run.target;
@@ -89,9 +88,9 @@ fn was_new(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
         && version() == Some(&target.version)
 }
 
-/// No node of the version the run came from can lead any more, by what was
-/// recorded; while one does all the same, the record is of a step-down that is
-/// still to be sent.
+/// Whether the record shows that the original version can no longer lead. Returns false while an
+/// old server still leads, because the record then describes a step-down that has not been sent
+/// yet.
 fn is_past_point_of_no_return(world: &World<'_>) -> bool {
     let run = world.run;
     let target = &run.target.version;
@@ -107,7 +106,7 @@ fn is_past_point_of_no_return(world: &World<'_>) -> bool {
         && !old_leads
 }
 
-/// The decision, or the change of the hold that has to come before it.
+/// Returns `decision`, or a change of the hold that must be made first.
 #[must_use]
 pub(crate) fn held(
     world: &World<'_>,
@@ -119,8 +118,8 @@ pub(crate) fn held(
     if is_on_delete_at_rest(world, kind) {
         return decision;
     }
-    // A refused eviction is tried again in seconds, one that waits for an entry
-    // comes with it, and a question is asked in this same pass.
+    // Keep `OnDelete` if an eviction is imminent: a refused eviction is retried within seconds, a
+    // wait for an entry ends with the next commit, and a server is probed in this same pass.
     let evicts = match &decision {
         Decision::Act(Action::Release { by, .. }) => by.is_direct(),
         Decision::Wait { blockers } => blockers.iter().all(|blocker| {
@@ -133,8 +132,9 @@ pub(crate) fn held(
         }),
         Decision::Act(_) | Decision::Reached(_) | Decision::Done | Decision::Halt(_) => false,
     };
-    // Kubernetes would replace each of them as soon as the one before is Ready, caught
-    // up or not, the leader without a step-down: 14 s without a leader, rehearsed.
+    // Kubernetes would replace each of these pods as soon as the previous one is Ready, even if it
+    // has not caught up, and the leader without a step-down. In a rehearsal, that left the cluster
+    // without a leader for 14 s.
     let past = |partition| {
         let mut pods = old_again(world, workload);
         pods.any(|pod| pod.ordinal >= partition && !pod.terminating)
@@ -158,9 +158,9 @@ pub(crate) fn held(
     }
 }
 
-/// The hold against a rollout that is not this run's: an old pod that it has not let go stands
-/// past the partition, and Kubernetes takes it as soon as the one before is Ready, caught up
-/// or not, a leader without a step-down.
+/// The hold that stops a rollout that this run did not start. It is needed if an old pod that the
+/// run has not released is at or above the partition. Kubernetes would replace that pod as soon as
+/// the previous one is Ready, without waiting for catch-up or a step-down.
 pub(crate) fn against_a_rollout(
     world: &World<'_>,
     workload: &Workload,
@@ -180,7 +180,7 @@ pub(crate) fn against_a_rollout(
     Some(Action::Hold { pool: kind, hold })
 }
 
-/// The same for each pool, before the pods have their turn.
+/// Checks each pool for a rollout that this run did not start, before any pod is replaced.
 pub(crate) fn against_rollouts(world: &World<'_>) -> Option<Action> {
     [Pool::ReadReplicas, Pool::Voters]
         .into_iter()
@@ -195,7 +195,7 @@ pub(crate) fn against_rollouts(world: &World<'_>) -> Option<Action> {
         })
 }
 
-/// A pod that was let go is still to come back.
+/// Whether any pod is missing, terminating or released for replacement.
 fn is_anyone_away(world: &World<'_>, workload: &Workload) -> bool {
     (0..workload.replicas).any(|ordinal| {
         workload
@@ -204,7 +204,7 @@ fn is_anyone_away(world: &World<'_>, workload: &Workload) -> bool {
     })
 }
 
-/// Pods that the next template, or the present one, would replace.
+/// The pods that the current template, or the target's template once it is set, would replace.
 pub(crate) fn not_on_target<'a>(world: &World<'_>, workload: &'a Workload) -> Vec<&'a Pod> {
     workload
         .pods

@@ -1,5 +1,5 @@
-//! Whether somebody may un-pause the operator: which pods that would replace, and the
-//! hold against it.
+//! Determines which pods would be replaced if the operator were unpaused, and the hold that
+//! prevents it.
 
 use super::{
     rendering,
@@ -17,17 +17,16 @@ use crate::{
     },
 };
 
-/// The hold that has to be written before a run leaves the cluster alone, or
-/// once somebody has un-paused the operator: `None` where every pod that is not
-/// on the target is held by the partition already. Where somebody has changed what the
-/// resource asks for, that is every pod, for as long as an old one could lead.
+/// The hold to write before a run stops, or after the operator was unpaused externally. Returns
+/// `None` if every pod that is not on the target is already held. If the spec no longer requests
+/// the run's target, all pods are held, as long as the old version can still lead.
 ///
-/// A pod that is away for its replacement then comes back on the old revision:
-/// it is replaced once more by whoever goes on.
+/// A pod that is being replaced at that moment is recreated on the old revision, and is replaced
+/// again when the upgrade continues.
 #[must_use]
 pub fn before_leaving(world: &World<'_>) -> Option<Action> {
     if !world.run.kind().uses_partition() {
-        // `OnDelete` is those sets' own strategy: a hold would be the one thing that
+        // These StatefulSets normally use `OnDelete`. Writing a partition is the only change that
         // could release a pod.
         return None;
     }
@@ -37,7 +36,7 @@ pub fn before_leaving(world: &World<'_>) -> Option<Action> {
     }
     let declared = is(&cluster.spec.version, &world.run.target.version);
     if !declared && cluster.status.upgrade.is_none() {
-        // No template can be the target's yet.
+        // The target is not declared yet, so the operator cannot render a template for it.
         return None;
     }
     [Pool::ReadReplicas, Pool::Voters]
@@ -47,8 +46,8 @@ pub fn before_leaving(world: &World<'_>) -> Option<Action> {
             let workload = world.observed.workload(kind)?;
             let changes = changes_template(world.run, cluster, workload);
             let hold = match fitting(world, workload, kind, &not_on_target(world, workload)) {
-                // Behind a partition new pods that are lost would come back old, and past a
-                // one-way door none of those can lead.
+                // Below a partition, a lost new pod would be recreated on the old version, which
+                // cannot lead after the point of no return.
                 Some(Hold::OnDelete) => Hold::OnDelete,
                 _ if changes => Hold::Partition(workload.replicas),
                 fits => fits?,
@@ -83,8 +82,8 @@ pub fn replaced_by_unpausing(cluster: &Cluster, workload: &Workload) -> Vec<PodN
         .collect()
 }
 
-/// Whether an operator would write another template over the run's: somebody has changed
-/// what the resource asks for since. Then no pod is on its target, new ones included.
+/// Whether the operator would overwrite the run's template because the spec has changed. It would
+/// then replace every pod, including the new ones.
 fn changes_template(run: &RunRecord, cluster: &Cluster, workload: &Workload) -> bool {
     let target = &run.target;
     let asks_for_it = is(&cluster.spec.version, &target.version)
@@ -98,8 +97,8 @@ fn changes_template(run: &RunRecord, cluster: &Cluster, workload: &Workload) -> 
     target.is_image(workload.image.as_deref()) && !asks_for_it
 }
 
-/// What is above the partition and old was let go by this run: one pod, which
-/// went through every gate.
+/// Whether this run released every old pod at or above the partition. That is at most one pod,
+/// which passed every safety gate.
 fn is_let_go(world: &World<'_>, workload: &Workload, partition: u32) -> bool {
     not_on_target(world, workload)
         .iter()
