@@ -11,7 +11,7 @@ use crate::model::{
 const OLDEST: Version = Version::new(0, 0, 0);
 const NEWEST: Version = Version::new(u64::MAX, 0, 0);
 
-/// Why a pair must not be attempted at all.
+/// Returns the reason if an upgrade between these versions must never be attempted.
 #[must_use]
 pub fn known_bad(from: &Version, to: &Version) -> Option<&'static str> {
     VersionData::built_in().bad_pair(from, to)
