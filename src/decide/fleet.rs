@@ -20,7 +20,7 @@ use crate::model::{
     workload::{ContainerState, Pod},
 };
 
-/// How often a disruption restarts a cluster's soak. The next one fails the gate.
+/// How many times a disruption may restart a cluster's soak. One more fails the gate.
 const SOAK_RESTARTS: u32 = 2;
 /// A server reports its time in whole seconds, and a response takes time, so the start of a
 /// leadership differs slightly between observations.

@@ -1,4 +1,4 @@
-//! What to do next, as a function of values.
+//! Pure functions that decide what to do next from the observed state.
 
 pub(crate) mod assessment;
 pub mod blue_green;
@@ -30,26 +30,26 @@ mod tests;
 pub use self::released::*;
 use crate::model::{action::Action, blocker::Blocker, blue_green_run::Until, halt::Halt};
 
-/// What a pass comes to.
+/// The result of one pass of the decision loop.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Decision {
-    /// Perform this, then look again.
+    /// Perform this action, then observe again.
     Act(Action),
-    /// Nothing may be done now. [`requeue::after`] says when to look again.
+    /// No action is safe now. [`requeue::after`] returns when to observe again.
     Wait {
-        /// All the reasons.
+        /// Every reason for the wait.
         blockers: Vec<Blocker>,
     },
-    /// A blue/green run has come as far as it was asked to go by itself.
+    /// A blue/green run has reached the point at which it was asked to stop.
     Reached(Until),
-    /// The upgrade is complete and the resource is the operator's again.
+    /// The run is complete, and baoctl has given up control of the cluster.
     Done,
-    /// Stop and say why.
+    /// Stop and report the reason.
     Halt(Halt),
 }
 
 impl Decision {
-    /// Waits for one thing.
+    /// A wait with a single blocker.
     #[must_use]
     pub fn wait(blocker: Blocker) -> Self {
         Self::Wait {
@@ -57,7 +57,7 @@ impl Decision {
         }
     }
 
-    /// Waits for something that could not be seen.
+    /// A wait for something that could not be observed.
     #[must_use]
     pub fn unseen(what: &str, why: &str) -> Self {
         Self::wait(Blocker::Unseen {

@@ -107,7 +107,8 @@ fn unheld_pods(run: &RunRecord, observed: &Observation) -> Option<String> {
     })
 }
 
-/// Whether the status already calls green blue, so that only the final writes are left.
+/// Whether the status already records the green revision as the new blue one, so that only the
+/// final writes remain.
 fn is_renamed(run: &RunRecord, cluster: &Cluster) -> bool {
     let green = run.blue_green.as_ref().map(|colours| &colours.green);
     green.is_some() && green == cluster.status.blue_revision()

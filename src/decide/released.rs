@@ -103,8 +103,8 @@ pub mod in_the_way {
         next_step::lines(&obstacles(about, run, observed))
     }
 
-    /// How a pod gets its vote back; autopilot does it within its next round. It is asked for by
-    /// its id in the list, which need not be its name.
+    /// The command that promotes a pod to a voter, which autopilot carries out in its next round.
+    /// The command uses the Raft ID, which can differ from the pod's name.
     #[must_use]
     pub fn give_vote(pod: &PodName, members: Option<&Membership>) -> String {
         promotion(pod, members).to_string()
@@ -115,7 +115,7 @@ pub mod outline {
     use super::*;
     use crate::decide::planning::outline::outline_with;
 
-    /// Lays out what is left to do for a run.
+    /// Builds the plan of a run's remaining steps.
     #[must_use]
     pub fn outline(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
         outline_with(run, survey, order_reason, &RecordSupplement::default())
@@ -126,7 +126,7 @@ pub mod permissions {
     use super::*;
     pub use crate::decide::planning::permissions::*;
 
-    /// The verbs the run uses, each once, with what for.
+    /// The permissions that the run needs, each listed once with its purpose.
     #[must_use]
     pub fn permissions(resource: &Cluster, access: &Access, run: &RunRecord) -> Vec<Permission> {
         permissions_with(resource, access, run, ReleaseBy::Eviction)
@@ -137,7 +137,7 @@ pub mod pinned_target {
     use super::*;
     pub use crate::decide::operator::pinned_target::*;
 
-    /// The command that makes the resource ask for the run's target again.
+    /// The command that sets the OpenBaoCluster's spec back to the run's target.
     #[must_use]
     pub fn ask_for_target(run: &RunRecord, cluster: &ClusterRef) -> String {
         patch_to_target(run, cluster).to_string()

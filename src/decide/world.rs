@@ -1,4 +1,4 @@
-//! The arguments of every decision, under one name.
+//! The inputs of every decision.
 
 use std::time::Duration;
 
@@ -8,27 +8,27 @@ use crate::model::{
     workload::Pod,
 };
 
-/// What a decision is a function of. Nothing else: no client, no clock, no
-/// random number.
+/// Everything that a decision depends on. Decisions use no client, clock or random numbers.
 #[derive(Debug, Clone, Copy)]
 pub struct World<'a> {
     /// The run as this process knows it: the stored record when there is one,
     /// else the one it will store.
     pub run: &'a RunRecord,
-    /// Whether another driver's lock may be taken, or the operator is to finish.
+    /// Whether this run may take over another holder's lock, or hands the upgrade over to the
+    /// operator.
     pub driver_change: DriverChange,
     /// The latest observation.
     pub observed: &'a Observation,
     /// What the observations before it showed.
     pub history: &'a History,
-    /// How long a new pod may take to be Ready, to answer and to catch up.
+    /// How long a new pod may take to become Ready, respond and catch up.
     pub start_timeout: Duration,
-    /// Now, on the clock the history uses.
+    /// The current time, on the same clock as the history.
     pub now: Duration,
 }
 
 impl<'a> World<'a> {
-    /// The pod of that name, of whichever pool.
+    /// Finds a pod by name in any pool.
     #[must_use]
     pub fn pod(&self, name: &PodName) -> Option<&'a Pod> {
         self.observed.pod(name)
