@@ -1,21 +1,21 @@
-//! The names by which a cluster and its parts are known.
+//! Identifiers for a cluster and its parts.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// One `OpenBaoCluster` resource.
+/// The namespace and name of an OpenBao cluster.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ClusterRef {
-    /// Its namespace.
+    /// The namespace of the cluster.
     pub namespace: String,
-    /// Its name.
+    /// The name of the cluster.
     pub name: String,
 }
 
 impl ClusterRef {
-    /// How kubectl calls the resource, with its group.
+    /// The qualified kind of an OpenBaoCluster, as kubectl prints it.
     pub const RESOURCE: &str = "openbaocluster.openbao.org";
 }
 
@@ -25,15 +25,15 @@ impl fmt::Display for ClusterRef {
     }
 }
 
-/// A pod's name. OpenBao's raft `node_id` is the same text on clusters of the
-/// operator (`node_id = ${HOSTNAME}`).
+/// The name of a pod. On clusters that the operator manages, it is also the Raft node ID (`node_id
+/// = ${HOSTNAME}`).
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(transparent)]
 pub struct PodName(pub String);
 
 impl PodName {
-    /// The pod of a StatefulSet at an ordinal.
+    /// Returns the name of a StatefulSet's pod at `ordinal`.
     #[must_use]
     pub fn of(statefulset: &str, ordinal: u32) -> Self {
         Self(format!("{statefulset}-{ordinal}"))
@@ -52,14 +52,14 @@ impl fmt::Display for PodName {
     }
 }
 
-/// One incarnation of a pod: the name comes back after a restart, the UID
-/// never does.
+/// One instance of a pod, identified by name and UID. A recreated pod has the same name but a new
+/// UID.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct PodRef {
-    /// Its name.
+    /// The name of the pod.
     pub name: PodName,
-    /// Its UID.
+    /// The UID of the pod.
     pub uid: String,
 }
 
@@ -69,18 +69,18 @@ impl fmt::Display for PodRef {
     }
 }
 
-/// A `metadata.resourceVersion`: every write carries the one its decision was
-/// made on, so that a write based on an outdated view is refused.
+/// A `metadata.resourceVersion`. Every write includes the version that its decision was based on,
+/// so that the API server rejects a write based on outdated state.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct ResourceVersion(pub String);
 
-/// Which of the cluster's StatefulSets.
+/// A group of the cluster's pods that has its own StatefulSet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum Pool {
-    /// The raft voters.
+    /// The Raft voters.
     Voters,
     /// Permanent non-voters in a StatefulSet of their own
     /// (`docs/facts/operator.md` P1).
@@ -96,7 +96,7 @@ impl fmt::Display for Pool {
     }
 }
 
-/// Whether Kubernetes takes a text as the name of an object: a DNS subdomain.
+/// Returns true if `text` is a valid Kubernetes object name (a DNS subdomain).
 #[must_use]
 pub fn is_name(text: &str) -> bool {
     let ends = |c: Option<char>| c.is_some_and(|c| c.is_ascii_lowercase() || c.is_ascii_digit());

@@ -1,10 +1,9 @@
-//! The word that a mistyped one was meant to be.
+//! Suggests a correction for a mistyped word.
 
-/// How alike two words are that one of them may stand for the other, by
-/// Jaro-Winkler: 1 is the same word.
+/// The Jaro-Winkler similarity that a suggestion must exceed. Identical words score 1.
 const ALIKE: f64 = 0.8;
 
-/// The most alike of the known words, where one is alike enough to be meant.
+/// Returns the known word that is most similar to `word`, if any is similar enough.
 #[must_use]
 pub fn nearest<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     known

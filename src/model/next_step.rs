@@ -45,17 +45,18 @@ impl fmt::Display for NextStep {
     }
 }
 
-/// One line for each step, as a halt's `next` has them.
+/// Formats each step as one line, for a halt's `next` field.
 pub(crate) fn lines(steps: &[NextStep]) -> Vec<String> {
     steps.iter().map(ToString::to_string).collect()
 }
 
-/// The same lines as one text, as `remedy` and `hint` have them.
+/// Joins the lines into one text, for the `remedy` and `hint` fields.
 pub(crate) fn paragraph(steps: &[NextStep]) -> Option<String> {
     (!steps.is_empty()).then(|| lines(steps).join("\n"))
 }
 
-/// The commands without their descriptions, as a document's `next` has them.
+/// Returns the command of each step, or its description if it has none, for a document's `next`
+/// field.
 pub(crate) fn commands(steps: &[NextStep]) -> Vec<String> {
     let line = |step: &NextStep| {
         step.command

@@ -1,23 +1,23 @@
-//! What one OpenBao node says of itself.
+//! The state that one OpenBao server reports about itself.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{fact::Fact, version::Version};
 
-/// The answers of one node in one pass. Both are local to the node and need no
-/// token (`docs/facts/openbao.md` O13, O14).
+/// The responses of one server in one observation. The server answers both requests locally, and
+/// neither needs a token (`docs/facts/openbao.md` O13, O14).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct NodeView {
-    /// `sys/health`.
+    /// The response from `sys/health`.
     pub health: Fact<Health>,
-    /// `sys/leader`.
+    /// The response from `sys/leader`.
     pub leader: Fact<LeaderAnswer>,
 }
 
 impl NodeView {
-    /// A node of which nothing could be learned, for one reason.
+    /// Creates a view in which both responses are unknown for the same reason.
     #[must_use]
     pub fn unknown(why: &str) -> Self {
         Self {
@@ -26,14 +26,14 @@ impl NodeView {
         }
     }
 
-    /// Whether this node itself claims to be active. Health 200 is no proof:
-    /// a wedged node may say it for ever (O12).
+    /// Returns true if the server reports in `sys/leader` that it is active. Status 200 from
+    /// `sys/health` is not proof, because a hung server can return it indefinitely (O12).
     #[must_use]
     pub fn is_active(&self) -> bool {
         self.leader.known().is_some_and(|leader| leader.is_self)
     }
 
-    /// The version of the running process, if the node said it.
+    /// Returns the version of the running process, if the server reported it.
     #[must_use]
     pub fn version(&self) -> Option<&Version> {
         self.health
@@ -41,7 +41,7 @@ impl NodeView {
             .and_then(|health| health.version.as_ref())
     }
 
-    /// Whether the node answered that it is initialized and unsealed.
+    /// Returns true if the server reported that it is initialized and unsealed.
     #[must_use]
     pub fn is_unsealed(&self) -> bool {
         self.health
@@ -49,18 +49,18 @@ impl NodeView {
             .is_some_and(|health| health.initialized && !health.sealed)
     }
 
-    /// The raft index this node has applied, if it said so.
+    /// Returns the Raft index that the server has applied, if it reported one.
     #[must_use]
     pub fn applied_index(&self) -> Option<u64> {
         self.leader.known().and_then(|leader| leader.applied_index)
     }
 }
 
-/// The body of `sys/health`, which comes with every status code.
+/// The body of a `sys/health` response. It is present with every status code.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Health {
-    /// Whether the cluster was ever initialized, as this node knows it.
+    /// Whether the server considers the cluster initialized.
     pub initialized: bool,
     /// Whether this node is sealed.
     pub sealed: bool,
@@ -72,7 +72,7 @@ pub struct Health {
     pub cluster_id: Option<String>,
     /// The node's own clock, whole seconds.
     pub server_time: Option<Timestamp>,
-    /// While it is sealed and people hold the keys: how far they have come.
+    /// The unseal progress, if the server is sealed and must be unsealed manually.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub keys: Option<UnsealKeys>,
     /// The storage type. It is only requested from a server that reports no Raft index.
@@ -83,26 +83,26 @@ pub struct Health {
     pub node_id: Option<String>,
 }
 
-/// Keys of a Shamir seal, as a sealed node counts them. They are lost with the
-/// process: a node that is restarted needs all of them again.
+/// The progress of unsealing a server that has a Shamir seal. A restart loses the progress, so all
+/// keys must be entered again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct UnsealKeys {
-    /// So many it was given.
+    /// The number of unseal keys entered so far.
     pub given: u32,
-    /// So many unseal it.
+    /// The number of unseal keys required.
     pub needed: u32,
 }
 
-/// The body of `sys/leader`. Every field but `is_self` may be absent, and
-/// which are differs between 2.4, 2.6 and 2.7 (O14).
+/// The body of a `sys/leader` response. Any field except `is_self` can be absent, and the absent
+/// fields differ between 2.4, 2.6 and 2.7 (O14).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct LeaderAnswer {
-    /// This node is active. The one proof of leadership.
+    /// Whether this server is active. This is the only proof of leadership.
     pub is_self: bool,
-    /// The API address of the node this one believes active: a hint, stale for
-    /// seconds after a change.
+    /// The API address of the server that this one believes is active. It is only a hint, and can
+    /// be stale for seconds after a leader change.
     pub leader_address: Option<String>,
     /// That server's cluster address. Unlike the API address, it is never shared.
     #[serde(default, skip_serializing_if = "Option::is_none")]

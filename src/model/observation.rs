@@ -1,4 +1,4 @@
-//! Everything one pass observed.
+//! The state of a cluster, as read in one poll.
 
 use std::collections::BTreeMap;
 
@@ -19,42 +19,40 @@ use super::{
     workload::{Pod, Workload},
 };
 
-/// One observation of the world.
+/// The Kubernetes objects and server responses that one poll read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Observation {
-    /// When it was complete, wall clock.
+    /// The wall-clock time when the poll finished.
     pub at: Timestamp,
-    /// The resource.
+    /// The cluster's OpenBaoCluster, or its equivalent for a Helm chart cluster.
     pub cluster: Fact<Cluster>,
     /// The voters' StatefulSet.
     pub voters: Fact<Workload>,
-    /// The read replicas' StatefulSet; `None` where the cluster has none.
+    /// The read replicas' StatefulSet; `None` if the cluster has none.
     pub read_replicas: Fact<Option<Workload>>,
-    /// The StatefulSet of the other colour, where the run has one: green beside
-    /// the voters until the resource names green as theirs, what is left of
-    /// blue from then on. `None` where it does not exist.
+    /// The second StatefulSet of a blue/green run; `None` if it does not exist. This is green until
+    /// the OpenBaoCluster's status names green as the voters' revision, and the remains of blue
+    /// after that.
     pub other_colour: Fact<Option<Workload>>,
-    /// What belongs to the colours beside their StatefulSets; `None` for a run
-    /// that has no colours.
+    /// The blue/green objects other than the StatefulSets; `None` if the run is not blue/green.
     pub colour_parts: Fact<Option<ColourParts>>,
-    /// The Job of the pre-promotion hook; `None` where there is none, and for a
-    /// cluster or a run that has no hook.
+    /// The Job of the pre-promotion hook; `None` if the Job does not exist, or if the cluster or
+    /// run has no hook.
     pub hook: Fact<Option<HookJob>>,
-    /// Each pod's own answers.
+    /// The responses of each pod's server.
     pub nodes: BTreeMap<PodName, NodeView>,
-    /// The membership by the active node.
+    /// The Raft members, as the leader lists them.
     pub membership: Fact<Membership>,
-    /// Whether each pod's node could lead, by its own answer: asked only where a
-    /// step-down comes next.
+    /// Whether each pod's server is able to become leader, based on its own response. The servers
+    /// are only asked if the next action is a step-down.
     pub candidates: BTreeMap<PodName, Fact<bool>>,
-    /// Evictions the disruption budget allows now; `None` without a budget.
+    /// The number of evictions that the disruption budget allows now; `None` without a budget.
     pub disruptions_allowed: Fact<Option<i32>>,
     /// The budget that `disruptions_allowed` comes from, if one was read.
     #[serde(default)]
     pub budget: Option<DisruptionBudget>,
-    /// Unfinished Jobs of the operator for this cluster (component upgrade or
-    /// backup).
+    /// The operator's unfinished upgrade and backup Jobs for this cluster.
     pub active_jobs: Fact<Vec<String>>,
 }
 
@@ -64,7 +62,7 @@ impl Observation {
         self.cluster.known()?.run.known()?.as_ref()
     }
 
-    /// The workload of a pool, if it is there and was seen.
+    /// Returns the StatefulSet of a pool, if it exists and could be read.
     #[must_use]
     pub fn workload(&self, pool: Pool) -> Option<&Workload> {
         match pool {
@@ -73,14 +71,14 @@ impl Observation {
         }
     }
 
-    /// The StatefulSet of the other colour, if it is there and was seen.
+    /// Returns the second StatefulSet of a blue/green run, if it exists and could be read.
     #[must_use]
     pub fn other_colour(&self) -> Option<&Workload> {
         self.other_colour.known().and_then(Option::as_ref)
     }
 
-    /// Whether green's StatefulSet is there: beside the voters', or as theirs once the
-    /// status calls it blue.
+    /// Returns true if green's StatefulSet exists, either as the second StatefulSet or, once the
+    /// status lists its revision as blue, as the voters' StatefulSet.
     #[must_use]
     pub fn has_green(&self, green: &Revision) -> bool {
         let cluster = self.cluster.known();
@@ -92,7 +90,7 @@ impl Observation {
             })
     }
 
-    /// The same, to complete them.
+    /// Returns mutable references to the StatefulSets that were read, so that details can be added.
     pub fn workloads_mut(&mut self) -> impl Iterator<Item = &mut Workload> {
         let voters = match &mut self.voters {
             Fact::Known(set) => Some(set),
@@ -106,33 +104,34 @@ impl Observation {
         voters.into_iter().chain(others)
     }
 
-    /// The StatefulSets that were seen.
+    /// Returns the StatefulSets that were read.
     pub fn workloads(&self) -> impl Iterator<Item = &Workload> {
         self.colours().chain(self.workload(Pool::ReadReplicas))
     }
 
-    /// The StatefulSets of both colours, as far as they were seen.
+    /// Returns the voters' StatefulSet and the second blue/green StatefulSet, if they were read.
     fn colours(&self) -> impl Iterator<Item = &Workload> {
         self.voters.known().into_iter().chain(self.other_colour())
     }
 
-    /// Whether a template that others write has its revision by now. Before, each pod has
-    /// that of the last one, and none seems to be behind.
+    /// Returns false if the StatefulSet controller has not yet processed the latest template of a
+    /// Helm chart cluster. Until it has, the update revision is that of the previous template, so
+    /// no pod appears outdated.
     #[must_use]
     pub fn knows_the_template(&self) -> bool {
         let chart = self.cluster.known().and_then(|it| it.chart.as_ref());
         chart.is_none() || self.voters.known().is_none_or(Workload::is_observed)
     }
 
-    /// The pods whose nodes may lead: those of either colour.
+    /// Returns the pods whose servers can become leader, in both blue and green.
     pub fn candidates_for_leader(&self) -> impl Iterator<Item = &Pod> {
         let pods = self.colours().flat_map(|workload| &workload.pods);
         pods.filter(|pod| !self.has_founded_another(pod))
     }
 
-    /// Under blue/green, a node that leads a cluster of its own founding
-    /// (`docs/facts/openbao.md` O25) says nothing about who leads this one, and
-    /// has opened no door of its.
+    /// Returns true if, during a blue/green run, the pod's server has initialized a separate
+    /// cluster (`docs/facts/openbao.md` O25). Its leadership there is no evidence about this
+    /// cluster's leader, and does not pass the point of no return.
     fn has_founded_another(&self, pod: &Pod) -> bool {
         let run = self.cluster.known().and_then(|cluster| cluster.run.known());
         let run = run.and_then(Option::as_ref);
@@ -151,7 +150,7 @@ impl Observation {
         self.colours().flat_map(Workload::pod_names)
     }
 
-    /// The pod of that name, of whichever StatefulSet.
+    /// Returns the pod with this name, from any StatefulSet.
     #[must_use]
     pub fn pod(&self, name: &PodName) -> Option<&Pod> {
         self.workloads()
@@ -159,14 +158,14 @@ impl Observation {
             .find(|pod| pod.pod.name == *name)
     }
 
-    /// The StatefulSet a pod of that name belongs to, whether it exists now or not.
+    /// Returns the StatefulSet that owns this pod name, even if the pod does not exist now.
     #[must_use]
     pub fn set_of(&self, name: &PodName) -> Option<&Workload> {
         self.workloads()
             .find(|workload| workload.pod_names().any(|pod| pod == *name))
     }
 
-    /// A node's answers; unknown when the pod was not asked.
+    /// Returns a server's responses; `None` if the server was not queried.
     #[must_use]
     pub fn node(&self, pod: &PodName) -> Option<&NodeView> {
         self.nodes.get(pod)

@@ -1,4 +1,4 @@
-//! A container of a pod that is not OpenBao's.
+//! The init containers and sidecars of an OpenBao pod.
 
 use std::fmt;
 
@@ -6,14 +6,14 @@ use serde::{Deserialize, Serialize};
 
 use super::workload::ContainerState;
 
-/// One that keeps its pod from being Ready: an init container that has not
-/// ended well, or a sidecar that is not ready.
+/// A container that keeps its pod from being Ready: an init container that has not completed
+/// successfully, or a sidecar that is not ready.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct OtherContainer {
     /// Its name in the pod.
     pub name: String,
-    /// What it is to the pod.
+    /// Whether it is an init container or a sidecar.
     pub kind: ContainerKind,
     /// Its state.
     pub state: ContainerState,
@@ -21,13 +21,13 @@ pub struct OtherContainer {
     pub restarts: u32,
 }
 
-/// What a container that is not OpenBao's is to its pod.
+/// The role of a container other than the OpenBao container.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum ContainerKind {
-    /// Runs before OpenBao's; one of `initContainers`.
+    /// An entry of `initContainers`, which runs before the OpenBao container.
     Init,
-    /// Runs beside OpenBao's: a mesh's proxy, an agent.
+    /// A container that runs alongside OpenBao, such as a service mesh proxy or an agent.
     Sidecar,
 }
 

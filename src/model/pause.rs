@@ -1,31 +1,31 @@
-//! A person's request that a running upgrade stop at its next safe point.
+//! A user's request to stop a running upgrade at its next safe point.
 
 use std::fmt;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// The value of the annotation `baoctl.openbao.org/pause-requested`.
+/// A request to pause, stored in the annotation `baoctl.openbao.org/pause-requested`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct PauseRequest {
-    /// Who asked.
+    /// The user who requested the pause.
     pub by: String,
-    /// When.
+    /// The time of the request.
     pub at: Timestamp,
-    /// Why, in the words given with `--reason`.
+    /// The text that was passed with `--reason`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// `spec.paused` before the request, which `resume` puts back when there is
-    /// no unfinished run to remember it.
+    /// The value of `spec.paused` before the request. `resume` restores it if no unfinished run has
+    /// recorded that value.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub paused_before: Option<bool>,
 }
 
 impl PauseRequest {
-    /// Whether a run of this user may end the pause: their own, or one they take
-    /// over by name.
+    /// Returns true if `user` may end the pause: they requested it, or they explicitly take it
+    /// over.
     #[must_use]
     pub fn is_for(&self, user: &str, taken_over: bool) -> bool {
         taken_over || self.by == user

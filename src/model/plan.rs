@@ -1,4 +1,5 @@
-//! The plan shown before consent: a projection for people, never the program.
+//! The plan that is shown before the confirmation prompt. It is only a forecast for the user, and
+//! does not drive the run.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,36 +12,36 @@ use super::{
     waiver::Waiver,
 };
 
-/// What will happen, pod by pod.
+/// The expected steps of an upgrade.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Plan {
     /// The cluster.
     pub cluster: ClusterRef,
-    /// The version it runs.
+    /// The current version.
     pub from: Version,
-    /// The version it will run.
+    /// The target version.
     pub to: Version,
-    /// The image it will run.
+    /// The target image.
     pub image: String,
-    /// The order chosen.
+    /// The order in which the pods are replaced.
     pub order: Order,
-    /// Why that one.
+    /// The reason why that order was chosen.
     pub order_reason: String,
-    /// The active node now.
+    /// The current leader.
     pub leader: Option<PodName>,
     /// How many times leadership is expected to move.
     pub leader_moves: u32,
     /// The steps.
     pub steps: Vec<PlanStep>,
-    /// The step (index into `steps`) after which the old version cannot lead
-    /// again, for a one-way pair.
+    /// For an irreversible upgrade, the index in `steps` of the step after which the old version
+    /// can no longer lead.
     pub point_of_no_return: Option<usize>,
-    /// The colours of a blue/green run; `None` for a rolling one.
+    /// The details of a blue/green upgrade, absent for a rolling upgrade.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub colours: Option<BlueGreenRun>,
-    /// Waivers in force.
+    /// The safety rules that the user has waived.
     pub waivers: Vec<Waiver>,
     /// The settings in which the new pods differ from the running ones.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -59,9 +60,9 @@ pub(crate) const fn expected_seconds(is_blue_green: bool, pods: u64) -> u64 {
 }
 
 impl Plan {
-    /// Minutes it takes where pods start within seconds and nothing is in the way. With
-    /// three pods 45 to 60 s were measured, and 67 to 103 s for two colours
-    /// (`docs/facts/operator.md` P38).
+    /// Returns the expected duration in minutes, if pods start within seconds and nothing blocks
+    /// the run. With three pods, a rolling upgrade was measured at 45 to 60 s, and blue/green at 67
+    /// to 103 s (`docs/facts/operator.md` P38).
     #[must_use]
     pub fn expected_minutes(&self) -> u64 {
         let pods = self.steps.iter().filter(|step| step.pod.is_some()).count() as u64;
@@ -74,15 +75,15 @@ impl Plan {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct PlanStep {
-    /// What it does.
+    /// A description of the step.
     pub text: String,
-    /// The object it writes, when it writes one: `kind/name field`.
+    /// The object that the step writes, if any, as `kind/name field`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub writes: Option<String>,
-    /// The pod it replaces.
+    /// The pod that the step replaces.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod: Option<PodName>,
-    /// The pool of that pod.
+    /// Whether that pod is a voter or a read replica.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pool: Option<Pool>,
     /// Whether the step only changes the update strategy; text output shows it only with `-v`.
@@ -91,7 +92,7 @@ pub struct PlanStep {
 }
 
 impl PlanStep {
-    /// A step that writes no object of Kubernetes's.
+    /// Creates a step that writes no Kubernetes object.
     #[must_use]
     pub const fn says(text: String) -> Self {
         Self {
@@ -103,7 +104,7 @@ impl PlanStep {
         }
     }
 
-    /// A step that writes this object: `kind/name field`.
+    /// Creates a step that writes `object`, given as `kind/name field`.
     #[must_use]
     pub fn writing(text: &str, object: String) -> Self {
         Self {

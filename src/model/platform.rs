@@ -134,7 +134,7 @@ pub enum Migration {
 pub struct OperatorProfile {
     /// The API group of the cluster's OpenBaoCluster.
     pub group: ApiGroup,
-    /// Which behaviour to expect.
+    /// The range of operator releases, which determines the behaviour to expect.
     pub generation: OperatorGeneration,
     /// Set while the cluster must not be changed.
     pub migration: Option<Migration>,
@@ -160,7 +160,8 @@ impl OperatorProfile {
         self.is_since(OperatorGeneration::ObservesGeneration)
     }
 
-    /// It finishes its own rolling upgrades (P28), and waits for a retry after a failure (P27).
+    /// The operator finishes its own rolling upgrades (P28), and waits for a retry after a failure
+    /// (P27).
     pub(crate) fn finishes_rolling_upgrades(self) -> bool {
         self.is_since(OperatorGeneration::AcceptsStrategy)
     }
@@ -170,36 +171,36 @@ impl OperatorProfile {
         self.is_since(OperatorGeneration::RecordsTemplate)
     }
 
-    /// It renders the template of a failed upgrade without replacing pods, and records what it
-    /// rendered (P45).
+    /// The operator renders the template of a failed upgrade without replacing pods, and records
+    /// what it rendered (P45).
     pub(crate) fn renders_held_templates(self) -> bool {
         self.is_since(OperatorGeneration::RecordsTemplate)
     }
 
-    /// It does not continue an upgrade whose template it did not render (P45).
+    /// The operator does not continue an upgrade whose template it did not render (P45).
     pub(crate) fn guards_template(self) -> bool {
         self.is_since(OperatorGeneration::GuardsTemplate)
     }
 
-    /// It renders another TLS listener for one of these versions than for the other (P46).
+    /// The operator renders different TLS listeners for these two versions (P46).
     pub(crate) fn changes_listener(self, one: &Version, other: &Version) -> bool {
         let reloads = |version: &Version| version.line() >= (2, 7);
         self.is_since(OperatorGeneration::RecordsTemplate) && reloads(one) != reloads(other)
     }
 
-    /// It neither runs this rolling upgrade nor renders its template (P47).
+    /// The operator neither runs this rolling upgrade nor renders its template (P47).
     pub(crate) fn refuses_upgrade(self, from: &Version, to: &Version) -> bool {
         self.group >= ApiGroup::KubeBao && from.line() < (2, 6) && to.line() >= (2, 6)
     }
 
-    /// An update of the OpenBaoCluster may need permissions on what its spec names (P48). That
-    /// starts with 0.3, which no generation separates from the releases just before it.
+    /// An update of the OpenBaoCluster may need permissions on the objects that its spec references
+    /// (P48). This starts with 0.3, which is in the same generation as the releases just before it.
     pub(crate) fn authorizes_references(self) -> bool {
         self.is_since(OperatorGeneration::ObservesGeneration)
     }
 
-    /// It may mark its objects with an annotation that other users cannot set (P49). That starts
-    /// with 0.4.0. Earlier releases of the same generation ignore the annotation.
+    /// The operator may mark its objects with an annotation that other users cannot set (P49). This
+    /// starts with 0.4.0. Earlier releases of the same generation ignore the annotation.
     pub(crate) fn marks_owned_objects(self) -> bool {
         self.is_since(OperatorGeneration::ObservesGeneration)
     }

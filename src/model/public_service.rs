@@ -1,4 +1,4 @@
-//! Whom the public Service leads to.
+//! The public Service and the pods that it routes to.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,21 +8,21 @@ use super::{
     workload::Pod,
 };
 
-/// The public Service with the endpoints behind it, in one view.
+/// The public Service and its endpoints.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PublicService {
     /// The Service's name.
     pub name: String,
-    /// Its resourceVersion in this view.
+    /// The resourceVersion that was read.
     pub resource_version: ResourceVersion,
     /// The revision in its selector; `None` when it selects every pod of the
     /// cluster.
     pub revision: Option<Revision>,
     /// The annotation `openbao.org/maintenance` is `"true"`.
     pub maintenance: bool,
-    /// The pods its EndpointSlices hold, each once. They follow the selector
-    /// with a delay (0.35-0.5 s, `docs/facts/kubernetes.md` K26).
+    /// The pods in its EndpointSlices, without duplicates. They lag behind a selector change by
+    /// 0.35-0.5 s (`docs/facts/kubernetes.md` K26).
     pub endpoints: Vec<Endpoint>,
 }
 
@@ -32,7 +32,7 @@ pub struct PublicService {
 pub struct Endpoint {
     /// The pod.
     pub pod: PodRef,
-    /// Whether traffic is sent there.
+    /// Whether the pod receives traffic.
     pub ready: bool,
 }
 

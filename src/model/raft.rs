@@ -1,35 +1,33 @@
-//! The raft membership and what a majority of it is.
+//! Raft membership and quorum.
 
 use serde::{Deserialize, Serialize};
 
 use super::{names::PodName, version::Version};
 
-/// How many of `voters` voters must be there for anything to be committed.
+/// Returns the number of voters that must be available to commit an entry.
 #[must_use]
 pub const fn quorum(voters: usize) -> usize {
     voters / 2 + 1
 }
 
-/// The members as the active node lists them. A removed peer answers every
-/// other question as a healthy one would, so only this list shows it
-/// (`docs/facts/openbao.md` O17).
+/// The Raft members, as the leader lists them. Only this list reveals a removed peer, because such
+/// a peer responds to every other request like a healthy one (`docs/facts/openbao.md` O17).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Membership {
     /// All members, voters first.
     pub peers: Vec<Peer>,
-    /// Autopilot's opinion, where its state was the source. It flaps under
-    /// load and is stale after a fast restart (O18): it informs and never
-    /// decides alone.
+    /// Autopilot's summary, if the members were read from its state. It flaps under load and is
+    /// stale after a fast restart (O18), so no decision relies on it alone.
     pub autopilot: Option<Autopilot>,
-    /// Nobody was asked, as no token is used: each pod is taken for a voter. Nobody can
-    /// ask the leader to step down then either.
+    /// The run has no token, so the list was not read and every pod is assumed to be a voter. Such
+    /// a run cannot ask the leader to step down either.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub assumed: bool,
 }
 
 impl Membership {
-    /// The members where nobody may be asked.
+    /// Creates the membership for a run without a token, with every pod as a voter.
     #[must_use]
     pub fn assumed(pods: &[PodName]) -> Self {
         let peer = |pod: &PodName| Peer {
@@ -51,7 +49,7 @@ impl Membership {
         self.peers.iter().filter(|peer| peer.voter)
     }
 
-    /// The member that is exactly this pod.
+    /// Returns the member that corresponds to this pod.
     #[must_use]
     pub fn peer(&self, pod: &PodName) -> Option<&Peer> {
         self.peers
@@ -68,19 +66,19 @@ pub struct Peer {
     pub id: String,
     /// Host and port, as configured.
     pub address: String,
-    /// The pod it is, by exact equality of the id or of the address's first
-    /// label with a pod's name; `None` when it is no pod of this cluster.
+    /// The pod whose name equals the id, or the first DNS label of the address; `None` if no pod of
+    /// this cluster matches.
     pub pod: Option<PodName>,
     /// Whether it votes.
     pub voter: bool,
-    /// What autopilot last heard; empty answers are `None`.
+    /// The version that autopilot last saw; `None` if it is empty.
     pub version: Option<Version>,
 }
 
 impl Peer {
-    /// The pod a peer is: the one whose name is exactly its id, else the one whose
-    /// name is exactly the first label of its address (`docs/facts/chart.md` H5). To be
-    /// compared before any cleaning, which could make two names alike.
+    /// Returns the pod whose name equals the peer's id or, failing that, the first DNS label of its
+    /// address (`docs/facts/chart.md` H5). Call this before sanitizing the values, which could make
+    /// two different names equal.
     #[must_use]
     pub fn pod_of(id: &str, address: &str, pods: &[PodName]) -> Option<PodName> {
         let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
@@ -115,9 +113,9 @@ impl Identity {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Autopilot {
-    /// False as soon as any member is unhealthy in its eyes.
+    /// False if autopilot considers any member unhealthy.
     pub healthy: bool,
-    /// Healthy voters beyond a majority.
+    /// The number of healthy voters in excess of a majority.
     pub failure_tolerance: u32,
     /// Ids on the permanent non-voter list.
     pub non_voters: Vec<String>,

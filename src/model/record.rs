@@ -1,4 +1,4 @@
-//! The run record: what a later run cannot observe and must know.
+//! The run record: the state that a resumed run needs and cannot read from the cluster.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -16,9 +16,9 @@ use super::{
     waiver::Waiver,
 };
 
-/// The value of the annotation `baoctl.openbao.org/run`. It may forbid, never
-/// permit: every step is derived from the live cluster, and where the two
-/// differ the cluster is right.
+/// The record of an unfinished run, stored in the annotation `baoctl.openbao.org/run`. The record
+/// can forbid an action but never permit one: every step is derived from the live cluster, which
+/// takes precedence if the two differ.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
@@ -27,71 +27,71 @@ use super::{
     reason = "independent fields of a stored format"
 )]
 pub struct RunRecord {
-    /// Format version. A record of another format is refused, not guessed at.
+    /// The format version of the record. A record in an unknown format is rejected.
     pub v: u32,
-    /// The run's id: time and a random part, unique among runs.
+    /// The unique id of the run, made of a time and a random part.
     pub id: String,
-    /// Who started it, as the API server knows them.
+    /// The Kubernetes user who started the run.
     pub user: String,
-    /// When.
+    /// The time when the run started.
     pub started_at: Timestamp,
     /// The version the cluster ran when the run began.
     pub from: Version,
-    /// The image it ran then: where the way back leads.
+    /// The image that the cluster ran when the run began, which a rollback returns to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from_image: Option<String>,
-    /// What the run aims at. Pinned: a change of any part stops the run.
+    /// The target of the run. It is pinned: if any part changes, the run halts.
     pub target: PinnedTarget,
-    /// The order chosen when the run began.
+    /// The order in which the pods are replaced, chosen when the run began.
     pub order: Order,
-    /// `spec.paused` before the run, put back as the last act.
+    /// The value of `spec.paused` before the run, which the last step restores.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub paused_before: Option<bool>,
-    /// Where a snapshot was asked for.
+    /// The path of the requested snapshot file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub snapshot_wanted: Option<String>,
     /// The verified snapshot, once there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub snapshot: Option<SnapshotRecord>,
-    /// Waivers the user gave by name.
+    /// The safety rules that the user explicitly waived.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub waivers: Vec<Waiver>,
-    /// The newest version any node was ever seen active with. At the target of
-    /// a one-way pair the point of no return has passed.
+    /// The newest version that any server was seen running as leader. If this is the target of an
+    /// irreversible upgrade, the point of no return has passed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub newest_active: Option<Version>,
-    /// The target an unfinished run gave up for the present one.
+    /// The target version that the run abandoned in order to roll back.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub abandoned: Option<Version>,
     /// The version of a target that this run replaced with another version or image. The spec
     /// may still name it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub superseded: Option<Version>,
-    /// The run took over an upgrade the operator had left unfinished.
+    /// Whether the run took over an upgrade that the operator had left unfinished.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub took_over: bool,
-    /// Nothing but the resource is written: the operator whose upgrade this was
-    /// releases its last pod itself.
+    /// Whether the run writes only to the OpenBaoCluster, and leaves the operator to replace the
+    /// last pod of its own upgrade.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub cr_only: bool,
-    /// It stops before the first act that cannot be undone, and has not yet.
+    /// Whether the run has yet to make its requested stop before the first irreversible action.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub until_no_return: bool,
-    /// The run was given a `--verify` command. The command itself is never stored.
+    /// Whether the run was given a `--verify` command. The command itself is never stored.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub verify: bool,
-    /// The run puts its image into the template itself, where no operator does. `None`
-    /// where others write the template.
+    /// The progress of writing the image to the pod template with `--set-image`, absent if the run
+    /// does not use that flag.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub template_image: Option<TemplateImage>,
-    /// UIDs of the pods that a restart began with: each is replaced although its template
-    /// has not changed. Empty for an upgrade.
+    /// The UIDs of the pods that a restart must replace although their template has not changed.
+    /// Empty for an upgrade.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub restarts: Vec<String>,
     /// The Services that reached the leader before the run, and must reach it afterwards.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub services: Vec<TrackedService>,
-    /// The strategy is blue/green; `None` for a rolling run.
+    /// The details of a blue/green run, absent for a rolling run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub blue_green: Option<BlueGreenRun>,
 }
@@ -105,7 +105,7 @@ impl RunRecord {
     /// The annotation's key.
     pub const ANNOTATION: &'static str = "baoctl.openbao.org/run";
 
-    /// Makes it a blue/green run.
+    /// Makes this a blue/green run, and raises the format version if blue is unrevisioned.
     pub(crate) fn set_colours(&mut self, colours: BlueGreenRun) {
         if colours.blue.controller_revision().is_some() {
             self.v = Self::FORMAT_UNREVISIONED;
@@ -113,8 +113,8 @@ impl RunRecord {
         self.blue_green = Some(colours);
     }
 
-    /// The revisions of the colour that is to serve in the end and of the one
-    /// that is to go: exchanged on the way back. `None` for a rolling run.
+    /// Returns the revision that serves when the run is complete, and the revision that is removed:
+    /// (green, blue), or (blue, green) during a rollback. `None` for a rolling run.
     #[must_use]
     pub fn rising_and_falling(&self) -> Option<(&Revision, &Revision)> {
         let colours = self.blue_green.as_ref()?;
@@ -125,20 +125,20 @@ impl RunRecord {
         })
     }
 
-    /// The version that is left: on the way back the one that was given up.
+    /// Returns the version that the run moves away from. During a rollback, this is the abandoned
+    /// target.
     #[must_use]
     pub fn leaves(&self) -> &Version {
         self.abandoned.as_ref().unwrap_or(&self.from)
     }
 
-    /// Whether it replaces pods that are as their template has them, and changes nothing
-    /// else.
+    /// Returns true if the run only replaces pods that already match their template.
     #[must_use]
     pub const fn is_restart(&self) -> bool {
         self.kind().is_restart()
     }
 
-    /// Whether a restart has yet to replace this incarnation.
+    /// Returns true if this instance of the pod is one that the restart must replace.
     #[must_use]
     pub fn restarts(&self, pod: &PodRef) -> bool {
         self.restarts.contains(&pod.uid)
@@ -191,8 +191,8 @@ impl RunRecord {
         self.verify && self.abandoned.is_none()
     }
 
-    /// What such a command ends with when it is printed. The user's command can contain
-    /// secrets, so this is a placeholder.
+    /// Returns the `--verify` flag for a printed command. The user's command can contain secrets,
+    /// so the flag has a placeholder.
     pub(crate) const fn verify_flag(&self) -> &'static str {
         if self.requires_verify() {
             "--verify COMMAND"
@@ -204,7 +204,7 @@ impl RunRecord {
     /// The command that continues the run. It repeats the flag of a pending snapshot.
     pub(crate) fn resume_command(&self, cluster: &ClusterRef) -> Command {
         if self.cr_only {
-            // Until its last pod is new, the upgrade is the operator's.
+            // The operator owns the upgrade until its last pod has been replaced.
             return self.begin_command(cluster, None);
         }
         let snapshot = self.pending_snapshot();
@@ -221,14 +221,14 @@ impl RunRecord {
     }
 }
 
-/// How far a run is that puts its image into the template itself.
+/// Whether a run with `--set-image` has written its image to the pod template.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum TemplateImage {
-    /// It has yet to: `target.revision` is that of the template before.
+    /// The image is not written yet, so `target.revision` refers to the previous template.
     Pending,
-    /// It has.
+    /// The image has been written.
     Written,
 }
 
@@ -239,54 +239,54 @@ pub enum TemplateImage {
 pub struct PinnedTarget {
     /// The version to reach.
     pub version: Version,
-    /// The image that carries it.
+    /// The image that contains the target version.
     pub image: String,
-    /// The same image as admission wrote it into the template, where a policy
-    /// adds a digest or names a mirror.
+    /// The image as stored in the pod template, if an admission policy added a digest or
+    /// substituted a mirror.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub admitted_image: Option<String>,
-    /// The revision of the template, where others write it and the run brings the pods
-    /// to it: the StatefulSet itself is left alone then.
+    /// For a Helm chart cluster, the revision of the pod template that the run rolls out. The
+    /// rollout leaves the StatefulSet itself unchanged.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revision: Option<String>,
-    /// Voters when the run began.
+    /// The number of voters when the run began.
     pub replicas: u32,
-    /// UID of the `OpenBaoCluster`, or of the StatefulSet where there is none.
+    /// The UID of the `OpenBaoCluster`, or of the StatefulSet for a Helm chart cluster.
     pub cluster_uid: String,
-    /// `cluster_id` that every node must answer with, once known.
+    /// The `cluster_id` that every server must report, once it is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster_id: Option<String>,
 }
 
 impl PinnedTarget {
-    /// Whether a template's image is the one the run asked for, as asked for or
-    /// as the API server stored it in answer.
+    /// Returns true if `image` is the target image, either as requested or as the API server stored
+    /// it after admission.
     #[must_use]
     pub fn is_image(&self, image: Option<&str>) -> bool {
         image == Some(self.image.as_str())
             || (self.admitted_image.is_some() && image == self.admitted_image.as_deref())
     }
 
-    /// Another image is asked for; how that one is stored is not known yet.
+    /// Changes the target image, and clears the admitted image, which is not known yet.
     pub fn ask_for(&mut self, image: String) {
         self.image = image;
         self.admitted_image = None;
     }
 }
 
-/// A snapshot that was downloaded, verified and made durable.
+/// A snapshot that was downloaded, verified and flushed to disk.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct SnapshotRecord {
-    /// Where it lies, as given.
+    /// The path of the file, as the user specified it.
     pub file: String,
-    /// The raft index it contains, from its own metadata.
+    /// The Raft index of the snapshot, read from its metadata.
     pub index: u64,
-    /// Its size.
+    /// The size of the file, in bytes.
     pub bytes: u64,
-    /// SHA-256 of the whole file, hex.
+    /// The SHA-256 of the whole file, in hexadecimal.
     pub sha256: String,
-    /// When it was verified.
+    /// The time when the snapshot was verified.
     pub at: Timestamp,
 }

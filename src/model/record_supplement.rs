@@ -1,4 +1,4 @@
-//! The fields of a stored run record that the public [`RunRecord`] cannot gain.
+//! Additional fields of a stored run record. [`RunRecord`] is public, so it cannot gain fields.
 
 use std::{cell::RefCell, rc::Rc};
 
@@ -16,7 +16,7 @@ pub(crate) struct RecordSupplement {
     pub(crate) snapshot_source: Option<SnapshotSource>,
     /// UIDs of the claims with green's name that this upgrade did not create.
     pub(crate) earlier_claims: Option<Vec<String>>,
-    /// Set only on a platform without a status to hold it.
+    /// Set only on a platform that has no status in which to store the halt.
     pub(crate) last_halt: Option<LastHalt>,
 }
 

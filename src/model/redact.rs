@@ -9,11 +9,11 @@ use regex::Regex;
 
 pub(crate) const REDACTED: &str = "REDACTED";
 
-/// How the name of a credential that a person chooses ends. Its value can be several words.
+/// Name endings for credentials that a person chooses. The value can be several words.
 const PASSWORD_NAMES: [&str; 5] = ["password", "passwd", "passphrase", "pwd", "_pass"];
-/// How the name of a credential ends whose value can be any one word.
+/// Name endings for credentials whose value can be any single word.
 const SECRET_NAMES: [&str; 4] = ["secret", "secret_id", "secretid", "pin"];
-/// How the name of a generated credential ends. Its value is never a short, plain word.
+/// Name endings for generated credentials. The value is never a short, plain word.
 const TOKEN_NAMES: [&str; 5] = ["token", "credential", "credentials", "signature", "sig"];
 const LONGEST_PLAIN_WORD: usize = 10;
 /// What can follow the name of a credential to describe its form, as in `unseal_key_b64`.
@@ -24,7 +24,7 @@ const FORM_SUFFIXES: [&str; 9] = [
 /// After a flag, these words continue a sentence about the flag.
 const LINKING_WORDS: &str = "and are can flag for has if in instead is must needs option or \
     requires to was when with";
-/// These end a password that has no quotes.
+/// Phrases that mark the end of an unquoted password.
 const REJECTIONS: [&str; 5] = [
     "was rejected",
     "was refused",
@@ -187,7 +187,7 @@ fn known_forms(text: &str) -> Vec<Range<usize>> {
     found
 }
 
-/// Tells a token from the end of a longer host name or Go function name.
+/// Distinguishes a token from the end of a longer host name or Go function name.
 fn is_openbao_token(before: &str, token: &str) -> bool {
     let follows_color = without_color(before).len() < before.len();
     let follows_escape = ends_with_any(before, &["\\n", "\\t", "%3D", "%20"]);
@@ -333,7 +333,8 @@ fn named_value(text: &str, separator: usize) -> Option<Range<usize>> {
     (!is_empty).then_some(start..start + length)
 }
 
-/// The rest of a password that contains a quote or bracket, which only seemed to end it.
+/// Returns the length of the rest of a password, after a quote or bracket that only seemed to end
+/// it.
 fn continuation_length(rest: &str) -> usize {
     let word = rest.trim_start_matches(['"', '\'']);
     match word.starts_with(char::is_alphanumeric) {
@@ -348,7 +349,7 @@ fn continuation_length(rest: &str) -> usize {
 fn is_value_after_colon(kind: NameKind, label: &str, after: &str) -> bool {
     let value = after.trim_start_matches(BLANKS);
     if label.ends_with(['"', '\'']) {
-        // A number in JSON, unlike the message about an object in `secrets "bao-token": gone`.
+        // Accept a JSON number, but not an error about an object: `secrets "bao-token": gone`.
         return value.starts_with(|c: char| c.is_ascii_digit())
             || (kind == NameKind::Password && !starts_a_cause(value));
     }

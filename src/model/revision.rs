@@ -1,5 +1,5 @@
-//! A blue/green revision: the hash that tells one colour's objects from the
-//! other's, and the names they have by it (`docs/facts/operator.md` P31).
+//! Blue/green revisions: the hash that distinguishes blue's objects from green's, and the object
+//! names that are derived from it (`docs/facts/operator.md` P31).
 
 use std::fmt;
 
@@ -8,7 +8,7 @@ use sha2::{Digest, Sha256};
 
 use super::names::{PodName, is_name};
 
-/// A revision. Its text stands in names and labels.
+/// The identifier of the blue or green side of a cluster, used in object names and labels.
 ///
 /// After a switch from rolling upgrades, blue has no revision in its names or labels. It is then
 /// stored as `@` and the pods' controller revision, by which the operator selects them.
@@ -18,24 +18,23 @@ use super::names::{PodName, is_name};
 pub struct Revision(String);
 
 impl Revision {
-    /// The label that carries it: on a StatefulSet's selector and pods, on the
-    /// volumes, and in the public Service's selector.
+    /// The label that holds the revision. It is on a StatefulSet's selector and pods, on the volume
+    /// claims, and in the public Service's selector.
     pub const LABEL: &'static str = "openbao.org/revision";
 
     /// The label that selects the pods of an unrevisioned blue.
     pub(crate) const CONTROLLER_LABEL: &'static str = "controller-revision-hash";
 
-    /// Hexadecimal digits of the digest that are kept.
+    /// The number of hexadecimal digits of the digest that are kept.
     const DIGITS: usize = 16;
 
-    /// The longest text that can be one: what is left of a DNS label when the
-    /// cluster's name, two hyphens and an ordinal have their place too.
+    /// The maximum length of a revision: what remains of a DNS label after the cluster's name, two
+    /// hyphens and an ordinal.
     const LONGEST: usize = 58;
 
-    /// The operator's hash of what a colour is made of. `image` is `spec.image`
-    /// verbatim, empty when there is none. The same three always give the same
-    /// revision, so a second try meets the volumes of the first
-    /// (`docs/facts/openbao.md` O26).
+    /// Computes the revision in the same way as the operator. `image` is `spec.image` verbatim, or
+    /// empty if that is unset. The same inputs always give the same revision, so a second attempt
+    /// finds the volumes of the first (`docs/facts/openbao.md` O26).
     #[must_use]
     pub fn of(version: &str, image: &str, replicas: u32) -> Self {
         let text = format!("version={version}\nimage={image}\nreplicas={replicas}\n");
@@ -44,9 +43,8 @@ impl Revision {
         Self(digest)
     }
 
-    /// A revision as somebody wrote it down; `None` for a text that cannot be
-    /// part of a name. It need not be a hash: the operator takes over whatever
-    /// the pods' label says.
+    /// Parses a stored revision; `None` if the text cannot be part of an object name. It need not
+    /// be a hash, because the operator adopts any value from the pods' label.
     #[must_use]
     pub fn named(text: &str) -> Option<Self> {
         let inner = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
@@ -58,7 +56,8 @@ impl Revision {
         fits.then(|| Self(text.to_owned()))
     }
 
-    /// The blue whose pods have this controller revision; `None` if that is not a label value.
+    /// Creates the revision of an unrevisioned blue from its pods' controller revision; `None` if
+    /// that is not a valid label value.
     pub(crate) fn unrevisioned(controller_revision: &str) -> Option<Self> {
         let is_valid = is_name(controller_revision) && controller_revision.len() <= 63;
         is_valid.then(|| Self(format!("@{controller_revision}")))
@@ -75,7 +74,8 @@ impl Revision {
             .map_or((Self::LABEL, &self.0), |it| (Self::CONTROLLER_LABEL, it))
     }
 
-    /// What its objects have after the names that a cluster without revisions gives them.
+    /// Returns the suffix that the revision adds to object names. It is empty for an unrevisioned
+    /// blue.
     fn suffix(&self) -> String {
         self.controller_revision()
             .map_or_else(|| format!("-{}", self.0), |_| String::new())
@@ -125,7 +125,7 @@ impl Revision {
     pub fn volume_ordinal(&self, cluster: &str, volume: &str) -> Option<u32> {
         let prefix = format!("data-{}-", self.statefulset(cluster));
         let ordinal = volume.strip_prefix(&prefix)?.parse().ok()?;
-        // `-01` is a number too, and no name of the controller's.
+        // `-01` also parses as a number, but the controller never creates such a name.
         (self.volume(cluster, ordinal) == volume).then_some(ordinal)
     }
 }

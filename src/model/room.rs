@@ -1,17 +1,17 @@
-//! What the namespace's quotas leave for more pods.
+//! The quota that remains in the namespace for more pods.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// The quotas, and what one more pod counts for in them.
+/// The namespace's quotas, and the amount that one more pod would use.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Room {
-    /// All of the namespace.
+    /// All `ResourceQuota` objects in the namespace.
     pub quotas: Vec<Quota>,
-    /// What a pod like those of blue counts for, with its volumes, by the names
-    /// that quotas use (`requests.cpu`, `count/pods`), in thousandths.
+    /// The amount that one pod like blue's uses, including its volumes, in thousandths. The keys
+    /// are quota resource names, such as `requests.cpu` and `count/pods`.
     pub each: BTreeMap<String, i64>,
 }
 
@@ -21,22 +21,22 @@ pub struct Room {
 pub struct Quota {
     /// Its name.
     pub name: String,
-    /// It counts some pods alone, by their class or priority.
+    /// Whether the quota applies only to some pods, selected by class or priority.
     pub scoped: bool,
-    /// What it limits.
+    /// The limits that the quota sets.
     pub limits: Vec<Limit>,
 }
 
-/// One thing a quota limits.
+/// The limit that a quota sets on one resource.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Limit {
-    /// Of what, as the quota names it.
+    /// The resource name, as written in the quota.
     pub resource: String,
-    /// How much there may be, as written.
+    /// The limit, as written in the quota.
     pub hard: String,
-    /// How much there is, as written.
+    /// The current usage, as written in the quota.
     pub used: String,
-    /// What is left, in thousandths.
+    /// The remaining amount, in thousandths.
     pub left: i64,
 }

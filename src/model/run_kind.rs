@@ -8,7 +8,7 @@ use super::{cluster::Cluster, record::RunRecord};
 pub(crate) enum RunKind {
     /// A rolling upgrade or rollback under the operator.
     Rolling,
-    /// The end of the operator's own rolling upgrade, with `--cr-only`.
+    /// A run with `--cr-only`, which finishes the operator's own rolling upgrade.
     CrOnly,
     /// A restart under the operator.
     Restart,
@@ -47,8 +47,8 @@ impl RunKind {
         matches!(self.target_source(), TargetSource::Spec)
     }
 
-    /// The StatefulSet has the `RollingUpdate` strategy at rest, so the run must hold pods back.
-    /// Otherwise it has `OnDelete`, and a partition would release pods.
+    /// The StatefulSet normally has the `RollingUpdate` strategy, so the run must hold pods back.
+    /// For other kinds it has `OnDelete`, and setting a partition would trigger pod replacements.
     pub(crate) const fn uses_partition(self) -> bool {
         matches!(self, Self::Rolling | Self::CrOnly | Self::Restart)
     }
@@ -88,7 +88,7 @@ impl RunRecord {
 
     pub(crate) const fn kind(&self) -> RunKind {
         let restarts = !self.restarts.is_empty();
-        // Only a chart run pins the revision of a template that others write.
+        // Only a run on a Helm chart cluster pins the revision of the template.
         match self.target.revision {
             Some(_) if restarts => RunKind::ChartRestart,
             Some(_) if self.template_image.is_some() => RunKind::ChartSetImage,

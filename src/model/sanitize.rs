@@ -1,19 +1,18 @@
-//! Text of a cluster's, made fit for people to read.
+//! Makes text from the cluster safe to display.
 
-/// Whether a character could do more on a terminal than be seen: control
-/// characters, those that hide text or turn its direction, and those that XML forbids.
+/// Returns true if a character is unsafe to display: a control character, one that hides text or
+/// changes its direction, or one that XML forbids.
 #[must_use]
 pub fn is_hostile(c: char) -> bool {
     c.is_control()
         || matches!(c, '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}' | '\u{fffe}' | '\u{ffff}')
 }
 
-/// The text with every hostile character replaced, and at most so many
-/// characters long. What needed no change stays as it is, so names and paths
-/// remain comparable; doing it twice changes nothing more.
+/// Replaces unsafe characters, and truncates the text to `longest` characters. Other text is
+/// unchanged, so names and paths remain comparable. The function is idempotent.
 #[must_use]
 pub fn sanitized(text: &str, longest: usize) -> String {
-    // Nearly all of it is fit already: no character has less than a byte.
+    // Fast path for most text. The length in bytes is an upper bound on the characters.
     if text.len() <= longest && !text.chars().any(is_hostile) {
         return text.to_owned();
     }

@@ -137,11 +137,11 @@ impl fmt::Display for Listener {
 pub struct ConfigChange {
     /// The setting's name.
     pub setting: String,
-    /// The first pod for which it differs.
+    /// The first pod for which the setting differs.
     pub pod: PodName,
-    /// The running value; `None` if unset.
+    /// The running value, or null if unset.
     pub from: Option<String>,
-    /// The new value; `None` if unset.
+    /// The new value, or null if unset.
     pub to: Option<String>,
 }
 
@@ -200,8 +200,8 @@ impl Server {
         })
     }
 
-    /// The seal of the next pod. If no readable source names one, the running server's
-    /// report counts, unless the template is known to drop the seal.
+    /// Returns the seal of the next pod. If no readable source names one, uses the seal that the
+    /// running server reports, unless the template is known to remove the seal.
     pub(crate) fn next_seal(&self) -> Option<&str> {
         match (&self.next.seal, &self.next.gap) {
             (Some(seal), _) => Some(seal),

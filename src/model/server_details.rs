@@ -1,10 +1,11 @@
-//! The parts of a server's configuration that the public `ServerConfig` cannot gain.
+//! Additional parts of a server's configuration. `ServerConfig` is public, so it cannot gain
+//! fields.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::names::PodName;
 
-/// The counterpart of a `Server`.
+/// The additional details for one `Server`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ServerDetails {
     pub(crate) pod: PodName,
@@ -15,7 +16,7 @@ pub(crate) struct ServerDetails {
     pub(crate) uses_host_network: bool,
 }
 
-/// The settings contain no credentials.
+/// The additional settings for one `ServerConfig`. They contain no credentials.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct ConfigDetails {
     pub(crate) listeners: Vec<ApiListener>,
@@ -46,18 +47,18 @@ pub(crate) enum Interface {
     Pod,
 }
 
-/// The value of a seal's setting, by what a change of it means.
+/// The value of a seal setting, classified by what a change to it means.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum SealSetting {
     /// Selects the key. It is safe to print.
     Name(String),
-    /// The digest of where the key is, which can move and can include a password.
+    /// The digest of the key's location, which can change and can include a password.
     Location(Digest),
     /// The digest of the key itself.
     Material(Digest),
 }
 
-/// Only for comparison, so `Debug` omits it.
+/// A digest that is used only for comparison, so `Debug` omits its value.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Digest(pub(crate) [u8; 32]);
 

@@ -31,7 +31,7 @@ pub struct Service {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct TrackedService {
-    /// Its name.
+    /// The name of the Service.
     pub name: String,
     /// The selector keys that every old pod matched.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -1,7 +1,7 @@
-//! Values in a command line that is printed to be pasted.
+//! Quotes values in the commands that baoctl prints for users to paste.
 
-/// A value as the shell reads it: a name as it stands, anything else in quotes.
-/// What no shell can be given, a NUL, is left out.
+/// Quotes a value for the shell, unless it is a plain word. Removes NUL characters, which a shell
+/// argument cannot contain.
 #[must_use]
 pub fn quoted(value: &str) -> String {
     let fit = value.replace('\0', "");

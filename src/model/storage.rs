@@ -16,7 +16,7 @@ pub struct Mount {
     pub backing: Backing,
 }
 
-/// What stores a file.
+/// The storage behind a volume mount.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Backing {

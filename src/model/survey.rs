@@ -1,4 +1,4 @@
-//! What preflight looks at beyond one observation.
+//! The data that preflight gathers in addition to an observation.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,20 +8,20 @@ use super::{
     room::Room, server_config::Server, service::Service,
 };
 
-/// Everything preflight judges. All of it comes from reads, access reviews and
-/// server-side dry runs; gathering it writes nothing.
+/// All input to the preflight checks. It comes from reads, access reviews and server-side dry runs,
+/// so gathering it changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Survey {
-    /// The cluster as it is.
+    /// The current state of the cluster.
     pub observed: Observation,
     /// The API server's version, as `major.minor`.
     pub server_version: Fact<String>,
     /// The API server's clock minus ours, in seconds.
     pub clock_skew_s: Fact<i64>,
-    /// The answer of an access review for each permission the run needs.
+    /// The result of an access review for each permission that the run needs.
     pub permissions: Vec<(Permission, Fact<bool>)>,
-    /// The answer of a server-side dry run for each kind of planned write.
+    /// The result of a server-side dry run for each kind of planned write.
     pub dry_runs: Vec<(Action, DryRun)>,
     /// The text of the configuration file that the operator or the chart generates.
     pub config: Fact<String>,
@@ -33,34 +33,31 @@ pub struct Survey {
     pub backends: Option<Fact<Backends>>,
     /// The login with the identity the run will use.
     pub login: Fact<Login>,
-    /// Whether the token can have an entry committed that changes nothing: it was
-    /// tried.
+    /// Whether the token was able to commit a Raft entry that changes no data.
     pub idle_entry: Fact<bool>,
-    /// Autopilot's summary; `None` where it may not be read.
+    /// Autopilot's summary; `None` if the token is not allowed to read it.
     pub autopilot: Fact<Option<Autopilot>>,
-    /// What came of a write through each standby that answers: `Known` where its
-    /// leader acted on it. Empty where no entry can be committed at all.
+    /// The result of a write through each responding standby: `Known` if the leader processed it.
+    /// Empty if no entry can be committed at all.
     pub forwards: Vec<(PodName, Fact<()>)>,
-    /// The account to log in with does not exist yet and is made when the run
-    /// begins: looking must not write. What needs a login is judged then.
+    /// The ServiceAccount for the login does not exist yet. Preflight must not write, so the
+    /// account is created when the run begins, and the checks that need a login run then.
     pub login_deferred: bool,
-    /// The lease `baoctl-<cluster>`, when a live run holds it.
+    /// The holder of the Lease `baoctl-<cluster>`, if a live run holds it.
     pub lease_holder: Fact<Option<String>>,
-    /// What the namespace leaves for the pods of another colour; without one that
-    /// is to be made there is nothing to know.
+    /// The quota that remains for green's pods; `None` if green does not need to be created.
     pub room: Fact<Option<Room>>,
     /// The claims of the volumes that the servers mount.
     pub claims: Fact<Vec<MountedClaim>>,
-    /// The nodes of Kubernetes that the servers run on; `None` where they may not
-    /// be read.
+    /// The Kubernetes nodes that the servers run on; `None` if the user is not allowed to read
+    /// them.
     pub kube_nodes: Fact<Option<Vec<KubeNode>>>,
-    /// Bytes free where the snapshot's file goes; `None` where none is to be
-    /// written.
+    /// The free bytes at the snapshot's destination; `None` if no snapshot is requested.
     pub free_bytes: Fact<Option<u64>>,
-    /// The certificate that the active node presents; asked about are the pods a
-    /// run will make.
+    /// The leader's certificate, checked against the names of the pods that the run will create.
     pub certificate: Fact<ServerCertificate>,
-    /// Why the nodes cannot be verified, and so were not asked.
+    /// The reason why the servers' certificates cannot be verified, in which case the servers were
+    /// not queried.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub no_trust: Option<String>,
 }
@@ -75,10 +72,10 @@ pub struct Permission {
     pub resource: String,
     /// Verb.
     pub verb: String,
-    /// One object's name, where the run needs only that one.
+    /// The name of an object, if the run needs only that one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// The namespace; `Some("")` is cluster-wide, `None` the run's own.
+    /// The namespace. `Some("")` means cluster-wide, and `None` means the run's namespace.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub namespace: Option<String>,
     /// What it is needed for.
@@ -98,7 +95,7 @@ impl std::fmt::Display for Permission {
     }
 }
 
-/// The answer of one server-side dry run.
+/// The result of one server-side dry run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(
     tag = "answer",
@@ -110,7 +107,7 @@ pub enum DryRun {
     Accepted,
     /// Admission denies it.
     Denied {
-        /// The policy or webhook that does, when the answer names one.
+        /// The policy or webhook that denied the write, if the response names one.
         policy: Option<String>,
         /// The API server's text.
         message: String,
@@ -120,9 +117,9 @@ pub enum DryRun {
         /// The API server's text.
         message: String,
     },
-    /// It could not be tried.
+    /// The dry run could not be performed.
     Untried {
-        /// Why.
+        /// The reason.
         why: String,
     },
 }
@@ -131,11 +128,12 @@ pub enum DryRun {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Login {
-    /// Where the token came from, without any of it: `TokenRequest ...`.
+    /// A description of the token's source, such as `TokenRequest ...`. It contains no part of the
+    /// token.
     pub source: String,
     /// Its policies; empty if the token may not look itself up.
     pub policies: Vec<String>,
-    /// Seconds it lives; 0 for one that never expires or may not look itself up.
+    /// The TTL in seconds; 0 if the token never expires or may not look itself up.
     pub ttl_s: u64,
     /// Whether baoctl logs in again before it expires.
     #[serde(default)]

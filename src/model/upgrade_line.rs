@@ -1,25 +1,25 @@
-//! The command that begins an upgrade, as it is printed to be pasted.
+//! Builds the command that starts an upgrade, for users to paste.
 
 use std::fmt;
 
 use super::{command::Command, names::ClusterRef, version::Version, waiver::Waiver};
 
-/// Its words. What is `None` is left to the command's own choice.
+/// The arguments of the command. A field that is `None` is omitted, so its default applies.
 #[derive(Debug, Clone, Copy)]
 pub struct UpgradeLine<'a> {
-    /// How it begins.
+    /// The subcommand and its mode.
     pub opening: Opening,
-    /// Of which cluster.
+    /// The cluster to upgrade.
     pub cluster: &'a ClusterRef,
     /// The version to reach.
     pub to: &'a Version,
     /// `--order`.
     pub order: Option<&'a str>,
-    /// Where it stops, and what else only this kind of upgrade takes; empty for nothing.
+    /// Flags specific to this kind of upgrade, such as where it stops. Can be empty.
     pub options: &'a str,
     /// `--image`.
     pub image: Option<&'a str>,
-    /// The same words on safety.
+    /// The waivers to repeat as flags.
     pub waivers: &'a [Waiver],
     /// `--snapshot`.
     pub snapshot: Option<&'a str>,
@@ -28,17 +28,18 @@ pub struct UpgradeLine<'a> {
 /// The ways to begin an upgrade.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Opening {
-    /// Pod by pod.
+    /// A rolling upgrade.
     Rolling,
-    /// Pod by pod, on the version they run.
+    /// A rolling restart on the current version.
     Restart,
-    /// Pod by pod, with the image put into the chart's template first.
+    /// A rolling upgrade that first writes the image to the Helm chart's pod template.
     SetImage,
-    /// With a second colour.
+    /// A blue/green upgrade.
     BlueGreen,
-    /// With what the operator left unfinished: version and image are the resource's.
+    /// A takeover of the operator's unfinished upgrade. The version and image come from the
+    /// OpenBaoCluster.
     TakeOver {
-        /// With writes to the resource alone.
+        /// Whether baoctl writes only to the OpenBaoCluster.
         cr_only: bool,
     },
 }

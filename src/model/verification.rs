@@ -9,7 +9,7 @@ use super::{
     version::Version,
 };
 
-/// When the command runs.
+/// The point in a run at which the `--verify` command runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
@@ -60,7 +60,7 @@ pub(crate) fn describe(phase: VerifyPhase, pod: Option<&PodName>) -> String {
     }
 }
 
-/// What the command is told about the run.
+/// The details of the run that are passed to the command.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct VerifyContext {
     pub(crate) phase: VerifyPhase,

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::sanitize::sanitized;
 
-/// The longest version, with all that follows its numbers: the longest tag an
-/// image can have (OCI distribution specification).
+/// The maximum length of a version, including suffixes. It is the maximum length of an image tag
+/// (OCI distribution specification).
 const LONGEST: usize = 128;
 
 /// Suffixes that mark a pre-release of OpenBao, as in `2.6.0-beta20260622`.
@@ -32,7 +32,7 @@ impl Version {
         Self(semver::Version::new(major, minor, patch))
     }
 
-    /// Major and minor: the line a release belongs to.
+    /// Returns the major and minor numbers, which identify the release line.
     #[must_use]
     pub const fn line(&self) -> (u64, u64) {
         (self.0.major, self.0.minor)
@@ -66,7 +66,7 @@ impl Version {
         })
     }
 
-    /// The three numbers alone.
+    /// Returns the version without any suffix or build metadata.
     pub(crate) const fn release(&self) -> Self {
         Self::new(self.0.major, self.0.minor, self.0.patch)
     }
@@ -145,19 +145,19 @@ pub struct VersionError {
 impl FromStr for Version {
     type Err = VersionError;
 
-    /// Accepts a leading `v`, which image tags and people write.
+    /// Accepts a leading `v`, which is common in image tags and user input.
     fn from_str(text: &str) -> Result<Self, VersionError> {
         let refused = |reason: String| VersionError {
             text: sanitized(text, LONGEST),
             reason,
         };
-        // Wherever a version is shown, all of it is.
+        // Versions are never truncated for display, so limit the length here.
         if text.len() > LONGEST {
             return Err(refused(format!(": longer than {LONGEST} characters")));
         }
         semver::Version::parse(text.strip_prefix('v').unwrap_or(text))
             .map(Self)
-            // The parser's own words are about itself.
+            // The parser's message describes its internals, and would not help the user.
             .map_err(|_| refused(String::new()))
     }
 }

@@ -12,7 +12,7 @@ pub struct Volume {
     pub uid: String,
     /// The ordinal of the pod it belongs to.
     pub ordinal: u32,
-    /// It has a deletionTimestamp; it goes when no pod uses it any more.
+    /// It has a deletionTimestamp, and is removed once no pod uses it.
     pub terminating: bool,
     /// The UIDs in its `ownerReferences`. The garbage collector deletes it with its owners.
     #[serde(default)]

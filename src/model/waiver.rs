@@ -1,25 +1,28 @@
-//! Safety rules a user may waive, each by its own name.
+//! The safety rules that a user can waive, each with its own flag.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// One waiver. `--yes` implies none of them.
+/// A safety rule that the user has waived with a flag. `--yes` implies no waiver.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum Waiver {
-    /// `--ignore-check ID`: a preflight check that failed or could not be made.
+    /// `--ignore-check ID`: ignore a preflight check that failed or could not run.
     IgnoreCheck(String),
-    /// `--allow-downtime`: a cluster of one or two voters is down while a pod restarts.
+    /// `--allow-downtime`: accept that a cluster of one or two voters is down while a pod restarts.
     AllowDowntime,
-    /// `--allow-no-snapshot`: go on although the resource demands one.
+    /// `--allow-no-snapshot`: continue without a snapshot, although the OpenBaoCluster requires
+    /// one.
     AllowNoSnapshot,
-    /// `--accept-one-way`: the target's first activation cannot be undone.
+    /// `--accept-one-way`: accept that the upgrade is irreversible once the target version has been
+    /// leader.
     AcceptOneWay,
-    /// `--wait-for-unseal`: each new pod stays sealed until people have given its keys.
+    /// `--wait-for-unseal`: wait for each new pod to be unsealed manually.
     WaitForUnseal,
-    /// `--no-token`: nobody tells who votes, and nobody asks the leader to step down.
+    /// `--no-token`: run without an OpenBao token, so baoctl cannot read the voters or request a
+    /// step-down.
     NoToken,
 }
 

@@ -5,8 +5,8 @@ use std::fmt;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// One warning. Controllers and kubelet write them; they live for an hour and
-/// prove nothing by themselves: they explain a state that is seen elsewhere.
+/// One warning event from a controller or the kubelet. Events expire after an hour and prove
+/// nothing by themselves, so they only explain a state that was observed in another way.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Warning {

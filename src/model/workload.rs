@@ -1,4 +1,4 @@
-//! A StatefulSet with its pods, as one pass saw them.
+//! A StatefulSet and its pods, as read in one poll.
 
 use std::{collections::BTreeMap, fmt, sync::Arc};
 
@@ -25,7 +25,7 @@ pub struct Workload {
     pub name: String,
     /// Its UID.
     pub uid: String,
-    /// Its resourceVersion in this view.
+    /// The resourceVersion that was read.
     pub resource_version: ResourceVersion,
     /// `metadata.generation`.
     pub generation: i64,
@@ -44,24 +44,24 @@ pub struct Workload {
     pub image: Option<String>,
     /// Revision the pods below the partition belong to.
     pub current_revision: String,
-    /// Revision of the present template.
+    /// The revision of the current template.
     pub update_revision: String,
-    /// The field manager, other than baoctl, that wrote into the template last, with
-    /// the fields it has there.
+    /// The last field manager other than baoctl that wrote to the template, with the template
+    /// fields that it owns.
     pub template_by: Option<String>,
-    /// baoctl stands among the managers of its fields.
+    /// Whether baoctl is one of its field managers.
     pub is_managed_by_baoctl: bool,
     /// `spec.template.spec.terminationGracePeriodSeconds`.
     pub grace_seconds: i64,
-    /// `spec.minReadySeconds`: a Ready pod counts as available, and the next one
-    /// is replaced by the partition, only after as many seconds.
+    /// `spec.minReadySeconds`: the time before a Ready pod counts as available. A partitioned
+    /// rollout replaces the next pod only after that.
     pub min_ready_seconds: u32,
-    /// Whether the kubelet lets a server run on that is sealed, by the template's liveness
-    /// probe. Where it does not, the keys that people have given so far are lost.
+    /// Whether the template's liveness probe tolerates a sealed server. If it does not, the kubelet
+    /// restarts the server, and the unseal keys entered so far are lost.
     pub spares_sealed: Fact<bool>,
     /// The annotation `openbao.org/maintenance` is `"true"`.
     pub maintenance: bool,
-    /// That annotation was put there by baoctl, which takes it off again.
+    /// Whether baoctl added that annotation, and must therefore remove it.
     pub maintenance_ours: bool,
     /// What the operator rendered last, if it records that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -74,9 +74,9 @@ pub struct Workload {
     pub startup_seconds: u32,
     /// The pods it owns, by ordinal.
     pub pods: Vec<Pod>,
-    /// Fresh warnings about the StatefulSet itself, newest first. Asked for only
-    /// while a pod is missing: why none can be made is said here, for there is no
-    /// pod to say it of (kubernetes#47002).
+    /// Recent warning events about the StatefulSet itself, newest first. They are only read while a
+    /// pod is missing, because the reason why a pod cannot be created is reported on the
+    /// StatefulSet (kubernetes#47002).
     pub warnings: Vec<Warning>,
 }
 
@@ -98,8 +98,8 @@ impl Workload {
         (0..self.replicas).map(|ordinal| PodName::of(&self.name, ordinal))
     }
 
-    /// The pod that this one would wait for were it missing: with `OrderedReady` a
-    /// StatefulSet makes none before those below it are Ready.
+    /// Returns the pod that would block the creation of `missing`. With `OrderedReady`, a
+    /// StatefulSet creates a pod only when all pods with lower ordinals are Ready.
     #[must_use]
     pub fn held_up_by(&self, missing: &PodName) -> Option<&Pod> {
         let below = self.pod_names().take_while(|name| name != missing);
@@ -127,11 +127,11 @@ pub enum UpdateStrategy {
     RollingUpdate {
         /// Ordinals below it stay on the current revision; absent means 0.
         partition: u32,
-        /// Absent means 1; a larger number lets one write take several pods.
+        /// Whether `maxUnavailable` exceeds its default of 1, so that one write can take down
+        /// several pods.
         max_unavailable_above_one: bool,
     },
-    /// The controller replaces nothing; a pod that goes comes back on the
-    /// update revision.
+    /// The controller replaces no pods. A deleted pod is recreated with the update revision.
     OnDelete,
 }
 
@@ -159,15 +159,14 @@ pub struct Pod {
     pub revision: String,
     /// `metadata.creationTimestamp`.
     pub created: Option<Timestamp>,
-    /// It has a deletionTimestamp. Under the operator's wrapper such a pod
-    /// passes through phase Failed, which is no crash (`docs/facts/operator.md`
-    /// P11).
+    /// It has a deletionTimestamp. With the operator's wrapper, a terminating pod passes through
+    /// phase Failed, which is not a crash (`docs/facts/operator.md` P11).
     pub terminating: bool,
     /// Condition Ready is True.
     pub ready: bool,
     /// When condition Ready last changed.
     pub ready_since: Option<Timestamp>,
-    /// Condition PodScheduled is False: the scheduler's message.
+    /// The scheduler's message, if the PodScheduled condition is False.
     pub unschedulable: Option<String>,
     /// Image of the container `openbao` in the pod's spec.
     pub image: Option<String>,
@@ -179,14 +178,14 @@ pub struct Pod {
     pub restarts: u32,
     /// The other containers that keep the pod from being Ready.
     pub other_containers: Vec<OtherContainer>,
-    /// Readiness gates of the pod's that are not True.
+    /// The pod's readiness gates that are not True.
     pub unmet_gates: Vec<String>,
-    /// Why Kubernetes itself takes the pod away.
+    /// The reason why Kubernetes is removing the pod, if it is.
     pub disruption: Option<Disruption>,
-    /// Finalizers: the pod does not go before they are taken off.
+    /// The finalizers, which block the pod's deletion until they are removed.
     pub finalizers: Vec<String>,
-    /// Warnings about it, newest first. Asked for only once it has not been Ready
-    /// for a while.
+    /// Warning events about the pod, newest first. They are only read once the pod has not been
+    /// Ready for a while.
     pub warnings: Vec<Warning>,
     /// The node it runs on.
     pub node: Option<String>,
@@ -201,7 +200,7 @@ pub struct Pod {
 }
 
 impl Pod {
-    /// One that was only just made: no node has it, nothing of it has started.
+    /// Returns a pod in its initial state: not scheduled, and with no container started.
     #[must_use]
     pub const fn made(pod: PodRef, ordinal: u32) -> Self {
         Self {
@@ -250,7 +249,7 @@ impl From<BTreeMap<String, String>> for Labels {
     }
 }
 
-/// Condition DisruptionTarget of a pod that Kubernetes itself takes away.
+/// The DisruptionTarget condition of a pod that Kubernetes is removing.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Disruption {
@@ -261,14 +260,15 @@ pub struct Disruption {
 }
 
 impl Disruption {
-    /// The taint of a node that reports nothing has evicted the pod, and nobody on
-    /// that node carries it out.
+    /// Returns true if the pod was evicted by the taint on an unresponsive node. No kubelet on that
+    /// node completes the deletion.
     #[must_use]
     pub fn is_by_taint(&self) -> bool {
         self.reason == "DeletionByTaintManager"
     }
 
-    /// Somebody evicted the pod, which is no news to whoever did.
+    /// Returns true if the pod was evicted through the Eviction API, which the requester already
+    /// knows.
     #[must_use]
     pub fn is_an_eviction(&self) -> bool {
         self.reason == "EvictionByEvictionAPI"
@@ -289,12 +289,12 @@ pub enum ContainerState {
         /// The kubelet's message.
         message: Option<String>,
     },
-    /// Running since.
+    /// The container is running.
     Running {
         /// When it started.
         since: Option<Timestamp>,
     },
-    /// Ended.
+    /// The container has exited.
     Terminated {
         /// Its exit code.
         exit_code: i32,

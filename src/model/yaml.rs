@@ -9,14 +9,14 @@ use super::nearest::nearest;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{}{field}{}{why}", place(*.line), if .field.is_empty() { "" } else { ": " })]
 pub(crate) struct YamlError {
-    /// From 1, or 0 if unknown.
+    /// The line number, starting at 1, or 0 if unknown.
     pub(crate) line: usize,
     /// The path of the field, or empty for the file itself.
     pub(crate) field: String,
     pub(crate) why: String,
 }
 
-/// The line as the error says it.
+/// Formats the line number as the prefix of an error message.
 pub(crate) fn place(line: usize) -> String {
     if line == 0 {
         String::new()
@@ -37,7 +37,7 @@ pub(crate) fn read<T: DeserializeOwned>(text: &str) -> Result<T, YamlError> {
     }
     let mut field = String::new();
     let mut options = Options::default();
-    // It would draw the place below the text.
+    // A snippet would add an excerpt of the file below the error message.
     options.with_snippet = false;
     // Many entries can share one anchor. The limits on aliases and nodes still bound the expansion.
     if let Some(budget) = &mut options.budget {
@@ -86,7 +86,8 @@ fn without_comment(line: &str) -> &str {
     line.split('#').next().unwrap_or_default().trim_end()
 }
 
-/// What stands there, up to the end of its line or of what encloses it.
+/// Returns the text at the error's location, up to the end of the line, a comment or the next flow
+/// delimiter.
 fn value<'a>(text: &'a str, error: &Yaml) -> &'a str {
     let at = error.location();
     let line = at.map_or(0, |at| usize::try_from(at.line()).unwrap_or(0));
@@ -104,7 +105,7 @@ fn value<'a>(text: &'a str, error: &Yaml) -> &'a str {
     rest[..end].trim()
 }
 
-/// What is wrong, without the words of whoever parsed it.
+/// Describes the error for users, without the parser's terminology.
 fn why(error: &Yaml, text: &str) -> String {
     let value = value(text, error);
     match error {
@@ -118,7 +119,7 @@ fn why(error: &Yaml, text: &str) -> String {
         | Yaml::AliasReplayStackDepthExceeded { .. } => {
             "the file is too large or too deeply nested when its aliases are expanded".to_owned()
         }
-        // The place of a missing value is the colon before it.
+        // The parser locates a missing value at the colon before it.
         Yaml::InvalidScalar { ty, .. } if matches!(value, "" | ":") => {
             format!("the value is blank; specify {}", kind(ty))
         }
@@ -163,7 +164,7 @@ fn why(error: &Yaml, text: &str) -> String {
         Yaml::MultipleDocuments { .. } => {
             "the file contains more than one YAML document; use one file for each".to_owned()
         }
-        // Ours, as they were made where the value was read.
+        // baoctl's own message, from the code that parsed the value.
         Yaml::Message { msg, .. } => msg.clone(),
         other => {
             let text = other.to_string();
@@ -173,7 +174,7 @@ fn why(error: &Yaml, text: &str) -> String {
     }
 }
 
-/// A word nobody knows, with the nearest that is known, or with all of them.
+/// Describes an unknown word. Suggests the most similar known word, or lists them all.
 fn unknown(what: &str, word: &str, known: &[&str]) -> String {
     match nearest(word, known.iter().copied()) {
         Some(nearest) => format!("unknown {what} {word:?}; did you mean {nearest:?}?"),
@@ -184,7 +185,7 @@ fn unknown(what: &str, word: &str, known: &[&str]) -> String {
     }
 }
 
-/// A type in words.
+/// Describes a Rust type for users.
 fn kind(rust: &str) -> String {
     match rust {
         "bool" | "boolean" => "true or false".to_owned(),

@@ -1,16 +1,16 @@
-//! What a cluster goes by.
+//! The kinds of cluster, which need different permissions.
 
 use super::Condition;
 
-/// The object that stands for a cluster.
+/// The Kubernetes object that represents a cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum ClusterKind {
-    /// The operator's resource.
+    /// An OpenBaoCluster, which the operator manages.
     #[default]
     OpenBaoCluster,
     /// The StatefulSet of the plain Helm chart.
     StatefulSet,
-    /// The same, where `--set-image` writes its template.
+    /// The StatefulSet of the Helm chart, if `--set-image` writes its template.
     WrittenStatefulSet,
 }
 
@@ -21,7 +21,8 @@ impl ClusterKind {
         written.or(kind).unwrap_or_default()
     }
 
-    /// What never holds for such a cluster, for an account that is given nothing else.
+    /// Returns the conditions that do not apply to this kind of cluster by default. The
+    /// least-privilege Role omits the permissions that depend on them.
     #[must_use]
     pub const fn lacks(self) -> &'static [Condition] {
         match self {

@@ -1,22 +1,24 @@
-//! All Roles that one account is given.
+//! The Roles that one account needs.
 
 use crate::model::{names::ClusterRef, platform::ApiGroup};
 
 use super::{ClusterKind, Object, Purpose, Reference, Role, Rule, Subject};
 
-/// Roles, and who is given them.
+/// A set of Roles and the subjects to bind them to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Grants {
     /// The Roles.
     pub roles: Vec<Role>,
-    /// Who is given all of them.
+    /// The subjects that are bound to every Role.
     pub subjects: Vec<Subject>,
 }
 
 impl Grants {
-    /// The least for a purpose with a cluster. Where `operator`, a ServiceAccount by
-    /// namespace and name, is impersonated for the writes that its admission lock
-    /// guards, the account needs no right to them.
+    /// Returns the least-privilege Roles for a purpose on a cluster.
+    ///
+    /// `operator` is the namespace and name of the operator's ServiceAccount. If it is set, the
+    /// account impersonates the operator for the writes that the admission lock guards, and needs
+    /// no permission of its own for them.
     #[must_use]
     pub fn least(
         purpose: Purpose,
@@ -33,7 +35,7 @@ impl Grants {
         )
     }
 
-    /// The same for a cluster in any of these API groups.
+    /// Like `least`, for a cluster in any of these API groups.
     pub(crate) fn least_in(
         groups: &[ApiGroup],
         purpose: Purpose,

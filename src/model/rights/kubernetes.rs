@@ -1,10 +1,10 @@
-//! The verbs on Kubernetes that baoctl uses. Preflight asks for them, `baoctl rbac`
-//! grants them, and both read them here.
+//! The Kubernetes permissions that baoctl uses. Preflight checks this list, and `baoctl rbac`
+//! generates Roles from it.
 
 use super::Purpose::{self, BlueGreen, Pause, Preflight, Rolling, Status};
 use crate::model::platform::ApiGroup;
 
-/// Verbs on one resource.
+/// The verbs that baoctl needs on one resource.
 #[derive(Debug, Clone, Copy)]
 pub struct Need {
     /// API group, empty for core.
@@ -13,20 +13,20 @@ pub struct Need {
     pub resource: &'static str,
     /// Verbs.
     pub verbs: &'static [&'static str],
-    /// Which of the objects.
+    /// The objects that the verbs apply to.
     pub object: Object,
-    /// Who uses them.
+    /// The commands that use the verbs.
     pub purposes: &'static [Purpose],
-    /// Where they are used at all: all of these hold.
+    /// The conditions that must all be true for the verbs to be needed.
     pub only: &'static [Condition],
-    /// What for.
+    /// The reason why the verbs are needed.
     pub why: &'static str,
 }
 
-/// Which objects of a resource. What is created, listed or watched has no name yet.
+/// The objects that a permission covers. Create, list and watch requests have no object name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Object {
-    /// Any in the namespace.
+    /// Any object in the namespace.
     Any,
     /// The OpenBaoCluster.
     Cluster,
@@ -39,7 +39,8 @@ pub enum Object {
 }
 
 impl Object {
-    /// Its name, by the operator's conventions; `config` is the ConfigMap's.
+    /// Returns the object's name, following the operator's conventions. `config` is the name of the
+    /// ConfigMap.
     #[must_use]
     pub fn name(self, cluster: &str, config: &str) -> Option<String> {
         match self {
@@ -52,29 +53,29 @@ impl Object {
     }
 }
 
-/// What some of the verbs depend on.
+/// A condition under which a permission is needed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Condition {
-    /// The nodes are reached by port-forward.
+    /// baoctl connects to the servers by port-forward.
     PortForward,
     /// The token comes from a login with a ServiceAccount.
     Login,
     /// The CA comes from the cluster's Secret.
     CaFromSecret,
-    /// What the operator's admission lock guards is written by the account itself,
-    /// not as the operator.
+    /// The account makes the writes that the operator's admission lock guards itself, without
+    /// impersonating the operator.
     OwnWrites,
-    /// The resource has a pre-promotion hook.
+    /// The OpenBaoCluster has a pre-promotion hook.
     Hook,
-    /// Leaders are stepped down by the operator's Job.
+    /// The operator's Job performs the step-downs.
     StepDownJob,
-    /// baoctl lets the pods go itself.
+    /// baoctl triggers the pod replacements itself.
     Releases,
-    /// An operator looks after the cluster, by its resource.
+    /// An operator manages the cluster through an OpenBaoCluster.
     Operated,
-    /// Nobody does: a run and a pause are recorded on the lease.
+    /// No operator manages the cluster, so runs and pauses are recorded on the Lease.
     OnTheLease,
-    /// Nobody does, and `--set-image` writes the template.
+    /// No operator manages the cluster, and `--set-image` writes the template.
     SetsImage,
     /// The Helm chart's budget never allows an eviction, and `--allow-downtime` was given.
     DeletesPods,
@@ -91,10 +92,10 @@ const CHANGES: &[Purpose] = &[Pause, Preflight, Rolling, BlueGreen];
 const UPGRADES: &[Purpose] = &[Preflight, Rolling, BlueGreen];
 const PAUSES: &[Purpose] = &[Pause];
 const COLOURS: &[Purpose] = &[BlueGreen];
-/// Those that look at a blue/green cluster as well.
+/// The purposes that read the public Service of a blue/green cluster.
 const FRONT: &[Purpose] = &[Status, BlueGreen];
 
-/// Any object, whatever the circumstances: what most verbs are for.
+/// Creates the most common kind of need: unconditional, and on any object.
 const fn any(
     group: &'static str,
     resource: &'static str,
@@ -137,7 +138,7 @@ impl Need {
     }
 }
 
-/// Stands for the group of the cluster; see [`Need::group_in`].
+/// A placeholder for the cluster's API group; see [`Need::group_in`].
 const OPENBAO: &str = ApiGroup::OpenBao.name();
 const CLUSTERS: &str = "openbaoclusters";
 const STATUS: &str = "openbaoclusters/status";
@@ -151,7 +152,7 @@ const EXPLAIN: &str = "to diagnose a failing pod";
 const CLIENTS: &str = "to check where client traffic goes";
 const ONE_DRIVER: &str = "to allow only one baoctl process at a time";
 
-/// All of them, in the order in which they are shown.
+/// Every permission that baoctl can need, in display order.
 #[rustfmt::skip] // One row a line.
 pub const NEEDS: &[Need] = &[
     any(OPENBAO, CLUSTERS, &["get"], ALL, "to read the OpenBaoCluster").of(Object::Cluster),

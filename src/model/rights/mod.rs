@@ -1,5 +1,4 @@
-//! What an account has to be allowed for each thing that baoctl does: on
-//! Kubernetes and in OpenBao.
+//! The Kubernetes and OpenBao permissions that each baoctl command requires.
 
 mod cluster_kind;
 mod grants;

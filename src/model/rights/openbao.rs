@@ -1,5 +1,5 @@
-//! The paths of OpenBao that baoctl's token has to reach. Preflight judges by them,
-//! and `baoctl rbac --openbao-policy` grants them.
+//! The OpenBao paths that baoctl's token needs. Preflight checks this list, and `baoctl rbac
+//! --openbao-policy` generates a policy from it.
 
 use serde_json::{Map, Value, json};
 
@@ -10,11 +10,11 @@ use super::Purpose::{self, BlueGreen, Preflight, Rolling, Status};
 pub struct PathNeed {
     /// The path.
     pub path: &'static str,
-    /// What is done there.
+    /// The capabilities that are needed on the path.
     pub capabilities: &'static [&'static str],
-    /// Who does it.
+    /// The commands that use the path.
     pub purposes: &'static [Purpose],
-    /// What for.
+    /// The reason why the path is needed.
     pub why: &'static str,
 }
 
@@ -41,7 +41,7 @@ const fn need(
     }
 }
 
-/// What only a policy for baoctl grants.
+/// The paths that need a dedicated policy, because the `default` policy does not grant them.
 #[rustfmt::skip] // One row a line.
 pub const PATHS: &[PathNeed] = &[
     need("sys/step-down", &["update", "sudo"], UPGRADES, "to make the leader step down"),
@@ -79,7 +79,7 @@ pub(crate) const OPTIONAL_READS: &[PathNeed] = &[
     need("+/+/+/sys/namespaces/+/seal-status", &["read"], UPGRADES, "to find namespaces with their own seal at depth 4"),
 ];
 
-/// What OpenBao's policy `default` grants too, which a role may go without.
+/// The paths that OpenBao's `default` policy also grants. A role may not have that policy.
 #[rustfmt::skip] // One row a line.
 pub const BY_DEFAULT: &[PathNeed] = &[
     need("auth/token/lookup-self", &["read"], LOOKS, "to read the token's TTL"),
@@ -89,7 +89,7 @@ pub const BY_DEFAULT: &[PathNeed] = &[
     need("sys/wrapping/wrap", &["update"], UPGRADES, "to commit a Raft entry that changes no data"),
 ];
 
-/// The line of a policy that grants what is needed on a path.
+/// Returns the HCL policy rule that grants the capabilities needed on `path`.
 #[must_use]
 pub fn line(path: &str) -> String {
     let needs = PATHS.iter().chain(BY_DEFAULT);

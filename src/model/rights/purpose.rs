@@ -1,23 +1,23 @@
-//! What an account is for.
+//! The commands that an account can be given permissions for.
 
-/// A command, or commands that need the same.
+/// A command, or a group of commands that need the same permissions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Purpose {
     /// `status`.
     Status,
     /// `pause`.
     Pause,
-    /// `preflight` of a rolling upgrade: it judges the account too, so it needs
-    /// all that the upgrade does.
+    /// `preflight` of a rolling upgrade. It checks the account's permissions, so it needs all the
+    /// permissions of the upgrade.
     Preflight,
-    /// `upgrade rolling`, and `resume` of one.
+    /// `upgrade rolling`, and `resume` of a rolling upgrade.
     Rolling,
-    /// The commands of a blue/green upgrade, and `preflight` of one.
+    /// The commands of a blue/green upgrade, including its `preflight`.
     BlueGreen,
 }
 
 impl Purpose {
-    /// All of them.
+    /// All purposes.
     pub const ALL: [Self; 5] = [
         Self::Status,
         Self::Pause,
@@ -26,7 +26,7 @@ impl Purpose {
         Self::BlueGreen,
     ];
 
-    /// As the command line spells it.
+    /// Returns the name that is used on the command line.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {

@@ -1,5 +1,5 @@
-//! The permissions of the commands that the public [`super::Purpose`] cannot name. Each needs those
-//! of `status`, and more.
+//! The permissions of the recovery commands. [`super::Purpose`] is public, so it cannot gain
+//! variants for them. Each command needs the permissions of `status`, and more.
 
 use super::{ClusterKind, Grants, PathNeed, Purpose, Rule, policy_needs};
 use crate::model::{names::ClusterRef, platform::ApiGroup};

@@ -9,7 +9,7 @@ use crate::model::platform::ApiGroup;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Reference {
-    /// What it is.
+    /// The kind of object or feature.
     pub kind: ReferenceKind,
     /// The name of the object. For a feature, the name of the cluster.
     pub name: String,

@@ -1,15 +1,15 @@
-//! The least Role for a purpose.
+//! Builds the least-privilege Role for a purpose.
 
 use crate::model::{names::ClusterRef, platform::ApiGroup};
 
 use super::{ClusterKind, Condition, NEEDS, Need, Purpose};
 
-/// The order in which Kubernetes' own documents name the verbs.
+/// The order in which the Kubernetes documentation lists the verbs.
 const ORDER: [&str; 7] = [
     "get", "list", "watch", "create", "update", "patch", "delete",
 ];
 
-/// The least Role.
+/// A Role or ClusterRole.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Role {
     /// Its name.
@@ -27,18 +27,18 @@ pub struct Rule {
     pub group: &'static str,
     /// Resource, with its subresource after a slash.
     pub resource: &'static str,
-    /// The objects by name; any where none is named.
+    /// The names of the objects. An empty list means any object.
     pub objects: Vec<String>,
     /// Verbs.
     pub verbs: Vec<&'static str>,
-    /// What for, each once.
+    /// The reasons for the rule, without duplicates.
     pub why: Vec<&'static str>,
 }
 
 impl Role {
-    /// The least for a purpose with a cluster. It is that of an account that is given
-    /// nothing else: no certificates, no token of OpenBao's, no way past the API
-    /// server.
+    /// Returns the least-privilege Role for a purpose on a cluster. It assumes that the account has
+    /// nothing else: no certificates, no OpenBao token, and no route to the pods except through the
+    /// API server.
     #[must_use]
     pub fn least(
         purpose: Purpose,
@@ -53,7 +53,7 @@ impl Role {
         )
     }
 
-    /// The same for a cluster in any of these API groups.
+    /// Like `least`, for a cluster in any of these API groups.
     pub(crate) fn least_in(
         groups: &[ApiGroup],
         purpose: Purpose,
@@ -75,7 +75,7 @@ impl Role {
             let object = need.object.name(&cluster.name, &config);
             let objects = Vec::from_iter(object.clone());
             for verb in need.verbs {
-                // A right on all covers that on one.
+                // A permission on all objects already covers the named object.
                 let covered = object.is_some()
                     && needs().any(|other| {
                         (other.group, other.resource) == (need.group, need.resource)
@@ -111,8 +111,8 @@ impl Role {
         }
     }
 
-    /// Those for `--as-operator`: one in the operator's namespace, one for the groups
-    /// that its account has.
+    /// Returns the Roles for `--as-operator`: a Role to impersonate the operator's ServiceAccount,
+    /// and a ClusterRole to impersonate its groups.
     #[must_use]
     pub fn impersonating(cluster: &ClusterRef, namespace: &str, name: &str) -> [Self; 2] {
         let role = |namespace, resource, objects, why| Self {
@@ -154,8 +154,8 @@ impl Rule {
         }
     }
 
-    /// Whether it allows a verb on an object of a resource; a name is empty where a
-    /// request has none.
+    /// Returns true if the rule allows `verb` on the object. `name` is empty for a request without
+    /// an object name.
     #[must_use]
     pub fn allows(&self, group: &str, resource: &str, verb: &str, name: &str) -> bool {
         self.group == group

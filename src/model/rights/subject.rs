@@ -1,4 +1,4 @@
-//! Who is given a Role.
+//! The subject of a RoleBinding.
 
 use std::{fmt, str::FromStr};
 
@@ -23,7 +23,7 @@ pub enum Subject {
 impl FromStr for Subject {
     type Err = String;
 
-    /// `user:NAME`, `group:NAME`, `serviceaccount:NAME` or, as kubectl has it,
+    /// Parses `user:NAME`, `group:NAME`, `serviceaccount:NAME` or, as in kubectl,
     /// `serviceaccount:NAMESPACE:NAME`.
     fn from_str(text: &str) -> Result<Self, String> {
         const FORMS: &str = "expected user:NAME, group:NAME or serviceaccount:[NAMESPACE:]NAME";
@@ -53,7 +53,7 @@ impl FromStr for Subject {
 }
 
 impl Subject {
-    /// With a namespace where it has none but needs one.
+    /// Sets the namespace of a ServiceAccount to `home`, if it has none.
     #[must_use]
     pub fn at_home_in(self, home: &str) -> Self {
         match self {

@@ -52,7 +52,8 @@ fn crosses(from: &Version, to: &Version, since: &Version) -> bool {
 }
 
 impl Advisories {
-    /// A minor version that received no fix lacks it, unless it came after every fixed release.
+    /// Returns true if `version` lacks the fix. A minor version without a fixed release is
+    /// affected, unless it is newer than every fixed release.
     fn affect(&self, version: &Version) -> bool {
         let fixes = self.fixed_in.iter();
         let own = fixes.clone().filter(|it| it.line() == version.line()).min();
@@ -95,8 +96,8 @@ impl VersionData {
         rows.flat_map(|row| row.versions.iter()).collect()
     }
 
-    /// Whether a version is not newer than the last known release of its minor version. If that
-    /// minor version is not listed, only one before all listed releases is covered.
+    /// Returns true if `version` is not newer than the last known release of its minor version. An
+    /// unlisted minor version is covered only if it is older than all listed releases.
     pub(crate) fn covers(&self, version: &Version) -> bool {
         let releases = self.releases();
         let own = releases.iter().rfind(|it| it.line() == version.line());
@@ -153,7 +154,7 @@ impl VersionData {
             .collect()
     }
 
-    /// The row by which images like this one were published for `from`, but not for `to`.
+    /// Returns the row that says that this kind of image is published for `from` but not for `to`.
     pub(crate) fn discontinued(
         &self,
         reference: &str,
