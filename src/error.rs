@@ -1,4 +1,4 @@
-//! The one error a command ends with.
+//! The error type of all commands.
 
 use std::{
     error::Error as StdError,
@@ -17,7 +17,7 @@ use crate::{
     ui::{document::ErrorBody, prompt::PromptError},
 };
 
-/// What went wrong, what it means for the exit code, what to do about it.
+/// A command's error: a message, an exit code and suggested next steps.
 #[derive(Debug)]
 pub struct Error {
     code: ExitCode,
@@ -27,7 +27,7 @@ pub struct Error {
 }
 
 impl Error {
-    /// An error; `message` is a lowercase fragment.
+    /// Creates an error. `message` is a lowercase sentence fragment.
     pub fn new(code: ExitCode, message: impl Into<String>) -> Self {
         Self {
             code,
@@ -37,19 +37,19 @@ impl Error {
         }
     }
 
-    /// Adds what to do about it.
+    /// Adds advice on how to fix the error.
     #[must_use]
     pub fn hint(self, hint: impl Into<String>) -> Self {
         self.steps([NextStep::note(hint)])
     }
 
-    /// Adds a command that helps.
+    /// Adds a suggested command.
     #[must_use]
     pub(crate) fn run(self, description: impl Into<String>, command: Command) -> Self {
         self.steps([NextStep::run(description, command)])
     }
 
-    /// Adds steps that help.
+    /// Adds suggested next steps.
     #[must_use]
     pub(crate) fn steps(mut self, steps: impl IntoIterator<Item = NextStep>) -> Self {
         self.hints.extend(steps);
@@ -74,14 +74,13 @@ impl Error {
         self
     }
 
-    /// What the process exits with.
+    /// Returns the exit code of the process.
     #[must_use]
     pub const fn exit_code(&self) -> ExitCode {
         self.code
     }
 
-    /// The error as documents and people are told it: the causes after the
-    /// message, each once.
+    /// Returns the error for output. The causes are appended to the message, without repetition.
     #[must_use]
     pub fn body(&self) -> ErrorBody {
         let mut message = self.message.clone();
@@ -118,7 +117,7 @@ impl StdError for Error {
 }
 
 impl From<PortError> for Error {
-    /// For calls made before anything was changed.
+    /// The exit codes assume that the call failed before anything was changed.
     fn from(error: PortError) -> Self {
         let code = match &error {
             PortError::Denied { .. }

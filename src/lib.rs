@@ -1,24 +1,24 @@
 //! `baoctl` upgrades OpenBao (Raft) clusters on Kubernetes from outside.
 //!
-//! The layers, each importing only what stands to its right:
+//! Each layer imports only the layers to the right of its arrow:
 //!
 //! ```text
 //! main     -> commands
 //! commands -> everything                            wiring
 //! error    -> everything
-//! engine   -> ports, decide, event, model           the loop of a run
-//! ui       -> event, model                          folds events
-//! decide   -> model                                 pure
-//! sim      -> k8s, bao, ports, model                the embedded cluster
+//! engine   -> ports, decide, event, model           the main loop of a run
+//! ui       -> event, model                          renders events
+//! decide   -> model                                 pure logic, no I/O
+//! sim      -> k8s, bao, ports, model                the simulated cluster
 //! k8s, bao -> ports, input, model                   adapters
-//! cli      -> model                                 what was typed
+//! cli      -> model                                 command-line arguments
 //! ports    -> model
 //! event    -> model
 //! logging  -> model
 //! input    -> nothing                               reads users' files
 //! ```
 //!
-//! `tests/it/layering.rs` reads the `use` lines and holds the arrows.
+//! `tests/it/layering.rs` enforces this by checking the `use` lines.
 
 pub mod bao;
 pub mod cli;

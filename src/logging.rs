@@ -1,4 +1,4 @@
-//! The log: on stderr, and whole in a file where that was asked for.
+//! Logging to stderr and, if requested, in full to a file.
 
 use std::{fs::File, io, sync::Mutex};
 
@@ -8,11 +8,12 @@ use tracing_subscriber::{
 
 use crate::model::ci_commands::escape_text;
 
-/// Details, and what the libraries say. They stay below debug, where they would print
-/// whole requests.
+/// The most verbose filter: debug for baoctl, and info for libraries, which would print whole
+/// requests at debug level.
 const ALL: &str = "info,baoctl=debug";
 
-/// Log lines quote errors from the cluster. The subscriber writes each line in one call.
+/// Escapes log lines, which can quote errors from the cluster. The subscriber writes each line in
+/// one call.
 struct EscapedStderr;
 
 impl io::Write for EscapedStderr {
@@ -26,10 +27,10 @@ impl io::Write for EscapedStderr {
     }
 }
 
-/// Starts logging: warnings, with one `-v` what baoctl does, with two the
-/// details and what the libraries say. Before that, what they fail at is told by
-/// baoctl itself: kube logs an error at each try. The file gets everything, one JSON
-/// object a line.
+/// Starts logging. The default shows baoctl's warnings, `-v` adds its actions, and `-vv` adds debug
+/// details and library logs. Library logs are otherwise hidden, because kube logs an error for
+/// every attempt and baoctl reports those failures itself. The file receives everything, as one
+/// JSON object per line.
 pub fn start(verbosity: u8, color: bool, file: Option<File>) {
     let filter = match verbosity {
         0 => "off,baoctl=warn",
@@ -40,8 +41,8 @@ pub fn start(verbosity: u8, color: bool, file: Option<File>) {
         .with_writer(|| EscapedStderr)
         .with_ansi(color)
         .with_target(verbosity > 1);
-    // A warning stands among what a person reads, and in a rehearsal beside another
-    // clock's times.
+    // Omit timestamps by default: warnings appear within the normal output, which in a rehearsal
+    // shows simulated time.
     let lines = if verbosity == 0 {
         lines.without_time().boxed()
     } else {
@@ -51,7 +52,7 @@ pub fn start(verbosity: u8, color: bool, file: Option<File>) {
         let lines = fmt::layer().json().with_writer(Mutex::new(file));
         lines.with_filter(EnvFilter::new(ALL))
     });
-    // A second start, as in a test that runs two commands, keeps the first.
+    // If logging is already started, as in a test that runs two commands, keep that subscriber.
     let _ = registry()
         .with(lines.with_filter(EnvFilter::new(filter)))
         .with(file)

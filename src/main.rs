@@ -1,4 +1,4 @@
-//! The program: arguments in, exit code out.
+//! The entry point, which runs the command and returns its exit code.
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

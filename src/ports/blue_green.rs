@@ -1,5 +1,4 @@
-//! What the engine needs of the two colours of a blue/green upgrade beside
-//! their pods.
+//! The Kubernetes operations that the engine needs for a blue/green upgrade.
 
 use serde_json::Value;
 
@@ -17,15 +16,15 @@ use crate::model::{
     workload::Workload,
 };
 
-/// The objects of each colour, the Service in front of them and the status that
-/// tells them apart.
+/// Reads and writes the blue and green objects, the public Service, and the status that records
+/// which revision is which.
 #[expect(
     async_fn_in_trait,
     reason = "only called on one thread, by generic code"
 )]
 pub trait Colours {
-    /// The revisions that have a StatefulSet of this cluster's, in order. Tells
-    /// blue where the status does not: before the first blue/green upgrade.
+    /// Returns the revisions that have a StatefulSet in this cluster, in order. This identifies
+    /// blue before the first blue/green upgrade, when the status does not.
     async fn revisions(&self, cluster: &Cluster) -> Result<Vec<Revision>, PortError>;
 
     /// The StatefulSet of a revision with its pods; `None` when there is none.
@@ -36,7 +35,7 @@ pub trait Colours {
         freshness: Freshness,
     ) -> Result<Option<Workload>, PortError>;
 
-    /// The StatefulSet of a revision as it is stored, to make another from.
+    /// Returns the stored StatefulSet of a revision, to use as the basis for a new one.
     async fn pattern(
         &self,
         cluster: &Cluster,
@@ -50,11 +49,10 @@ pub trait Colours {
         revision: &Revision,
     ) -> Result<Option<ConfigFile>, PortError>;
 
-    /// The configuration of the self-initialisation; `None` on a cluster that
-    /// has none.
+    /// Returns the self-initialization configuration; `None` if the cluster has none.
     async fn self_init(&self, cluster: &Cluster) -> Result<Option<ConfigFile>, PortError>;
 
-    /// The volumes of a revision, by ordinal; of pods that are gone too.
+    /// Returns the volume claims of a revision by ordinal, including those of deleted pods.
     async fn volumes(
         &self,
         cluster: &Cluster,
@@ -65,16 +63,16 @@ pub trait Colours {
     /// such Service.
     async fn public_service(&self, cluster: &Cluster) -> Result<Option<PublicService>, PortError>;
 
-    /// What the namespace's quotas leave for more pods like this one.
+    /// Returns the quota that remains in the namespace for more pods like this one.
     async fn room(&self, like: &PodName) -> Result<Room, PortError>;
 
-    /// The Job of the pre-promotion hook's name, whoever made it.
+    /// Returns the Job that has the pre-promotion hook's name, regardless of who created it.
     async fn hook_job(&self, cluster: &Cluster) -> Result<Option<HookJob>, PortError>;
 
-    /// Why that Job failed: its own events, and the last lines of its pod.
+    /// Returns the events of a failed hook Job, and the last log lines of its pod.
     async fn hook_evidence(&self, job: &HookJob) -> PodEvidence;
 
-    /// Makes it, as of this run. A conflict when there is one.
+    /// Creates the hook Job for this run. Returns a conflict if it already exists.
     async fn make_hook(
         &self,
         cluster: &Cluster,
@@ -83,11 +81,11 @@ pub trait Colours {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// Deletes exactly this one, with its pod.
+    /// Deletes exactly this Job, and its pod.
     async fn delete_hook(&self, job: &HookJob, mode: WriteMode) -> Result<(), PortError>;
 
-    /// Makes the configuration of a revision, as the operator. A conflict when
-    /// there is one.
+    /// Creates the ConfigMap of a revision, as the operator. Returns a conflict if it already
+    /// exists.
     async fn make_config(
         &self,
         cluster: &Cluster,
@@ -96,9 +94,8 @@ pub trait Colours {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// Makes a StatefulSet of these contents, as the operator. A conflict when
-    /// there is one of its name. Returns the image that was stored, which
-    /// admission may have written otherwise.
+    /// Creates the StatefulSet `set`, as the operator. Returns a conflict if it already exists.
+    /// Otherwise returns the stored image, which admission may have changed.
     async fn make_set(
         &self,
         cluster: &Cluster,
@@ -106,8 +103,8 @@ pub trait Colours {
         mode: WriteMode,
     ) -> Result<Option<String>, PortError>;
 
-    /// Leads the public Service to a revision. Conditional on the
-    /// resourceVersion of `public_service`.
+    /// Points the public Service at a revision. Conditional on the resourceVersion of
+    /// `public_service`.
     async fn move_public_service(
         &self,
         public_service: &PublicService,
@@ -115,10 +112,9 @@ pub trait Colours {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// Empties the configuration of the self-initialisation, so that green's
-    /// first pod founds no cluster of its own. The operator writes it anew
-    /// within a second of being un-paused (`docs/facts/operator.md` P35).
-    /// Conditional on the resourceVersion of `file`.
+    /// Empties the self-initialization configuration, so that green's first pod does not initialize
+    /// a separate cluster. The operator restores it within a second of being unpaused
+    /// (`docs/facts/operator.md` P35). Conditional on the resourceVersion of `file`.
     async fn empty_self_init(&self, file: &ConfigFile, mode: WriteMode) -> Result<(), PortError>;
 
     /// Replaces the text of a configuration. Conditional on the resourceVersion of `file`.
@@ -158,11 +154,11 @@ pub trait Colours {
     /// Deletes exactly this configuration.
     async fn delete_config(&self, file: &ConfigFile, mode: WriteMode) -> Result<(), PortError>;
 
-    /// Deletes exactly this volume with all that is on it.
+    /// Deletes exactly this volume claim, and with it the data.
     async fn delete_volume(&self, volume: &Volume, mode: WriteMode) -> Result<(), PortError>;
 
-    /// `status.blueGreen`, under the name of the operator's controller that owns
-    /// it, so that an un-paused operator could go on from it (P16).
+    /// Writes `status.blueGreen` as the operator's field manager that owns it, so that the operator
+    /// can continue from it if it is unpaused (P16).
     async fn publish_colours(
         &self,
         cluster: &Cluster,

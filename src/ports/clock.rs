@@ -1,26 +1,26 @@
-//! Time, and what takes an unknown amount of it.
+//! The clock, and blocking work of unknown duration.
 
 use std::{io, time::Duration};
 
 use jiff::Timestamp;
 
-/// Time. The only source of it below `commands`.
+/// The only source of time for the layers below `commands`.
 #[expect(
     async_fn_in_trait,
     reason = "only called on one thread, by generic code"
 )]
 pub trait Clock {
-    /// Wall-clock time, for what people and resources read.
+    /// Returns the wall-clock time, for timestamps in output and Kubernetes objects.
     fn wall(&self) -> Timestamp;
 
-    /// Time since some fixed moment, never going back: for every duration.
+    /// Returns the monotonic time since an arbitrary start. Use it to measure all durations.
     fn monotonic(&self) -> Duration;
 
-    /// Waits.
+    /// Waits for `duration`.
     async fn sleep(&self, duration: Duration);
 
-    /// Does what holds up a thread, such as waiting for a disk, while everything else goes
-    /// on: the renewal of the lease above all. Where time is virtual it takes none.
+    /// Runs blocking work, such as disk I/O, on another thread, so that other tasks continue, above
+    /// all the Lease renewal. With a simulated clock, the work takes no time.
     async fn beside<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,

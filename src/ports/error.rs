@@ -1,21 +1,20 @@
-//! Why a call came to nothing, and what that says of a write that was only
-//! tried.
+//! The error of a port call, and its conversion to the result of a dry run.
 
 use crate::model::survey::DryRun;
 
-/// Why a call came to nothing.
+/// The reason why a port call failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PortError {
-    /// The precondition did not hold: what was decided on is outdated.
+    /// A precondition failed, because the object changed after it was read.
     #[error("{what} changed concurrently")]
     Conflict {
-        /// What.
+        /// The object that changed.
         what: String,
     },
     /// Admission denied the write.
     #[error("denied by admission{}: {message}", policy.as_ref().map(|name| format!(" policy {name}")).unwrap_or_default())]
     Denied {
-        /// The policy or webhook, when the answer names one.
+        /// The policy or webhook, if the response names one.
         policy: Option<String>,
         /// The server's text.
         message: String,
@@ -23,19 +22,20 @@ pub enum PortError {
     /// Authorization denied the call.
     #[error("forbidden: {0}")]
     Forbidden(String),
-    /// The credentials are not accepted: expired, or of another cluster.
+    /// The credentials were rejected, for example because they expired or belong to another
+    /// cluster.
     #[error("authentication failed: {0}")]
     Unauthenticated(String),
-    /// The object is not there.
+    /// The object does not exist.
     #[error("{0} not found")]
     NotFound(String),
-    /// The server asks for patience: budget exhausted, rate limit.
+    /// The server asks for a later retry, because of a disruption budget or a rate limit.
     #[error("too many requests: {0}")]
     TooManyRequests(String),
-    /// The server calls the request wrong.
+    /// The server rejected the request as invalid.
     #[error("rejected: {0}")]
     Invalid(String),
-    /// No answer, or the connection broke. For a write: it may have happened.
+    /// There was no response, or the connection broke. A write may still have been applied.
     #[error("no response: {0}")]
     NoAnswer(String),
     /// Anything else.
@@ -49,12 +49,12 @@ impl PortError {
         Self::Other("this adapter does not support the request".to_owned())
     }
 
-    /// Whether the same call may well succeed a moment later: nobody has decided
-    /// anything, the server was busy, away or just overtaken.
+    /// Returns true if a retry may succeed: the server did not reject the call, but was busy or
+    /// unreachable, or the object changed concurrently.
     #[must_use]
     pub const fn is_transient(&self) -> bool {
         match self {
-            // Other: a status nobody has described, 500 for one.
+            // `Other` covers unclassified statuses, such as 500.
             Self::Conflict { .. }
             | Self::TooManyRequests(_)
             | Self::NoAnswer(_)
@@ -67,15 +67,16 @@ impl PortError {
         }
     }
 
-    /// The same for a call that has `failed_before` in such a way: an API server that was
-    /// away forbids everything at first (`docs/facts/kubernetes.md` K31).
+    /// Like `is_transient`, but also accepts `Forbidden` if the call `failed_before` with a
+    /// transient error. An API server that has just come back forbids everything at first
+    /// (`docs/facts/kubernetes.md` K31).
     #[must_use]
     pub const fn may_pass(&self, failed_before: bool) -> bool {
         self.is_transient() || (failed_before && matches!(self, Self::Forbidden(_)))
     }
 }
 
-/// Answers a planned write's dry run.
+/// Converts the result of a dry-run write into a `DryRun`.
 #[must_use]
 pub fn dry_run_of(result: Result<(), PortError>) -> DryRun {
     match result {

@@ -1,6 +1,6 @@
-//! What the engine needs of the world: the workloads, the nodes, the resource
-//! it checkpoints on, a lease, and time. Adapters under `k8s` and `bao`
-//! implement these; none of them waits or retries, that is the engine's.
+//! The interfaces through which the engine reaches the workloads, the servers, the stored run
+//! state, the Lease and the clock. The adapters in `k8s` and `bao` implement them. Adapters do not
+//! wait or retry; the engine does that.
 
 mod blue_green;
 mod clock;
@@ -43,20 +43,19 @@ use crate::model::{
     workload::{Pod, Workload},
 };
 
-/// Whether a write is meant or only tried (`dryRun=All`).
+/// Whether a write is applied, or is only a dry run (`dryRun=All`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WriteMode {
-    /// For real.
+    /// The write is applied.
     Real,
-    /// Server-side dry run: admission and authorization answer, nothing is
-    /// stored.
+    /// A server-side dry run: authorization and admission run, but nothing is stored.
     DryRun,
 }
 
-/// Whether a read may come from the watch's copy.
+/// Whether a read may be served from the watch cache.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Freshness {
-    /// The copy the watches keep.
+    /// A read from the watch cache.
     Watched,
     /// A read from the API server.
     Fresh,
@@ -71,12 +70,12 @@ pub enum Inspection {
     Containers,
 }
 
-/// What a pod's events and last log lines say about why it does not come up.
+/// The events and last log lines that explain why a pod does not start.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct PodEvidence {
     /// Warnings about the pod, newest first.
     pub events: Vec<Warning>,
-    /// The last lines of the container asked for, and of its run before.
+    /// The last log lines of the requested container, and of its previous instance.
     pub log: Vec<String>,
 }
 
@@ -107,7 +106,7 @@ pub trait Workloads {
         }))
     }
 
-    /// Names of unfinished Jobs of the operator's for this cluster.
+    /// Returns the names of the operator's unfinished Jobs for this cluster.
     async fn active_jobs(&self, cluster: &Cluster) -> Result<Vec<String>, PortError>;
 
     /// The claims of the volumes that these pods mount.
@@ -128,19 +127,20 @@ pub trait Workloads {
         Err(PortError::unsupported())
     }
 
-    /// The nodes of Kubernetes of these names; `None` where they may not be read.
+    /// Returns the Kubernetes nodes with these names; `None` if the user is not allowed to read
+    /// them.
     async fn kube_nodes(&self, names: &[String]) -> Result<Option<Vec<KubeNode>>, PortError>;
 
     /// Resolves when a watch has seen something change since the last call.
     async fn changed(&self);
 
-    /// Holds all pods back: `OnDelete`, or `RollingUpdate` with the partition at
-    /// `replicas`. Conditional on the resourceVersion of `workload`.
+    /// Prevents Kubernetes from replacing any pod, by setting `OnDelete`, or `RollingUpdate` with
+    /// the partition at `replicas`. Conditional on the resourceVersion of `workload`.
     async fn hold(&self, workload: &Workload, hold: Hold, mode: WriteMode)
     -> Result<(), PortError>;
 
-    /// Puts an image into the container `openbao` of the template. Returns the
-    /// image that was stored, which admission may have written otherwise.
+    /// Sets the image of the `openbao` container in the template. Returns the stored image, which
+    /// admission may have changed.
     async fn set_image(
         &self,
         workload: &Workload,
@@ -148,7 +148,7 @@ pub trait Workloads {
         mode: WriteMode,
     ) -> Result<Option<String>, PortError>;
 
-    /// Takes baoctl out of the managers of its fields.
+    /// Removes baoctl from the StatefulSet's field managers.
     async fn disown(&self, workload: &Workload, mode: WriteMode) -> Result<(), PortError>;
 
     /// Lowers the partition.
@@ -159,8 +159,8 @@ pub trait Workloads {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// Evicts exactly this incarnation of a pod; a plain delete with the same
-    /// precondition where the API server has no eviction.
+    /// Evicts exactly this instance of a pod. If the API server does not support eviction, deletes
+    /// the pod with the same precondition.
     async fn evict(&self, pod: &PodRef, mode: WriteMode) -> Result<(), PortError>;
 
     /// Deletes a pod with its UID as the precondition. This bypasses disruption budgets.
@@ -170,36 +170,36 @@ pub trait Workloads {
         )))
     }
 
-    /// `RollingUpdate` with partition 0, and no maintenance annotation of ours.
+    /// Restores `RollingUpdate` with partition 0, and removes baoctl's maintenance annotation.
     async fn unhold(&self, workload: &Workload, mode: WriteMode) -> Result<(), PortError>;
 
-    /// Runs the operator's executor Job that steps the leader down, after
-    /// removing a finished one of the same name, until it has ended.
+    /// Runs the operator's executor Job that steps the leader down, and waits for it to finish.
+    /// First deletes any finished Job of the same name.
     async fn step_down_job(&self, cluster: &Cluster, leader: &PodName) -> Result<(), PortError>;
 
-    /// Why a pod does not come up: its warnings, and the log of OpenBao's
-    /// container, or of another one where that is to blame.
+    /// Returns the warning events and log lines of a pod that does not start. The log is from
+    /// `container` if that is set, and otherwise from the OpenBao container.
     async fn evidence(&self, pod: &Pod, container: Option<&OtherContainer>) -> PodEvidence;
 
     /// The last lines of OpenBao's log that contain a text. Empty if the log cannot be
     /// read.
     async fn log_lines(&self, pod: &Pod, text: &str) -> Vec<String>;
 
-    /// The warnings about an object, newest first. Without any where they cannot
-    /// be read: they only explain.
+    /// Returns the warning events about an object, newest first. They are only explanatory, so the
+    /// list is empty if they cannot be read.
     async fn warnings(&self, uid: &str) -> Vec<Warning>;
 }
 
-/// The resource as a checkpoint.
+/// Reads the cluster's object, and stores the state of a run on it.
 #[expect(
     async_fn_in_trait,
     reason = "only called on one thread, by generic code"
 )]
 pub trait Checkpoints {
-    /// The resource.
+    /// Reads the cluster.
     async fn cluster(&self, freshness: Freshness) -> Result<Cluster, PortError>;
 
-    /// `status.operationLock = {Upgrade, holder}`.
+    /// Sets `status.operationLock` to `{Upgrade, holder}`.
     async fn take_lock(
         &self,
         cluster: &Cluster,
@@ -208,8 +208,8 @@ pub trait Checkpoints {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// The run record and `spec.paused=true`, in one write. Removes the pause request that
-    /// the start of a run answers, and no other.
+    /// Stores the run record and sets `spec.paused=true`, in one write. Also removes the pause
+    /// request, but only if it equals `answers`.
     async fn begin(
         &self,
         cluster: &Cluster,
@@ -218,7 +218,7 @@ pub trait Checkpoints {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// The run record.
+    /// Updates the run record.
     async fn record(
         &self,
         cluster: &Cluster,
@@ -226,7 +226,7 @@ pub trait Checkpoints {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// `spec.version` and `spec.image`.
+    /// Sets `spec.version` and `spec.image`.
     async fn declare(
         &self,
         cluster: &Cluster,
@@ -235,8 +235,8 @@ pub trait Checkpoints {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// `status.upgrade` for a run in progress (no failure), phase `Upgrading`,
-    /// condition Upgrading True, Degraded False.
+    /// Reports a run in progress: sets `status.upgrade` without a failure, the phase to
+    /// `Upgrading`, the Upgrading condition to True, and Degraded to False.
     async fn publish(
         &self,
         cluster: &Cluster,
@@ -244,8 +244,8 @@ pub trait Checkpoints {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// `status.upgrade` failure and condition Degraded True with the reason. Again with
-    /// the same time it changes no more than the conditions.
+    /// Reports a halt: sets the failure in `status.upgrade`, and the Degraded condition to True
+    /// with the reason. Repeating the call with the same time changes only the conditions.
     async fn publish_halt(
         &self,
         cluster: &Cluster,
@@ -253,8 +253,8 @@ pub trait Checkpoints {
         at: Timestamp,
     ) -> Result<(), PortError>;
 
-    /// The status at rest: `currentVersion`, no `upgrade`, no lock, no
-    /// `adminOps.lastError`, phase `Running`, conditions.
+    /// Writes the idle status: sets `currentVersion`, the phase `Running` and the conditions, and
+    /// clears `upgrade`, the lock and `adminOps.lastError`.
     async fn complete(
         &self,
         cluster: &Cluster,
@@ -262,11 +262,11 @@ pub trait Checkpoints {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// Takes the failure and the beginning out of the operator's own `status.upgrade`.
+    /// Removes the failure and the start time from the operator's own `status.upgrade`.
     async fn clear_failure(&self, cluster: &Cluster, mode: WriteMode) -> Result<(), PortError>;
 
-    /// `status.upgrade` as the operator goes on from it: no failure, no lock, no
-    /// `adminOps.lastError`.
+    /// Writes a `status.upgrade` that the operator can continue from, and clears the failure, the
+    /// lock and `adminOps.lastError`.
     async fn hand_over(
         &self,
         cluster: &Cluster,
@@ -274,8 +274,8 @@ pub trait Checkpoints {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// Strips foreign ownership, puts `spec.paused` back unless a pause is asked
-    /// for, removes the run record: one write.
+    /// In one write, strips foreign field ownership, restores `spec.paused` unless a pause is
+    /// requested, and removes the run record.
     async fn relinquish(
         &self,
         cluster: &Cluster,
@@ -290,7 +290,7 @@ pub trait Checkpoints {
         request: &PauseRequest,
     ) -> Result<(), PortError>;
 
-    /// Removes a pause request and, when given, puts `spec.paused` back.
+    /// Removes a pause request, and restores `spec.paused` if `paused` is given.
     async fn clear_pause(
         &self,
         cluster: &Cluster,
@@ -310,13 +310,13 @@ pub trait Checkpoints {
 /// The progress written to `status.upgrade`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Progress {
-    /// Where the upgrade came from.
+    /// The version before the upgrade.
     pub from: String,
-    /// Where it goes.
+    /// The target version.
     pub target: String,
-    /// When it began.
+    /// The time when the upgrade started.
     pub started_at: Timestamp,
-    /// Ordinals at or above it are done.
+    /// The pods with this ordinal or higher have been upgraded.
     pub current_partition: u32,
     /// The ordinals that are done.
     pub completed_pods: Vec<u32>,
@@ -327,13 +327,12 @@ pub struct Progress {
 pub struct Lease {
     /// Its holder, `None` when released.
     pub holder: Option<String>,
-    /// The holder's last renewal, by the holder's clock. Never compared with
-    /// ours: a lease is dead when it was not renewed for its duration while we
-    /// watched.
+    /// The time of the last renewal, by the holder's clock. It is never compared with the local
+    /// clock: a Lease counts as expired once baoctl has seen no renewal for its whole duration.
     pub renewed_at: Option<Timestamp>,
-    /// How long it is good for without renewal.
+    /// The time for which the Lease is valid without renewal.
     pub duration: Duration,
-    /// What it carries beside that: a write leaves it as it is.
+    /// The annotations, which a write preserves.
     pub annotations: BTreeMap<String, String>,
     /// Its resourceVersion.
     pub resource_version: ResourceVersion,
@@ -348,8 +347,8 @@ pub trait Leases {
     /// The lease; `None` when there is none yet.
     async fn lease(&self) -> Result<Option<Lease>, PortError>;
 
-    /// Writes holder and renewal time; creates it where there is none. With
-    /// `current`, conditional on it. Returns the stored lease.
+    /// Writes the holder and renewal time, and creates the Lease if necessary. If `current` is
+    /// given, the write is conditional on its resourceVersion. Returns the stored Lease.
     async fn write_lease(
         &self,
         current: Option<&Lease>,
@@ -372,6 +371,6 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
     reason = "only called on one thread, by generic code"
 )]
 pub trait Dial {
-    /// A stream to the API port of exactly this incarnation of the pod.
+    /// Opens a stream to the API port of exactly this instance of the pod.
     async fn dial(&self, pod: &Pod) -> Result<Box<dyn Stream>, PortError>;
 }

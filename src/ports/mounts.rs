@@ -5,7 +5,7 @@ use futures::future::LocalBoxFuture;
 use super::PortError;
 use crate::model::{backends::MountState, workload::Pod};
 
-/// A port beside `BaoNodes`, which is public and cannot use crate-private types.
+/// Separate from `BaoNodes`, which is public and cannot use crate-private types.
 pub(crate) trait MountProbe {
     /// `path` includes the namespace. The call limits its own duration.
     fn mount_state<'a>(

@@ -1,4 +1,4 @@
-//! What the engine needs of the nodes.
+//! The requests that the engine sends to OpenBao servers.
 
 use std::path::Path;
 
@@ -16,17 +16,17 @@ use crate::model::{
     workload::Pod,
 };
 
-/// The nodes of the cluster, each asked by itself.
+/// Sends requests to individual servers of the cluster.
 #[expect(
     async_fn_in_trait,
     reason = "only called on one thread, by generic code"
 )]
 pub trait BaoNodes {
-    /// Opens a connection ahead of the next request, which reports a failure.
+    /// Opens a connection in advance. If that fails, the next request reports the error.
     async fn connect(&self, _pod: &Pod) {}
 
-    /// `sys/health` and `sys/leader` of one node. Never an error: what could
-    /// not be learned is a [`Fact::Unknown`].
+    /// Reads `sys/health` and `sys/leader` from one server. Never fails: a missing response is a
+    /// [`Fact::Unknown`].
     async fn probe(&self, pod: &Pod) -> NodeView;
 
     /// The seal and storage types that a server reports.
@@ -39,7 +39,7 @@ pub trait BaoNodes {
         Err(PortError::unsupported())
     }
 
-    /// The members by the active node's list.
+    /// Returns the Raft members, as the leader lists them.
     async fn membership(&self, leader: &Pod, pods: &[PodName]) -> Result<Membership, PortError>;
 
     /// The members as this server lists them. A standby's list can be outdated, so it is only
@@ -48,49 +48,46 @@ pub trait BaoNodes {
         Err(PortError::unsupported())
     }
 
-    /// Whether a standby has set itself up as a leader has to: one that has
-    /// answers a read by itself, one that failed would have it forwarded.
+    /// Returns true if a standby has completed the setup that a leader also needs. Such a standby
+    /// serves a read itself, while one whose setup failed redirects it.
     async fn could_lead(&self, pod: &Pod) -> Result<bool, PortError>;
 
-    /// `PUT sys/step-down` to this node, never forwarded. Success means queued.
+    /// Sends `PUT sys/step-down` to this server, without forwarding. Success only means that the
+    /// request is queued.
     async fn step_down(&self, leader: &Pod) -> Result<(), PortError>;
 
-    /// Asks the active node, never another by forwarding, to give this member
-    /// a vote. Success means that it is noted: autopilot acts in its next round,
-    /// at most 10 s later by default. An error says nothing about the
-    /// membership, which has to be looked at again.
+    /// Asks the leader, without forwarding, to promote a member to voter. Success only means that
+    /// the request is recorded: autopilot acts in its next round, by default within 10 s. After an
+    /// error the outcome is unknown, so read the membership again.
     async fn promote(&self, leader: &Pod, id: &PodName) -> Result<(), PortError>;
 
-    /// The same to take a vote away; a node that leads keeps its vote until it
-    /// leads no more. An id that is no member's may be noted all the same, and
-    /// a later member of that name then stays without a vote
-    /// (`docs/facts/openbao.md` O24).
+    /// Like `promote`, but demotes the member. A leader keeps its vote until it loses leadership.
+    /// An id that is not a member may still be recorded, and a later member with that id then
+    /// remains a non-voter (`docs/facts/openbao.md` O24).
     async fn demote(&self, leader: &Pod, id: &PodName) -> Result<(), PortError>;
 
-    /// Autopilot's summary, as the active node has it. A list of members comes
-    /// without one where the configuration may be read.
+    /// Reads autopilot's summary from the leader. `membership` does not include it if the token can
+    /// read the Raft configuration.
     async fn autopilot(&self, leader: &Pod) -> Result<Autopilot, PortError>;
 
-    /// Asks the active node, never another by forwarding, to strike a member
-    /// off, at once. The removed node goes on running and answers as a standby.
-    /// [`PortError::Invalid`], and nothing is sent, when that is the leader
-    /// itself: it would hang for good.
+    /// Asks the leader, without forwarding, to remove a member immediately. The removed server
+    /// keeps running and responds like a standby. If the member is the leader itself, returns
+    /// [`PortError::Invalid`] without sending the request, which would hang the leader permanently.
     async fn remove_peer(&self, leader: &Pod, id: &PodName) -> Result<(), PortError>;
 
-    /// Makes the active node commit an entry that changes nothing (it renews
-    /// the token in use, or wraps a response for a second): on an idle cluster only
-    /// a new entry shows whether a restarted node is being sent any.
-    /// [`PortError::Forbidden`] or [`PortError::Invalid`] when the token has no
-    /// way to.
+    /// Makes the leader commit an entry that changes no data, by renewing the current token or
+    /// wrapping a response for one second. On an idle cluster, only a new entry shows whether a
+    /// restarted server receives replication. Returns [`PortError::Forbidden`] or
+    /// [`PortError::Invalid`] if the token can do neither.
     async fn touch(&self, leader: &Pod) -> Result<(), PortError>;
 
-    /// The same through a standby, which has to send the write on to its leader:
-    /// health, member lists and reads answer as well where it cannot.
+    /// Like `touch`, but through a standby, which must forward the write to the leader. Health
+    /// checks, member lists and reads succeed even if forwarding is broken.
     async fn forward(&self, standby: &Pod, leader: &Pod) -> Result<(), PortError>;
 
-    /// Downloads a raft snapshot from the active node, verifies it member by
-    /// member, and makes it durable under `file`. `at_least` is the raft index
-    /// it must contain; `progress` is told the bytes so far.
+    /// Downloads a Raft snapshot from the leader, verifies each entry of the archive, and stores it
+    /// durably at `file`. The snapshot must include the Raft index `at_least`. `progress` receives
+    /// the number of bytes downloaded so far.
     async fn snapshot(
         &self,
         leader: &Pod,
@@ -99,14 +96,13 @@ pub trait BaoNodes {
         progress: &dyn Fn(u64),
     ) -> Result<SnapshotRecord, PortError>;
 
-    /// Logs in if need be and says what the token may do with these paths.
+    /// Logs in if necessary, and returns the token's capabilities on these paths.
     async fn login(&self, leader: &Pod, paths: &[&str]) -> Result<Login, PortError>;
 
-    /// Revokes a token baoctl itself obtained; does nothing for a given one.
+    /// Revokes the token if baoctl obtained it. Does nothing if the user provided it.
     async fn revoke(&self);
 
-    /// The certificate this node presents, and which of these pods it has no
-    /// name for.
+    /// Returns the certificate that this server presents, and which of `pods` it does not cover.
     async fn certificate(&self, pod: &Pod, pods: &[PodName]) -> Fact<ServerCertificate>;
 
     /// Requests sent so far.

@@ -44,10 +44,10 @@ pub(crate) struct HelperTask<'a> {
 }
 
 pub(crate) enum HelperState {
-    /// It has not started, for this reason.
+    /// The helper has not started, for this reason.
     Pending(String),
     Running,
-    /// With its output.
+    /// The helper succeeded, with this output.
     Succeeded(String),
     Failed(String),
 }

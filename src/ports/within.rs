@@ -1,4 +1,4 @@
-//! A deadline for a call, by the clock that is given.
+//! Timeouts for port calls, measured by a given clock.
 
 use std::{future::Future, pin::pin, time::Duration};
 
@@ -6,19 +6,19 @@ use futures::future::{Either, select};
 
 use super::{Clock, PortError};
 
-/// How long a call may take of which each request has this deadline of its own. It sends
-/// some one after another; this is for what stands still between them.
+/// Returns the overall timeout for a call whose requests each have the timeout `request`. A call
+/// can send several requests in sequence, and this limit catches a stall between them.
 #[must_use]
 pub const fn of_requests(request: Duration) -> Duration {
     request.saturating_mul(10)
 }
 
-/// Runs a call for at most so long. A call that is given up on may have
-/// happened: whoever made it has to look.
+/// Runs a call with a timeout. A call that timed out may still have taken effect, so the caller
+/// must check.
 ///
 /// # Errors
 ///
-/// The call's own, or that there was no answer in time.
+/// The call's own error, or `NoAnswer` on timeout.
 pub fn within<T, C: Clock>(
     clock: &C,
     limit: Duration,
@@ -28,9 +28,9 @@ pub fn within<T, C: Clock>(
     within_or(clock, limit, call, overdue)
 }
 
-/// The same for a call that cannot fail. The call is put on the heap before
-/// anything else: whoever awaits this has room for a pointer, and not for the
-/// call several times over.
+/// Like `within`, for a call that cannot fail: on timeout, `otherwise` provides the result. The
+/// call is boxed first, so that the returned future holds one pointer instead of several copies of
+/// the call.
 pub fn within_or<T, C: Clock>(
     clock: &C,
     limit: Duration,
