@@ -47,7 +47,7 @@ pub(crate) fn choose(world: &World<'_>, workload: &Workload, kind: Pool, old: &[
         Err(blocker) => return Decision::wait(blocker),
     };
     // Without a token, baoctl cannot request a step-down. The leader transfers leadership as it
-    // shuts down, which is equally fast (`docs/facts/openbao.md` O8).
+    // shuts down, which is no slower (`docs/facts/openbao.md` O8).
     let ends = world
         .observed
         .membership

@@ -15,8 +15,8 @@ use crate::{
 /// tolerates fewer failures than it appears to.
 ///
 /// A new pod that waits for its unseal keys does not prevent a stop, because the key holders can
-/// unseal it without the run. A blue/green run replaces no pods, and may stop once clients are
-/// routed to the side that has the leader.
+/// unseal it without the run. A blue/green run replaces no pods, but may not stop in the middle of
+/// a cutover: clients must be routed to the side that has the leader.
 #[must_use]
 pub fn safe_point(
     run: &RunRecord,

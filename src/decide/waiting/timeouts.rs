@@ -303,7 +303,7 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         ),
         // A server joins before it is unsealed, or not at all (O25, O26).
         Blocker::NotMember { .. } => (MINUTE, HaltReason::NotMember),
-        // Six autopilot intervals.
+        // Six of autopilot's promotion rounds, which are 10 s apart (O29).
         Blocker::VotePending { vote: true, .. } => (MINUTE, HaltReason::NotVoter),
         Blocker::VotePending { vote: false, .. } => (MINUTE, HaltReason::WaitedTooLong),
         // These waits end after the requested duration, so the timeout is only a backstop.
