@@ -14,7 +14,8 @@ use crate::{
     ports::{Clock, PortError, within},
 };
 
-/// Each namespace costs two requests, and a cluster can have hundreds.
+/// The time limit for reading all namespaces. Each costs two requests, and a cluster can have
+/// hundreds.
 const ALL_NAMESPACES: Duration = Duration::from_secs(30);
 
 pub(super) async fn gather<T: Transport, C: Clock + 'static>(
@@ -28,7 +29,8 @@ pub(super) async fn gather<T: Transport, C: Clock + 'static>(
     }
 }
 
-/// Empty without a leader that may receive the token.
+/// Reads the seals of OpenBao namespaces. The result is empty unless a leader on 2.6 or later may
+/// receive the token.
 pub(super) async fn namespace_seals<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     observed: &Observation,
@@ -49,7 +51,8 @@ pub(super) async fn namespace_seals<T: Transport, C: Clock + 'static>(
     seals
 }
 
-/// Autopilot's cleanup of dead servers, if it could remove one and the token may read it.
+/// Reads Autopilot's dead server cleanup settings. Returns `None` if cleanup could not remove a
+/// server, or if the token may not read them.
 pub(super) async fn cleanup<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     observed: &Observation,

@@ -1,4 +1,4 @@
-//! From the command line to a result.
+//! Parses the command line, runs the command and reports its result.
 
 pub mod completions;
 mod connect;
@@ -54,8 +54,8 @@ pub use self::process::defect;
 #[doc(hidden)]
 pub use self::released::*;
 
-/// Runs the command line `arguments` (the program's name first) to its exit
-/// code.
+/// Parses and runs the command line `arguments`, which starts with the program's name, and returns
+/// the exit code.
 #[must_use]
 pub fn main(arguments: &[OsString]) -> ExitCode {
     if completions::answered(arguments) {
@@ -68,13 +68,13 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
     }
 }
 
-/// Runs a parsed command line to its exit code.
+/// Runs a parsed command line and returns the exit code.
 #[must_use]
 pub fn run(cli: &Cli) -> ExitCode {
     run_with(cli, &CliSupplement::default())
 }
 
-/// Sets up the screen and the log. The error is that of the log's file.
+/// Sets up the screen and logging. Also returns whether the log file could be opened.
 fn start(output: &OutputArgs) -> (Screen, Result<(), Error>) {
     let screen = screen_of(output);
     let (log, opened) = match reports::log(output) {
@@ -132,8 +132,8 @@ fn run_with(cli: &Cli, supplement: &CliSupplement) -> ExitCode {
         .unwrap_or_else(|error| fail(command, screen, &error, files))
 }
 
-/// Each command's function; those that need a cluster are `async` and go
-/// through [`wait_for`].
+/// Calls the command's function. Commands that need a cluster are `async` and run through
+/// [`wait_for`].
 fn dispatch(
     cli: &Cli,
     supplement: &CliSupplement,
@@ -185,11 +185,11 @@ fn dispatch(
     }
 }
 
-/// Runs a future on a runtime of one thread. Only commands that need one pay
-/// for it.
+/// Runs a future on a new single-threaded runtime, so that commands without async work do not pay
+/// for starting one.
 ///
 /// # Errors
-/// The future's own, or that the runtime could not be started.
+/// Returns the future's error, or an error if the runtime cannot be started.
 pub fn wait_for<T>(future: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
@@ -198,16 +198,15 @@ pub fn wait_for<T>(future: impl Future<Output = Result<T, Error>>) -> Result<T, 
             Error::new(ExitCode::Unexpected, "cannot start the async runtime").because(error)
         })?;
     let result = runtime.block_on(future);
-    // A disk that does not answer must not keep the process from its end.
+    // Do not wait for blocking tasks: one may be stuck on an unresponsive disk.
     runtime.shutdown_background();
     result
 }
 
-/// Shows a result; a reader that has gone away takes nothing from how the
-/// command ended.
+/// Returns `code` after a result was written. A broken pipe does not change the exit code.
 ///
 /// # Errors
-/// When the output cannot be written to for another reason.
+/// Returns an error if the write failed for any other reason.
 pub fn shown(written: io::Result<()>, code: ExitCode) -> Result<ExitCode, Error> {
     match written {
         Ok(()) => Ok(code),
@@ -216,8 +215,8 @@ pub fn shown(written: io::Result<()>, code: ExitCode) -> Result<ExitCode, Error>
     }
 }
 
-/// Tells of an error that ended the command, once on stderr, for machines as
-/// the command's own kind of document too, and in the files it was asked for.
+/// Reports the error that ended a command: on stderr, in the requested report files, and for
+/// machine-readable formats as a document of the command's usual kind.
 fn fail(
     (flags, kind): (&CarriedFlags, Kind),
     screen: Screen,
@@ -226,7 +225,7 @@ fn fail(
 ) -> ExitCode {
     let mut body = error.body();
     flags.error(Some(&mut body));
-    // Where stderr is gone there is nobody left to tell.
+    // A failed write to stderr cannot be reported.
     let _ = outcome::error(&mut io::stderr().lock(), screen.err, &body);
     let document = kind.document(error.exit_code());
     let document = document.with_error(body);
@@ -239,8 +238,8 @@ fn fail(
     error.exit_code()
 }
 
-/// Help and version on stdout; a wrong command line on stderr, for machines as
-/// a document too.
+/// Prints help and version to stdout, and usage errors to stderr. For machine-readable formats, a
+/// usage error is also printed as a document.
 fn usage(error: &clap::Error, arguments: &[OsString]) -> ExitCode {
     let _ = error.print();
     if !error.use_stderr() {

@@ -1,4 +1,4 @@
-//! `baoctl rbac`: the least that an account has to be allowed.
+//! `baoctl rbac`: prints a least-privilege Kubernetes Role or OpenBao policy.
 
 use std::io::{self, Write};
 
@@ -19,7 +19,6 @@ use crate::{
     ui::{Format, Screen, manifests, policy},
 };
 
-/// Runs it.
 pub(super) async fn run(
     target: &TargetArgs,
     screen: Screen,
@@ -101,7 +100,7 @@ pub(super) async fn run(
             _ => manifests::yaml(&mut text, &grants)?,
         }
         if arguments.subject.is_empty() {
-            // Where stderr is gone there is nobody to tell.
+            // A failed write to stderr cannot be reported.
             let _ = screen.announce(
                 "this Role is not bound to any user or ServiceAccount; pass --subject to bind it",
             );
@@ -126,7 +125,7 @@ fn check_flags(kind: ClusterKind, cluster: &ClusterRef, arguments: &RbacArgs) ->
     }
 }
 
-/// How an account gets past the locks of a cluster.
+/// The options that determine which extra permissions an account needs.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Account {
     /// The operator's ServiceAccount to impersonate, as namespace and name.
@@ -135,7 +134,7 @@ pub(super) struct Account {
     pub(super) sets_image: bool,
     /// The ServiceAccount of `--service-account`.
     pub(super) logs_in_as: Option<String>,
-    /// Extends the purpose `status`.
+    /// Adds the permissions of a recovery command to those of the purpose `status`.
     pub(super) recovery: Option<RecoveryPurpose>,
 }
 
@@ -213,7 +212,7 @@ fn named(target: &TargetArgs, arguments: &RbacArgs) -> Result<Option<ClusterRef>
     Ok(Some(ClusterRef { namespace, name }))
 }
 
-/// The cluster, for which this connects only if the name or the namespace is missing.
+/// Identifies the cluster. Connects to Kubernetes only if the name or the namespace is missing.
 async fn reference(target: &TargetArgs, arguments: &RbacArgs) -> Result<ClusterRef, Error> {
     if let Some(reference) = named(target, arguments)? {
         return Ok(reference);
@@ -247,7 +246,7 @@ async fn read(
     Ok((reference, live.ok()))
 }
 
-/// Reading these Secrets is far more than an upgrade needs, so it must not go unnoticed.
+/// Warns if the Role can read Secrets, which is far more access than an upgrade needs.
 pub(super) fn announce_secrets(screen: Screen, cluster: &Cluster) {
     let references = cluster.spec.references.iter();
     let secrets = references.filter(|it| it.kind == ReferenceKind::ReadSecret);

@@ -20,8 +20,8 @@ pub(super) struct Request {
     pub(super) driver_change: DriverChange,
     pub(super) dry_run: bool,
     pub(super) order: OrderChoice,
-    /// Stop before the first act that cannot be undone; `None` goes by what was said when
-    /// the run began.
+    /// Whether to stop before the first irreversible step. `None` keeps the setting with which the
+    /// run started.
     pub(super) until_no_return: Option<bool>,
     pub(super) change: ChangeArgs,
     pub(super) ends_pause: EndsPause,

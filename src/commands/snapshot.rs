@@ -123,7 +123,7 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
         let message = format!("baoctl cannot send a token to {cluster} without {flags}");
         return Err(Error::new(ExitCode::Usage, message).hint(format!("Pass {flags}")));
     }
-    // Of several clusters, the one that has a leader can be the empty one.
+    // If the servers form several clusters, the one with a leader may be the empty one.
     if cluster_ids::groups(&observed).len() > 1 {
         return Err(failed(
             ExitCode::PreflightFailed,
@@ -139,7 +139,7 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
             format!("{name} does not report a Raft index"),
         ));
     };
-    // A stuck upgrade keeps this state, and a snapshot is then needed most.
+    // Only warn: a stuck upgrade stays in this state, and that is when a snapshot is needed most.
     if session.cluster.operator_upgrade().is_some() {
         tracing::warn!(
             "the operator is upgrading the cluster; if it moves the leader now, writes stop until the download ends"
@@ -165,8 +165,8 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
     Ok(result)
 }
 
-/// The baoctl process that is upgrading the cluster. A download holds back a step-down, and with it every write
-/// (`docs/facts/openbao.md` O10).
+/// Returns the baoctl process that is upgrading the cluster, if any. A snapshot download delays a
+/// step-down, which in turn blocks every write (`docs/facts/openbao.md` O10).
 async fn upgrader<T, C: Clock + Clone + 'static>(session: &Session<T, C>) -> Fact<Option<String>> {
     let kube = session.kubernetes.with_deadlines();
     driver(kube.lease().await.into(), session.kubernetes.clock.wall()).0
@@ -195,7 +195,8 @@ pub(super) fn verify(screen: Screen, file: &Path) -> Result<ExitCode, Error> {
     )
 }
 
-/// Verifies a snapshot. The open file stays the same if its name is given to another.
+/// Opens and verifies a snapshot. The returned handle refers to the verified file even if the path
+/// is later replaced.
 pub(super) fn open(file: &Path) -> Result<(File, Snapshot), Error> {
     let name = file.display();
     let unreadable = |error: io::Error| {

@@ -1,5 +1,5 @@
-//! The names a shell offers on Tab. Whatever goes wrong, it offers none and says
-//! nothing: a half-typed line is no place for an error.
+//! Looks up the names that a shell offers on Tab. Any failure gives an empty list and prints
+//! nothing, because an error message would disrupt the line being typed.
 
 use std::{env, sync::mpsc, thread, time::Duration};
 
@@ -12,10 +12,10 @@ use crate::{
     ports::PortError,
 };
 
-/// Who waits for a Tab waits no longer.
+/// The longest time that a completion may keep the user waiting.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// The clusters of the namespace; where it has none, those of all, with theirs.
+/// Lists the clusters in the namespace, or in all namespaces if it has none.
 pub(super) fn clusters() -> Vec<String> {
     asked(async |client, namespace| {
         let here = k8s::clusters(&client, &namespace).await?;
@@ -46,8 +46,8 @@ pub(super) fn contexts() -> Vec<String> {
     })
 }
 
-/// Asks the API server that the line so far means, on a thread that is left behind where
-/// it takes too long: reading a kubeconfig or resolving a name can block.
+/// Runs `ask` against the API server that the partial command line selects. It uses a thread that
+/// is abandoned on timeout, because reading a kubeconfig or resolving a name can block.
 fn asked<A>(ask: A) -> Vec<String>
 where
     A: AsyncFn(k8s::Client, String) -> Result<Vec<String>, PortError> + Send + 'static,
@@ -73,7 +73,7 @@ fn read<A: AsyncFn(k8s::Client, String) -> Result<Vec<String>, PortError>>(ask: 
     names.unwrap_or_default()
 }
 
-/// The flags typed so far: the shell gives the line after `--`.
+/// Parses the flags typed so far. The shell passes the partial command line after `--`.
 fn typed() -> Option<TargetArgs> {
     let words = env::args_os().skip_while(|word| word != "--").skip(1);
     let command = Cli::command().ignore_errors(true);

@@ -1,4 +1,4 @@
-//! `baoctl completions`, and what its scripts ask on every Tab.
+//! `baoctl completions`, and the completion requests that its scripts send on every Tab.
 
 mod live_names;
 
@@ -21,15 +21,16 @@ use crate::{
     model::exit_code::ExitCode,
 };
 
-/// Names the shell, in the environment of a process that is to complete a line.
+/// The environment variable that marks a completion request. Its value is the shell's name.
 const VARIABLE: &str = "BAOCTL_COMPLETE";
 
-/// The script for a shell: it asks the program, which asks Kubernetes for names.
+/// Returns the completion script for a shell. The script calls baoctl, which looks up names in
+/// Kubernetes.
 #[must_use]
 pub fn script(shell: Shell) -> Vec<u8> {
     let mut script = Vec::new();
     if let Some(shell) = Shells::builtins().completer(&shell.to_string()) {
-        // A vector takes whatever is written.
+        // Writing to a `Vec` cannot fail.
         let _ = shell.write_registration(VARIABLE, "baoctl", "baoctl", "baoctl", &mut script);
     }
     script
@@ -47,25 +48,25 @@ pub fn run(arguments: &CompletionsArgs) -> Result<ExitCode, Error> {
     super::shown(written, ExitCode::Ok)
 }
 
-/// Answers the shell, where this process was started to complete a line.
+/// Prints completions and returns true if a shell started this process to complete a line.
 pub(super) fn answered(arguments: &[OsString]) -> bool {
-    // All the scripts send it first: a variable that somebody exported makes no command
-    // end without having done anything.
+    // Every completion script passes `--` first. Without this check, exporting the variable would
+    // make ordinary commands exit without doing anything.
     if arguments.get(1).is_none_or(|word| word != "--") {
         return false;
     }
     let completer = CompleteEnv::with_factory(|| with_names(Cli::command())).var(VARIABLE);
     let folder = env::current_dir().ok();
-    // What a shell cannot complete it leaves as it was typed.
+    // On an error, offer nothing. The shell then leaves the line unchanged.
     completer
         .try_complete(arguments.to_vec(), folder.as_deref())
         .unwrap_or(true)
 }
 
-/// Asks for the names there are.
+/// Looks up the completion candidates for one argument.
 type Names = fn() -> Vec<String>;
 
-/// The command line, with the names that only the cluster and the kubeconfig know.
+/// Adds completion of cluster, namespace and context names to a command and its subcommands.
 fn with_names(command: Command) -> Command {
     let names: [(&str, Names); 3] = [
         ("cluster", live_names::clusters),

@@ -1,4 +1,4 @@
-//! The API server as messages name it, and what to do where it cannot be used.
+//! Connects to the API server, and turns connection failures into errors with next steps.
 
 use std::{fmt, time::Duration};
 
@@ -10,17 +10,16 @@ use crate::{
     ports::PortError,
 };
 
-/// Which API server was asked.
+/// Identifies the API server in messages.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct ApiServer {
-    /// Its address; empty for the embedded one.
+    /// Empty for the simulated API server.
     address: String,
-    /// The context of the kubeconfig that leads there.
+    /// The kubeconfig context that selected it.
     context: Option<String>,
 }
 
 impl ApiServer {
-    /// That of a connection.
     pub(crate) fn of(connection: &Connection) -> Self {
         Self {
             address: connection.server(),
@@ -28,7 +27,7 @@ impl ApiServer {
         }
     }
 
-    /// Why a read without which nothing begins came to nothing.
+    /// Converts the failure of one of a command's initial reads into an error with next steps.
     pub(crate) fn unread(&self, error: PortError) -> Error {
         match error {
             PortError::NoAnswer(why) => Error::new(
@@ -63,7 +62,7 @@ impl fmt::Display for ApiServer {
     }
 }
 
-/// The way to the API server that was meant; nothing is asked of it yet.
+/// Configures the connection to the API server that `target` selects. Sends no request.
 pub(crate) async fn connection(target: &TargetArgs) -> Result<Connection, Error> {
     let deadline = RequestDeadline::new(target.request_timeout, |limit| {
         Box::pin(tokio::time::sleep(limit))
@@ -98,7 +97,7 @@ pub(crate) async fn logged_in(
         ))
 }
 
-/// Nothing could be asked of Kubernetes: what was typed or configured leads nowhere.
+/// Converts an error in the kubeconfig or the connection flags into an error with hints.
 pub(crate) fn unconfigured(error: ConnectError) -> Error {
     let message = error.to_string();
     let hints = match error {

@@ -22,7 +22,7 @@ use crate::{
 /// A token helper may wait for a keychain to be unlocked.
 const HELPER_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The user's settings, or none for one cluster of a fleet.
+/// Reads the user's `bao` settings. For a member of a fleet, every setting appears unset.
 #[derive(Clone, Copy)]
 pub(super) struct BaoCli {
     is_read: bool,
@@ -60,7 +60,7 @@ impl BaoCli {
         }
     }
 
-    /// Exactly this variable, unless it is blank.
+    /// Reads the variable with exactly this name. A blank value counts as unset.
     pub(super) fn exactly(self, name: &str) -> Option<Variable> {
         let value = env::var_os(name)
             .filter(|it| self.is_read && !it.to_string_lossy().trim().is_empty())?;
@@ -121,7 +121,7 @@ impl BaoCli {
     }
 }
 
-/// Where a token is kept that the user did not give for this command.
+/// Where `bao` keeps a token that the user did not pass explicitly to this command.
 pub(super) enum TokenStore {
     Variable(Variable),
     Helper {

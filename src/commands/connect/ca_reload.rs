@@ -16,10 +16,11 @@ use crate::{
     ports::{Clock as _, of_requests, within},
 };
 
-/// Failures within this time share one read, because every pass connects to every pod.
+/// TLS failures within this interval share one read of the CA, because every pass connects to every
+/// pod.
 const INTERVAL: Duration = Duration::from_secs(5);
 
-/// Exactly what the first read used. Repeating the search could select another source.
+/// Where the CA was first read from. Repeating the search could select another source.
 #[derive(Clone)]
 pub(super) enum CaLocation {
     File(PathBuf),

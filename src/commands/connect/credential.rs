@@ -34,9 +34,10 @@ pub(super) struct Credential {
     pub(super) source: Source,
     /// What to use if OpenBao or Kubernetes refuses the login.
     pub(super) spare: Option<Source>,
-    /// Limits where `spare`, or else `source`, is sent, if the user did not give that token.
+    /// Limits which servers receive an implicit token. It applies to `spare` if there is one, and
+    /// otherwise to `source`.
     pub(super) scope: Option<Box<TokenScope>>,
-    /// The flags without which no token is sent.
+    /// The flags that the user must add before a token can be sent.
     pub(super) missing_flags: Vec<&'static str>,
 }
 
@@ -103,7 +104,7 @@ pub(super) async fn choose(
         None if is_waived => None,
         None if role.is_none() => implicit(BaoCli::of(access)).await,
         None => {
-            // A helper may prompt, and the login usually works.
+            // Skip the token helper: it may prompt the user, and the spare token is rarely needed.
             let spare = implicit(BaoCli::of(access).without_helper()).await;
             let (spare, scope) = spare.map(|it| (it.source, it.scope)).unzip();
             Some(Credential {
@@ -174,7 +175,8 @@ fn explicit(
         return Ok(Some(TokenSource::Given { token, source }));
     }
     let is_asked_for = access.login_flags().next().is_some();
-    // A pipeline may export the mount for its operator clusters, and run this on a chart too.
+    // A pipeline may export the auth mount for its operator clusters and also run baoctl on a chart
+    // cluster, so warn instead of failing.
     if is_asked_for && !names_login && default_role(cluster).is_none() {
         super::report_unused(
             access.login_flags(),

@@ -1,31 +1,29 @@
-//! The reads without which nothing begins, made again while the API server is
-//! away or busy.
+//! Retries a command's initial reads while the API server is unavailable or overloaded.
 
 use std::{future::Future, time::Duration};
 
 use crate::ports::{Clock, PortError, of_requests, within};
 
-/// How long what could not be read or evaluated is tried again before the first
-/// write: an API server that restarted was away for 17 s.
+/// How long failed reads and unevaluated checks are retried before the first write. A restarting
+/// API server was unavailable for 17 s.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Between two tries.
+/// The delay between attempts.
 pub(crate) const PAUSE: Duration = Duration::from_secs(2);
 
-/// How the first reads are made.
+/// The timeouts and retry policy of the initial reads.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct FirstReads {
     /// How long a read may take, with all its requests.
     read: Duration,
-    /// How long it is tried again.
+    /// How long a failed read is retried.
     patience: Duration,
     /// How long the login before the reads may take.
     pub(crate) login_timeout: Option<Duration>,
 }
 
 impl FirstReads {
-    /// One try each: a command that only shows something fails at once, and is
-    /// typed again.
+    /// Does not retry. A read-only command fails immediately, and the user can run it again.
     pub(crate) const fn once(request_timeout: Duration) -> Self {
         Self {
             read: of_requests(request_timeout),
@@ -34,8 +32,8 @@ impl FirstReads {
         }
     }
 
-    /// For a command that changes the cluster: whoever resumes a run while the
-    /// API server restarts, a pipeline above all, wants it resumed.
+    /// Retries, for commands that change the cluster. A resume, especially from a pipeline, should
+    /// succeed even while the API server restarts.
     pub(crate) const fn patient(request_timeout: Duration) -> Self {
         Self {
             read: of_requests(request_timeout),
@@ -50,7 +48,7 @@ impl FirstReads {
         self
     }
 
-    /// Reads, and says so once if that takes more than one try.
+    /// Runs `call`, retrying temporary errors. Logs one warning at the first retry.
     pub(crate) async fn read<T, C, F>(self, clock: &C, call: impl Fn() -> F) -> Result<T, PortError>
     where
         C: Clock,

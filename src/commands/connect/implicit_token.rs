@@ -28,7 +28,7 @@ pub(super) enum ImplicitToken {
         source: String,
         scope: Box<TokenScope>,
     },
-    /// No server may receive it, as this message explains. It was not read.
+    /// No server may receive the token, so it was not read. The message explains why.
     Withheld(String),
 }
 
@@ -47,7 +47,8 @@ pub(super) async fn find(cli: BaoCli, purpose: Purpose) -> Option<ImplicitToken>
     })
 }
 
-/// Fails if no server can qualify.
+/// Determines how to recognize the servers that the token belongs to. Fails if no server can
+/// qualify.
 fn home(cli: BaoCli, purpose: Purpose) -> Result<Home, String> {
     let address = address(cli);
     let trust = match (listeners::ca_of_environment(cli), purpose) {
@@ -63,7 +64,8 @@ fn home(cli: BaoCli, purpose: Purpose) -> Result<Home, String> {
         (None, Purpose::Display) if address.is_none() => return Err(NO_EVIDENCE.to_owned()),
         (None, Purpose::Display) => Some((Trust::of_system(), "a public CA".to_owned())),
     };
-    // One CA can sign for many clusters, so proof also requires the name that `bao` verifies.
+    // One CA can sign for many clusters, so the certificate must also have the name that `bao`
+    // verifies.
     let name = match (purpose, cli.server_name(), &address) {
         (Purpose::Display, None, Some(address)) => {
             return Err(format!("{} is not a valid URL", address.variable));
@@ -92,7 +94,8 @@ fn address(cli: BaoCli) -> Option<HomeAddress> {
         let name = cli.variable("TLS_SERVER_NAME").map(|it| it.text());
         let identity = listeners::identity_of_environment(cli).and_then(Result::ok);
         let identity = identity.and_then(Identity::into_certified_key);
-        // The ID is only ever a reason to withhold the token, so a forged one gains nothing.
+        // The response is not verified. The cluster ID can only cause the token to be withheld, so
+        // forging it gains nothing.
         let request = k8s::get_unverified(url, name, identity);
         // The task continues if the request that needs the token reaches its own deadline.
         match tokio::spawn(tokio::time::timeout(ADDRESS_TIMEOUT, request)).await {

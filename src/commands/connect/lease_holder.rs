@@ -1,4 +1,4 @@
-//! Who is at work on a cluster, by its lease.
+//! Determines from the Lease whether a baoctl process is running on a cluster.
 
 use std::time::Duration;
 
@@ -6,11 +6,13 @@ use jiff::Timestamp;
 
 use crate::{model::fact::Fact, ports::Lease, ui::document::SilentDriver};
 
-/// What two clocks may differ by before preflight warns.
+/// The clock skew that is tolerated before preflight warns.
 const CLOCKS: Duration = Duration::from_secs(5);
 
-/// Who is at work, and who no longer is. For reading alone, so clocks may be
-/// compared here: they agree within a few seconds, or preflight says so.
+/// Returns the Lease's live holder, and separately a holder that has stopped renewing it.
+///
+/// The result is not used to take the Lease, so comparing clocks is acceptable: they agree within a
+/// few seconds, or preflight reports the skew.
 pub(crate) fn driver(
     lease: Fact<Option<Lease>>,
     now: Timestamp,
@@ -38,17 +40,17 @@ pub(crate) fn driver(
     (Fact::Known(None), Some(silent))
 }
 
-/// Tells a run that has died from one whose clock differs from ours, by watching: one
-/// that is alive renews its lease every few seconds.
+/// Distinguishes a dead Lease holder from one with a skewed clock by watching for renewals. A live
+/// holder renews its Lease every few seconds.
 #[derive(Debug, Default)]
 pub(crate) struct Silence(Option<(Timestamp, Duration)>);
 
-/// Longer than any baoctl leaves its lease without renewal.
+/// Longer than the interval at which any baoctl process renews its Lease.
 const RENEWED_WITHIN: Duration = Duration::from_secs(15);
 
 impl Silence {
-    /// Whether nobody is at work for certain: there is no lease, or it was not renewed
-    /// for its whole duration while we looked. `now` is our monotonic time.
+    /// Returns true if no holder appears to have expired, or if that holder has not renewed the
+    /// Lease while we watched it for `RENEWED_WITHIN`. `now` is our monotonic time.
     pub(crate) fn is_certain(&mut self, silent: Option<&SilentDriver>, now: Duration) -> bool {
         let Some(silent) = silent else {
             self.0 = None;

@@ -76,7 +76,8 @@ pub(super) async fn security(
     let mut trust = Trust::from_pem(&bundle).map_err(|error| {
         Error::new(ExitCode::Usage, "the servers' CA certificate is invalid").because(error)
     })?;
-    // The shell may be set up for another cluster, so its name never replaces the pods' own.
+    // The environment may be set up for another cluster, so its server name is accepted in addition
+    // to the pods' own names, never instead of them.
     if let Some(name) = BaoCli::of(access)
         .server_name()
         .filter(|_| !source.is_operator_secret())
@@ -189,12 +190,13 @@ pub(super) fn read_all(name: &str, directory: &Path) -> Result<Vec<u8>, Error> {
     Ok(bundle)
 }
 
-/// What is presented to servers that demand a certificate.
+/// Loads the client certificate for servers that require one.
 fn identity(access: &AccessArgs) -> Result<Option<Identity>, Error> {
     if let (Some(certificate), Some(key)) = (&access.client_cert, &access.client_key) {
         return read_identity(("--client-cert", certificate), ("--client-key", key)).map(Some);
     }
-    // These servers may not need it.
+    // These servers may not require a certificate, so an unusable one in the environment is only a
+    // warning.
     let identity = identity_of_environment(BaoCli::of(access));
     Ok(identity.and_then(|it| it.inspect_err(|why| tracing::warn!("{why}")).ok()))
 }

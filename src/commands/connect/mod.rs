@@ -1,4 +1,4 @@
-//! The real ports of one cluster, from what was typed.
+//! Connects to a real cluster's API server and OpenBao servers, as the flags specify.
 
 pub(super) mod api_server;
 mod bao_cli;
@@ -44,11 +44,11 @@ use crate::{
     ports::{Dial, PortError, Stream},
 };
 
-/// Streams to the pods, by the way that was chosen.
+/// Opens streams to the pods, either by port-forward or directly.
 pub(super) enum Streams {
     Forward(Box<PortForward>, Option<Rc<Endpoints>>),
     Direct(Direct, Option<Rc<Endpoints>>),
-    /// There is no way, for this reason.
+    /// The pods must not be contacted. The string is the reason.
     None(String),
 }
 
@@ -63,11 +63,11 @@ impl Dial for Streams {
     }
 }
 
-/// The way to real nodes.
+/// The transport to real OpenBao servers.
 pub(super) type Tls = TlsTransport<Streams, SystemClock>;
 
 impl KubeSession<SystemClock> {
-    /// Connects to Kubernetes and finds the cluster meant.
+    /// Connects to Kubernetes and selects the named cluster, or else the namespace's only one.
     pub(super) async fn open(
         target: &TargetArgs,
         name: Option<&str>,
@@ -148,7 +148,7 @@ impl KubeSession<SystemClock> {
         })
     }
 
-    /// The same for a command that only reads, and so does not retry.
+    /// Opens a session for a read-only command, which does not retry its initial reads.
     pub(super) async fn open_to_read(
         target: &TargetArgs,
         name: Option<&str>,
@@ -156,8 +156,8 @@ impl KubeSession<SystemClock> {
         Self::open(target, name, None, FirstReads::once(target.request_timeout)).await
     }
 
-    /// Sets up the way to the nodes. If their CA cannot be found, `no_trust` says why, and no
-    /// node is contacted.
+    /// Sets up the connection to the OpenBao servers. If their CA cannot be found, `no_trust` holds
+    /// the reason and no server is contacted.
     pub(super) async fn open_session(
         self,
         mut cluster: Cluster,
@@ -191,7 +191,7 @@ impl KubeSession<SystemClock> {
             TlsTransport::new(streams, self.clock, names, security)?.with_plain_pods(mixed_tls);
         let credential = Box::pin(credential::choose((access, waivers), &self, &cluster)).await?;
         let scope = credential.scope.as_ref();
-        // A spare token is reported when it is needed.
+        // The conditions of a spare token are reported only when it is used.
         let token_conditions = scope
             .filter(|_| credential.spare.is_none())
             .and_then(|scope| scope.conditions());
@@ -262,12 +262,13 @@ pub(super) fn report_unused<'a>(flags: impl IntoIterator<Item = &'a str>, becaus
     }
 }
 
-/// Whether the nodes are reached through the API server.
+/// Whether to reach the servers by port-forward through the API server.
 fn forwards(access: &AccessArgs, in_cluster: bool) -> bool {
     match access.connect {
         ConnectChoice::PortForward => true,
         ConnectChoice::Direct => false,
-        // A pod that was given a kubeconfig may look at another cluster's pods.
+        // A pod that was given a kubeconfig may target another Kubernetes cluster, so it does not
+        // count as `in_cluster`.
         ConnectChoice::Auto => !in_cluster,
     }
 }

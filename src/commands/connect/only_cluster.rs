@@ -1,4 +1,4 @@
-//! The cluster that is meant where none was named.
+//! Selects the cluster if the command line does not name one.
 
 use super::{api_server::ApiServer, first_reads::FirstReads, session::not_served};
 use crate::{
@@ -9,8 +9,8 @@ use crate::{
     ports::PortError,
 };
 
-/// The name of the only one in the namespace: of an `OpenBaoCluster`, or where there is
-/// none, of a StatefulSet of the plain Helm chart.
+/// Returns the name of the namespace's only `OpenBaoCluster`, or if there is none, of its only Helm
+/// chart StatefulSet.
 pub(super) async fn only_cluster(
     client: &k8s::Client,
     (namespace, kind, group): (&str, Option<ClusterKind>, Option<ApiGroup>),
@@ -36,7 +36,7 @@ pub(super) async fn only_cluster(
     if !is_unanswered && group.is_none() {
         let sets = first_reads.read(&clock, || k8s::by_statefulset(client, namespace));
         let sets = sets.await.unwrap_or_default();
-        // An operator's cluster that could not be listed still owns its StatefulSet.
+        // If OpenBaoClusters could not be listed, find them through the StatefulSets that they own.
         if kind != Some(ClusterKind::StatefulSet) && !sets.operator.is_empty() {
             return one_of(&Vec::from_iter(sets.operator), namespace, "OpenBaoCluster");
         }

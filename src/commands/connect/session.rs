@@ -1,5 +1,4 @@
-//! The ports of one cluster, wherever it is, with what every command asks of
-//! them first.
+//! The connections to one real or simulated cluster, and the initial reads that commands share.
 
 use std::{env, future::Future, path::PathBuf, rc::Rc, time::Duration};
 
@@ -24,7 +23,7 @@ use crate::{
     ui::Screen,
 };
 
-/// The JWTs that a login presents.
+/// Supplies the JWT for an OpenBao login.
 pub(crate) struct AccountJwt<C> {
     pub(crate) kube: Rc<Kube<C>>,
     pub(crate) origin: JwtOrigin,
@@ -67,19 +66,19 @@ impl<C: Clock + 'static> Jwt for AccountJwt<C> {
     }
 }
 
-/// The Kubernetes side of one cluster.
+/// The connection to Kubernetes for one cluster.
 pub(crate) struct KubeSession<C> {
     pub(crate) kube: Rc<Kube<C>>,
-    /// What goes by the cluster's name, where that was said.
+    /// The kind of object that the cluster's name refers to, if `--kind` was passed.
     pub(crate) kind: Option<ClusterKind>,
     /// `--api-group`.
     pub(crate) api_group: Option<ApiGroup>,
     pub(crate) server: ApiServer,
     pub(crate) clock: C,
     pub(crate) counts: RequestCounts,
-    /// The configuration is that of the pod this runs in.
+    /// Whether baoctl uses the in-cluster configuration of the pod that it runs in.
     pub(crate) in_cluster: bool,
-    /// The own identity.
+    /// A client with the user's own identity, which does not impersonate the operator.
     pub(crate) own: k8s::Client,
     pub(crate) operator: Option<OperatorAccount>,
     pub(crate) maintenance: bool,
@@ -88,42 +87,42 @@ pub(crate) struct KubeSession<C> {
     pub(crate) first_reads: FirstReads,
 }
 
-/// Everything on one cluster.
+/// The connections to Kubernetes and to the OpenBao servers of one cluster.
 pub(crate) struct Session<T, C> {
     pub(crate) kubernetes: KubeSession<C>,
     pub(crate) nodes: BaoClient<T, AccountJwt<C>, C>,
     pub(crate) access: Access,
-    /// The resource when it was first read.
+    /// The cluster as it was read when the session was opened.
     pub(crate) cluster: Cluster,
     /// Where the CA certificates came from.
     pub(crate) ca_source: Option<String>,
-    /// Which servers receive a token that the user did not give for this command.
+    /// Describes which servers may receive an implicit token, for display.
     pub(crate) token_conditions: Option<String>,
-    /// Why the nodes cannot be verified.
+    /// Why the servers' certificates cannot be verified.
     pub(crate) no_trust: Option<Error>,
-    /// The flags that are needed to reach the nodes, or to send them a token.
+    /// The flags that are needed to reach the servers, or to send them a token.
     pub(crate) missing_flags: Vec<&'static str>,
 }
 
-/// What a way to the nodes has to be told apart by.
+/// The connection settings that a session records in its `Access`.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ConnectOptions {
-    /// Through the API server's port-forward.
+    /// Whether the servers are reached by port-forward through the API server.
     pub(crate) forward: bool,
     /// The CA was read from the cluster's Secret.
     pub(crate) ca_from_secret: bool,
-    /// A snapshot's file is kept, on this machine's disk.
+    /// Whether snapshot files are kept on this machine's disk. A rehearsal deletes them.
     pub(crate) keeps_files: bool,
     pub(crate) step_down: StepDownVia,
 }
 
 impl<C: Clock + Clone + 'static> KubeSession<C> {
-    /// The ports of Kubernetes, each call with its deadline.
+    /// Returns the Kubernetes client with the request timeout applied to each call.
     pub(crate) fn with_deadlines(&self) -> WithDeadlines<'_, Kube<C>, C> {
         WithDeadlines::new(&self.kube, &self.clock, self.request_timeout)
     }
 
-    /// Reads the resource, or the StatefulSet of the plain Helm chart in its place.
+    /// Reads the OpenBaoCluster, or else the Helm chart's StatefulSet of that name.
     pub(crate) async fn cluster(&self) -> Result<Cluster, Error> {
         if self.kind == Some(ClusterKind::StatefulSet) {
             return self.statefulset().await;
@@ -151,14 +150,14 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
         })
     }
 
-    /// The same for a command that changes the cluster.
+    /// Reads the cluster for a command that changes it. Fails during an API group migration.
     pub(crate) async fn cluster_to_change(&self) -> Result<Cluster, Error> {
         let cluster = self.cluster().await?;
         refuse_migration(&cluster)?;
         Ok(cluster)
     }
 
-    /// The cluster by its StatefulSet alone.
+    /// Reads a Helm chart cluster without looking for an OpenBaoCluster first.
     async fn statefulset(&self) -> Result<Cluster, Error> {
         let read = self
             .first_reads
@@ -177,7 +176,7 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
         }
     }
 
-    /// The cluster by its StatefulSet, where it is one of the plain Helm chart's.
+    /// Reads the cluster as a Helm chart cluster. Returns `None` if that fails.
     pub(crate) async fn by_chart(&self) -> Option<Cluster> {
         let chart = self.kube.go_by_chart();
         within(&self.clock, of_requests(self.request_timeout), chart)
@@ -185,7 +184,7 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
             .ok()?
     }
 
-    /// The cluster by its name alone, where there is a StatefulSet of that name.
+    /// Builds a cluster from its name alone, if a StatefulSet of that name exists.
     pub(crate) async fn by_name(&self) -> Option<Cluster> {
         let cluster = self.kube.go_by_name().ok()?;
         let kube = self.with_deadlines();
@@ -193,7 +192,7 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
         voters.await.ok().flatten().map(|_| cluster)
     }
 
-    /// Why there is no such cluster, and what to do.
+    /// Builds the error for a cluster that was not found, with hints on the likely cause.
     async fn unread(&self, error: PortError) -> Error {
         let reference = self.kube.reference();
         let namespace = &reference.namespace;
@@ -224,12 +223,13 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
             )
     }
 
-    /// The name of whoever runs this, as the API server knows them.
+    /// Returns the current user's name, as the API server reports it.
     pub(crate) async fn user(&self) -> Result<String, Error> {
         let user = self.first_reads.read(&self.clock, || k8s::user(&self.own));
         match user.await {
             Ok(user) => Ok(user),
-            // Before Kubernetes 1.28 there is no such review.
+            // Kubernetes before 1.28 has no SelfSubjectReview, so most errors fall back to `$USER`.
+            // These two are real failures.
             Err(error @ (PortError::NoAnswer(_) | PortError::Other(_))) => {
                 Err(self.server.unread(error))
             }
@@ -237,7 +237,7 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
         }
     }
 
-    /// With a way to the nodes beside it.
+    /// Adds an OpenBao client to make a full session.
     pub(crate) fn with_nodes<T: Transport>(
         self,
         cluster: Cluster,
@@ -270,7 +270,7 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
         }
     }
 
-    /// A login with the cluster's own upgrade account.
+    /// Returns a token source that logs in as the cluster's upgrade ServiceAccount.
     pub(crate) fn login(
         &self,
         audience: &str,
@@ -290,7 +290,7 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
 }
 
 impl<T: Transport, C: Clock + 'static> Session<T, C> {
-    /// Says which token and CA are used.
+    /// Prints where the token and the CA come from.
     pub(crate) fn announce_credentials(&self, screen: Screen) {
         let token = self
             .nodes
@@ -302,7 +302,7 @@ impl<T: Transport, C: Clock + 'static> Session<T, C> {
             .map(|source| format!("CA: {source}"));
         let parts: Vec<String> = token.into_iter().chain(ca).collect();
         if !parts.is_empty() && self.no_trust.is_none() {
-            // Where stderr is gone there is nobody to tell.
+            // A failed write to stderr cannot be reported.
             let _ = screen.note(&parts.join("; "));
             if let Some(conditions) = &self.token_conditions {
                 let _ = screen.note(conditions);
@@ -315,16 +315,16 @@ impl<T: Transport, C: Clock + 'static> Session<T, C> {
         self.ports().nodes.revoke().await;
     }
 
-    /// Does some work, and revokes the tokens of its logins, whatever it came to:
-    /// a look, a check that refused and a plan alone log in as well.
+    /// Runs `work`, then revokes the tokens of its logins even if it failed. An observation, a
+    /// failed preflight and a dry run also log in.
     pub(crate) async fn leaving_no_token<A>(&self, work: impl Future<Output = A>) -> A {
         let ended = work.await;
         self.forget_token().await;
         ended
     }
 
-    /// The same for work that is repeated on one cluster. If a token cannot be revoked, it is left
-    /// in `token`, and replaces the login of the next repetition.
+    /// Like `leaving_no_token`, for work that is repeated on one cluster. If a token cannot be
+    /// revoked, it is left in `token`, and the next repetition uses it instead of logging in.
     pub(crate) async fn reusing_token<A>(
         &self,
         token: &mut Option<UnrevokedToken>,
@@ -340,7 +340,7 @@ impl<T: Transport, C: Clock + 'static> Session<T, C> {
 }
 
 impl<T, C> Session<T, C> {
-    /// The three ports.
+    /// Returns the engine's ports: Kubernetes, OpenBao and the clock.
     pub(crate) fn ports(&self) -> engine::Ports<'_, Kube<C>, BaoClient<T, AccountJwt<C>, C>, C> {
         let KubeSession {
             kube,
@@ -351,12 +351,12 @@ impl<T, C> Session<T, C> {
         engine::Ports::new(kube.as_ref(), &self.nodes, clock, *request_timeout)
     }
 
-    /// The identity for locked writes is in use.
+    /// Whether writes that the admission lock covers impersonate the operator.
     pub(crate) const fn as_operator(&self) -> bool {
         self.kubernetes.operator.is_some()
     }
 
-    /// The maintenance annotation is in use.
+    /// Whether `--maintenance-override` is in use.
     pub(crate) const fn maintenance(&self) -> bool {
         self.kubernetes.maintenance
     }
@@ -369,7 +369,8 @@ pub(crate) fn refuse_migration(cluster: &Cluster) -> Result<(), Error> {
     })
 }
 
-/// That the API server knows no such kind of object, which is no wrong name.
+/// Returns an error if the OpenBaoCluster CRD is not installed, so that this is not mistaken for a
+/// wrong cluster name.
 pub(crate) async fn not_served<C: Clock>(
     client: &k8s::Client,
     clock: &C,

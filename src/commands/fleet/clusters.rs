@@ -49,14 +49,14 @@ pub(in crate::commands) trait Clusters {
         stop: &Stop,
     ) -> Document;
 
-    /// Observes whether it is healthy on the target.
+    /// Checks whether the cluster is healthy and runs the target version.
     async fn health(&self, member: &Member) -> Result<Healthy, Unhealthy>;
 }
 
 /// A cluster before its upgrade.
 #[derive(Debug, Clone)]
 pub(in crate::commands) struct Found {
-    /// The UID of the cluster's object, which shows if two contexts lead to it.
+    /// The UID of the cluster's object, used to detect two contexts that select the same cluster.
     pub(in crate::commands) uid: String,
     pub(super) login: &'static LoginDefaults,
     pub(super) strategy: FleetStrategy,
@@ -70,9 +70,9 @@ pub(in crate::commands) struct Found {
 pub(super) struct UnfinishedRun {
     pub(super) to: Version,
     pub(super) started_at: Timestamp,
-    /// The Kubernetes user of this command started it.
+    /// Whether the run was started by the same Kubernetes user as this command.
     pub(super) is_own: bool,
-    /// The version that it leaves, if it is a rollback.
+    /// The version being rolled back from, if the run is a rollback.
     pub(super) abandoned: Option<Version>,
     /// How to finish it outside the fleet.
     pub(super) resume: NextStep,
@@ -124,7 +124,7 @@ pub(in crate::commands) fn failure(error: &Error) -> Document {
     Document::UpgradeResult(Box::new(result)).with_error(error.body())
 }
 
-/// Takes the result of a member's dry run into its report.
+/// Copies the result of a member's dry run into its report.
 pub(super) fn record_check(report: &mut MemberReport, document: &Document) {
     record(report, document);
     report.state = match document {
@@ -134,7 +134,7 @@ pub(super) fn record_check(report: &mut MemberReport, document: &Document) {
     };
 }
 
-/// Takes the result of a member's upgrade into its report.
+/// Copies the result of a member's upgrade into its report.
 pub(super) fn record_upgrade(report: &mut MemberReport, document: &Document) {
     record(report, document);
     if report.exit_code == ExitCode::Ok

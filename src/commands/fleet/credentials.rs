@@ -130,7 +130,8 @@ impl Identity {
         is_usual_api_audience(audience) || self.api_audiences.contains(audience)
     }
 
-    /// A JWT without an audience counts, because legacy ServiceAccount tokens have none.
+    /// Whether the API server would accept this token. A JWT without an audience counts, because
+    /// legacy ServiceAccount tokens have none.
     fn is_api_token(&self, token: &SecretString) -> bool {
         let own = self.bearer_token.as_ref();
         own.is_some_and(|own| own.expose_secret() == token.expose_secret())

@@ -39,7 +39,7 @@ use crate::{
 pub(super) struct Fleet {
     api_version: ApiVersion,
     kind: FleetKind,
-    /// A name for the fleet, which its Jobs are named after.
+    /// The name of the fleet, which is part of the names of its Jobs.
     pub(super) name: Label,
     /// The OpenBao version to upgrade to.
     pub(super) to: Version,
@@ -66,12 +66,12 @@ enum FleetKind {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(super) struct Wave {
-    /// A name that is unique in the file.
+    /// The name of the wave, which must be unique in the file.
     pub(super) name: Label,
     /// How many clusters are upgraded at a time.
     #[serde(default = "one", deserialize_with = "parallelism")]
     pub(super) parallelism: NonZeroU16,
-    /// How long the clusters must run the target before the next wave starts.
+    /// How long the clusters must stay healthy on the target version before the next wave starts.
     #[serde(
         default,
         deserialize_with = "not_blank",
@@ -79,7 +79,7 @@ pub(super) struct Wave {
     )]
     #[cfg_attr(test, schemars(required))]
     pub(super) soak: Option<SoakTime>,
-    /// Waivers for every cluster of the wave.
+    /// The safety checks to waive for every cluster of the wave.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) waivers: Vec<Waiver>,
     /// Access settings for every cluster of the wave.
@@ -99,14 +99,14 @@ const fn one() -> NonZeroU16 {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub(super) struct Entry {
-    /// The kubeconfig context, if not the default one.
+    /// The kubeconfig context of the cluster. Omit it to use the default context.
     #[serde(
         deserialize_with = "not_blank",
         skip_serializing_if = "Option::is_none"
     )]
     #[cfg_attr(test, schemars(required))]
     pub(super) context: Option<String>,
-    /// The namespace, which is optional with a selector.
+    /// The namespace of the cluster. Required with `name`, and optional with `selector`.
     #[serde(
         deserialize_with = "not_blank",
         skip_serializing_if = "Option::is_none"
@@ -123,33 +123,33 @@ pub(super) struct Entry {
     /// A label selector for OpenBaoClusters and Helm chart StatefulSets.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) selector: Option<Selector>,
-    /// Like --kind.
+    /// The kind of object that represents the cluster, like --kind.
     #[serde(
         deserialize_with = "not_blank",
         skip_serializing_if = "Option::is_none"
     )]
     #[cfg_attr(test, schemars(required))]
     pub(super) kind: Option<Kind>,
-    /// Like --api-group.
+    /// The API group of the OpenBaoCluster, like --api-group.
     #[serde(
         deserialize_with = "not_blank",
         skip_serializing_if = "Option::is_none"
     )]
     #[cfg_attr(test, schemars(required))]
     pub(super) api_group: Option<ApiGroup>,
-    /// Like --image.
+    /// The container image to upgrade to, like --image.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) image: Option<Image>,
-    /// Like --set-image.
+    /// Whether baoctl sets the image in a Helm chart's StatefulSet itself, like --set-image.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) set_image: bool,
-    /// Like --start-timeout.
+    /// How long a new pod may take to become Ready and catch up, like --start-timeout.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) start_timeout: Option<Span>,
-    /// Waivers in addition to those of the wave.
+    /// The safety checks to waive in addition to those of the wave.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) waivers: Vec<Waiver>,
-    /// Access settings that replace those of the wave, one by one.
+    /// Access settings. Each one overrides the same setting of the wave.
     pub(super) access: Access,
 }
 
@@ -157,7 +157,7 @@ pub(super) struct Entry {
 /// the flag that the field stands for.
 macro_rules! access {
     ($(#[doc = $doc:literal] $field:ident: $kind:ty => $set:expr,)*) => {
-        /// How to reach a cluster, like the flags of the same names.
+        /// How to connect and authenticate to a cluster. Each field matches a command-line flag.
         #[derive(Debug, Clone, Default, Serialize, Deserialize)]
         #[cfg_attr(test, derive(schemars::JsonSchema))]
         #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
@@ -171,7 +171,7 @@ macro_rules! access {
         }
 
         impl Access {
-            /// These settings, and those of `wave` that are not set here.
+            /// Fills the settings that are not set here from `wave`.
             fn or(self, wave: Self) -> Self {
                 Self { $($field: self.$field.or(wave.$field),)* }
             }
@@ -187,40 +187,40 @@ macro_rules! access {
 }
 
 access! {
-    /// True, or the operator's ServiceAccount as NAMESPACE/NAME.
+    /// Impersonates the operator: true finds its ServiceAccount, NAMESPACE/NAME specifies it.
     as_operator: AsOperator => |to, it| to.lock.as_operator = it.account(),
-    /// Like --maintenance-override.
+    /// Whether to use the operator's maintenance annotation, like --maintenance-override.
     maintenance_override: bool => |to, it| to.lock.maintenance_override = it,
     /// A file with an OpenBao token, relative to the fleet file.
     token_file: PathBuf => |to, it| to.access.token_file = Some(it),
-    /// Like --auth-mount.
+    /// The mount path of the OpenBao auth method, like --auth-mount.
     auth_mount: String => |to, it| (to.access.auth_mount, to.access.given.auth_mount) = (it, true),
-    /// Like --auth-role.
+    /// The OpenBao role to log in with, like --auth-role.
     auth_role: String => |to, it| to.access.auth_role = Some(it),
-    /// Like --service-account.
+    /// The ServiceAccount to log in to OpenBao as, like --service-account.
     service_account: Name => |to, it| to.access.service_account = Some(it.to_string()),
     /// A file with a JWT to log in with, relative to the fleet file.
     jwt_file: PathBuf => |to, it| to.access.jwt_file = Some(it),
-    /// Like --jwt-audience.
+    /// The audience of the ServiceAccount token for the login, like --jwt-audience.
     jwt_audience: String =>
         |to, it| (to.access.jwt_audience, to.access.given.jwt_audience) = (it, true),
     /// A file with CA certificates, relative to the fleet file.
     ca_cert: PathBuf => |to, it| to.access.ca_cert = Some(it),
-    /// Like --tls-server-name.
+    /// The name to verify in the servers' certificates, like --tls-server-name.
     tls_server_name: String => |to, it| to.access.tls_server_name = Some(it),
     /// A file with a client certificate, relative to the fleet file.
     client_cert: PathBuf => |to, it| to.access.client_cert = Some(it),
-    /// A file with its private key, relative to the fleet file.
+    /// A file with the private key of the client certificate, relative to the fleet file.
     client_key: PathBuf => |to, it| to.access.client_key = Some(it),
-    /// Like --allow-plain-http.
+    /// Whether a token may be sent to servers that do not use TLS, like --allow-plain-http.
     allow_plain_http: bool => |to, it| to.access.allow_plain_http = it,
-    /// Like --connect.
+    /// How to connect to the pods, like --connect.
     connect: Connect => |to, it| to.access.connect = it.into(),
 }
 
 impl Access {
-    /// These settings over those of `wave`. A token and a login are alternatives, so either one
-    /// replaces the other.
+    /// Merges these settings over those of `wave`. A token file and a login are alternatives, so
+    /// setting either one here discards the wave's settings for the other.
     fn over(self, wave: &Self) -> Self {
         let mut wave = wave.clone();
         if self.token_file.is_some() {
@@ -387,7 +387,7 @@ impl Fleet {
     }
 }
 
-/// Resolves a path of the file. No shell expands its `~`.
+/// Resolves a path in the fleet file. Expands `~`, because no shell has done so.
 fn locate(path: &Path, directory: &Path, home: Option<PathBuf>) -> PathBuf {
     match (path.strip_prefix("~"), home) {
         (Ok(rest), Some(home)) => home.join(rest),

@@ -99,7 +99,7 @@ fn end_stream(
 ) -> Result<ExitCode, Error> {
     let (code, mut body) = (error.exit_code(), error.body());
     CarriedFlags::of(target, None, None).error(Some(&mut body));
-    // The stream repeats it.
+    // The error is also in the stream, so a failed write to stderr loses nothing.
     let _ = outcome::error(&mut io::stderr().lock(), screen.err, &body);
     let document = Document::FleetReport(Box::new(FleetReport::new(code))).with_error(body);
     shown(view.close(&SupplementedDocument::of(&document)), code)

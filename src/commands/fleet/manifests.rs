@@ -52,7 +52,7 @@ const KUBECONFIG_KEY: &str = "kubeconfig";
 /// The user of the baoctl image.
 const USER: u32 = 65532;
 
-/// A retry cannot change these outcomes.
+/// The exit codes that fail a Job's index immediately, because a retry cannot change them.
 const FINAL: [ExitCode; 7] = [
     ExitCode::Usage,
     ExitCode::PreflightFailed,
@@ -227,13 +227,13 @@ pub(super) async fn run(
         located.check_login(&run.fleet, &manifests.namespace, screen)?;
     }
     if let Some(notice) = manifests.where_to_apply() {
-        // The manifests repeat it.
+        // The manifests also contain this notice, so a failed write loses nothing.
         let _ = screen.announce(&notice);
     }
     for Located { member, local, .. } in &manifests.members {
         match local {
             Some((cluster, _)) => rbac::announce_secrets(screen, cluster),
-            // Where stderr is gone there is nobody to tell.
+            // A failed write to stderr cannot be reported.
             None => drop(screen.announce(&format!(
                 "no Role is printed for {}; grant the user of its kubeconfig the Role from `baoctl rbac`",
                 member.id

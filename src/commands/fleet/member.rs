@@ -42,7 +42,8 @@ use crate::{
     ui::Screen,
 };
 
-/// Contexts often contain `/` and `:`. `_` separates the parts of a file name.
+/// The characters to escape in a context name. Contexts often contain `/` and `:`, and `_`
+/// separates the parts of a file name.
 const UNSAFE_IN_FILE_NAME: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.');
 
 /// The longest name that leaves room for `_TIME.snap.partial` in a file name of 255 bytes.
@@ -315,7 +316,8 @@ impl Shared {
         ))
     }
 
-    /// The time keeps a second attempt from meeting the file of the first.
+    /// The name contains the time, so that a second attempt does not collide with the first one's
+    /// file.
     fn snapshot_file(&self, member: &Member, now: Timestamp) -> PathBuf {
         let context = member
             .entry

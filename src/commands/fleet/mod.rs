@@ -62,7 +62,7 @@ use crate::{
     },
 };
 
-/// How far a command goes.
+/// Whether a command only plans, asks before upgrading, or upgrades without asking.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Extent {
     Plan,
@@ -216,7 +216,8 @@ impl FleetRun {
         let mut view = FleetView::new(self.screen);
         let mut report = self.report(schedule.reports.clone());
         if extent != Extent::Plan && report.exit_code == ExitCode::Ok {
-            // Without a change, the gates still run: an earlier command may have failed one.
+            // Run the gates even if no cluster needs an upgrade: an earlier command may have failed
+            // one.
             let changes = report.count(MemberState::Pending) > 0;
             if changes {
                 self.confirm(&report, &credentials, extent, stop).await?;

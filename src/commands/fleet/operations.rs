@@ -156,8 +156,8 @@ impl<C: Connector> Operations<'_, C> {
         self.document(&request, Box::pin(upgrade)).await
     }
 
-    /// Observes the cluster for the gate. `token` replaces the login, and receives the token to
-    /// use next time.
+    /// Observes the cluster for the gate. Uses `token` instead of logging in if it is set, and
+    /// stores in it the token to use next time.
     pub(in crate::commands) async fn health(
         &self,
         token: &mut KeptToken,
@@ -251,8 +251,8 @@ impl<C: Connector> Operations<'_, C> {
         })
     }
 
-    /// The dry run of the member's upgrade. An image always starts a run, so it is left out once
-    /// the cluster has that image.
+    /// Builds the dry-run request for the member. Specifying an image always starts a run, so the
+    /// image is omitted once the cluster has it.
     fn request(
         &self,
         cluster: Option<&Cluster>,

@@ -16,7 +16,7 @@ use crate::{
     ui::fleet::FleetView,
 };
 
-/// Where the events go.
+/// Sends events to the output thread.
 pub(super) struct Progress(pub(super) Sender<FleetEvent>);
 
 impl Progress {
@@ -26,7 +26,8 @@ impl Progress {
         let thread = thread::Builder::new().name("fleet-output".to_owned());
         let thread = thread.spawn(move || {
             for event in events {
-                // The user confirmed the whole fleet, so it continues without a reader.
+                // The user confirmed the whole fleet, so the upgrade continues even if output
+                // fails.
                 if let Err(error) = view.event(&event) {
                     tracing::debug!(%error, "cannot show an event");
                 }

@@ -138,7 +138,7 @@ impl<'a, C: Clusters> Schedule<'a, C> {
         all.filter(|at| self.members[*at].wave == wave).collect()
     }
 
-    /// Tells how to finish each unfinished run that this schedule did not get to.
+    /// Adds to the reports how to finish each unfinished run that this schedule did not reach.
     pub(super) fn report_unfinished(&mut self) {
         for (report, found) in self.reports.iter_mut().zip(&self.found) {
             if report.state == MemberState::Pending
@@ -215,7 +215,7 @@ impl<'a, C: Clusters> Schedule<'a, C> {
         self.gate_with_soak(wave, members, soak, progress).await
     }
 
-    /// The same gate with another soak.
+    /// Like `gate`, with `soak` instead of the wave's soak time.
     pub(super) async fn gate_with_soak(
         &mut self,
         wave: usize,

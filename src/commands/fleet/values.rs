@@ -81,7 +81,7 @@ fn name(text: &str) -> Result<(), String> {
         .ok_or_else(|| format!("{text:?} is not a valid name"))
 }
 
-/// Two of these and a prefix must fit in the host name of a Job's pod.
+/// A Job's name contains two labels and a prefix, and must fit in the host name of its pod.
 fn label(text: &str) -> Result<(), String> {
     let is_label = is_name(text) && text.len() <= 24 && !text.contains('.');
     is_label
@@ -130,7 +130,8 @@ fn account(text: &str) -> Result<(), String> {
     }
 }
 
-/// Whether to impersonate the operator, or its ServiceAccount.
+/// Whether to impersonate the operator (true or false), or the ServiceAccount to impersonate as
+/// NAMESPACE/NAME.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(untagged, expecting = "expected true, false or NAMESPACE/NAME")]

@@ -30,7 +30,7 @@ use crate::{
     ui::document::{Document, ErrorBody},
 };
 
-/// Subcommands that take the flags of locked writes.
+/// Subcommands that take `--as-operator` and `--maintenance-override`.
 const LOCKED: [&str; 5] = ["upgrade", "resume", "preflight", "repair", "restore"];
 
 /// Subcommands that run an upgrade.
@@ -61,7 +61,7 @@ pub(crate) struct CarriedFlags {
     target: Vec<Flag>,
     /// Which kind of object, in which API group, the cluster's name refers to.
     kind: Vec<Flag>,
-    /// Which identity locked writes use.
+    /// How writes pass the operator's admission lock.
     lock: Vec<Flag>,
     /// How OpenBao is reached.
     access: Vec<Flag>,
@@ -85,7 +85,7 @@ pub(crate) fn flag(name: &str, value: impl Display) -> Flag {
 }
 
 impl CarriedFlags {
-    /// Of a command line.
+    /// Collects the flags of a parsed command line.
     pub(crate) fn typed(cli: &Cli) -> Self {
         let target = &cli.target;
         match &cli.command {
@@ -99,7 +99,7 @@ impl CarriedFlags {
         }
     }
 
-    /// Of a command that changes a cluster.
+    /// Collects the flags of a command that changes a cluster.
     pub(crate) fn of_change(target: &TargetArgs, change: &ChangeArgs) -> Self {
         let timeout = |name: &str, given: Duration, default: Duration| {
             (given != default).then(|| flag(name, format!("{}s", given.as_secs_f64().ceil())))
@@ -126,13 +126,13 @@ impl CarriedFlags {
         .with_version_data(change.supplement.version_data.file.as_deref())
     }
 
-    /// The same with the file of `--version-data`.
+    /// Adds `--version-data`, if a file was given.
     pub(crate) fn with_version_data(mut self, file: Option<&Path>) -> Self {
         self.version_data = Vec::from_iter(file.map(|it| flag("--version-data", it.display())));
         self
     }
 
-    /// Of these flags.
+    /// Collects the flags from these argument groups.
     pub(crate) fn of(
         target: &TargetArgs,
         lock: Option<&LockArgs>,
@@ -152,7 +152,7 @@ impl CarriedFlags {
                 .maintenance_override
                 .then(|| "--maintenance-override".to_owned()),
         });
-        // An OpenBaoCluster is looked for first anyway.
+        // `--kind openbaocluster` is not needed, because baoctl looks for that kind first.
         let kind =
             (target.kind == Some(KindArg::StatefulSet)).then(|| flag("--kind", "statefulset"));
         Self {
@@ -168,20 +168,20 @@ impl CarriedFlags {
         }
     }
 
-    /// The same for a run in this namespace, whose writes may use the operator's account.
+    /// Records the run's namespace, and the operator's account if its writes impersonate it.
     pub(crate) fn running(mut self, namespace: &str, account: Option<&OperatorUser>) -> Self {
         self.namespace = Some(namespace.to_owned());
         self.operator = account.map(OperatorUser::user);
         self
     }
 
-    /// The same for a cluster on this platform.
+    /// Records the cluster's platform.
     pub(crate) const fn on(mut self, platform: Platform) -> Self {
         self.platform = Some(platform);
         self
     }
 
-    /// The command with the flags that its program takes.
+    /// Inserts the flags that the command's program and subcommand accept.
     pub(crate) fn command(&self, mut command: Command) -> Command {
         // The bare kind is ambiguous if both API groups are served.
         if let (Command::KUBECTL, Some(Platform::Operator(profile))) =
@@ -250,7 +250,7 @@ impl CarriedFlags {
         taken.flat_map(|(_, flags)| flags.clone()).collect()
     }
 
-    /// An event whose commands carry the flags.
+    /// Adds the flags to the commands in an event.
     pub(crate) fn event(&self, mut event: Event) -> Event {
         match &mut event.event {
             EventKind::PreflightDone { findings } => self.findings(findings),
@@ -264,7 +264,7 @@ impl CarriedFlags {
         event
     }
 
-    /// A document whose commands carry the flags.
+    /// Adds the flags to the commands in a document.
     pub(crate) fn document(&self, mut document: Document) -> Document {
         if let Some(platform) = self.platform {
             document.set_resource(platform.resource());
@@ -296,7 +296,7 @@ impl CarriedFlags {
         document
     }
 
-    /// An assessment whose commands carry the flags.
+    /// Adds the flags to the commands in an assessment.
     pub(crate) fn assessment(&self, mut assessment: Assessment) -> Assessment {
         for problem in &mut assessment.problems {
             problem.next_steps = self.steps(&problem.next_steps);
@@ -304,7 +304,7 @@ impl CarriedFlags {
         assessment
     }
 
-    /// An error whose commands carry the flags.
+    /// Adds the flags to the commands in an error.
     pub(crate) fn error(&self, error: Option<&mut ErrorBody>) {
         if let Some(error) = error {
             error.next_steps = self.steps(&error.next_steps);
@@ -324,7 +324,8 @@ impl CarriedFlags {
         halt.advise(self.steps(&steps));
     }
 
-    /// A key that is entered in another cluster's pod is exposed there.
+    /// Adds the flags to unseal commands. Without them, the user could enter an unseal key in
+    /// another cluster's pod and expose it there.
     fn blockers(&self, blockers: &mut [Blocker]) {
         for blocker in blockers {
             if let (
@@ -343,7 +344,7 @@ impl CarriedFlags {
         }
     }
 
-    /// Steps whose commands carry the flags.
+    /// Adds the flags to the commands in these steps.
     pub(crate) fn steps(&self, steps: &[NextStep]) -> Vec<NextStep> {
         let step = |step: &NextStep| NextStep {
             description: step.description.clone(),

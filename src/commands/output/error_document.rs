@@ -1,5 +1,5 @@
-//! The document a command ends with that has nothing but an error to tell: of the
-//! same kind as its results.
+//! Builds the document for a command that fails without a result. It has the same kind as the
+//! command's normal result.
 
 use std::ffi::OsString;
 
@@ -15,7 +15,7 @@ use crate::{
     },
 };
 
-/// Which document a command ends with.
+/// The kind of document that a command prints.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
     Preflight,
@@ -29,7 +29,6 @@ pub(crate) enum Kind {
 }
 
 impl Kind {
-    /// That of a command.
     pub(crate) fn of(command: &Command) -> Self {
         match command {
             Command::Preflight(_) => Self::Preflight,
@@ -52,14 +51,13 @@ impl Kind {
         }
     }
 
-    /// That of a command line that could not be parsed, as far as it was
-    /// understood.
+    /// Guesses the kind from a command line that could not be parsed completely.
     pub(crate) fn meant(arguments: &[OsString]) -> Self {
         let command = Cli::command().ignore_errors(true);
         let Ok(matches) = command.try_get_matches_from(arguments) else {
             return Self::Result;
         };
-        // What stands behind the mistake was not read.
+        // clap does not parse the arguments after the mistake, so search the raw words for flags.
         let mut words = arguments.iter().filter_map(|word| word.to_str());
         let mut says = |flag: &str| words.any(|word| word.starts_with(flag));
         match matches.subcommand_name() {
@@ -79,7 +77,7 @@ impl Kind {
         }
     }
 
-    /// The document, with nothing in it but how the command ended.
+    /// Returns an empty document of this kind with the exit code.
     pub(crate) fn document(self, code: ExitCode) -> Document {
         match self {
             Self::Preflight => {
@@ -100,8 +98,7 @@ impl Kind {
     }
 }
 
-/// What is wrong with a command line, without the usage that people are shown below
-/// it.
+/// Converts a clap error to its message and tips, without the usage text.
 pub(crate) fn misuse(error: &clap::Error) -> Error {
     if error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
         return Error::new(ExitCode::Usage, "no command was specified").steps([help()]);

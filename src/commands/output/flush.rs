@@ -1,4 +1,4 @@
-//! The end of a command that has said everything: once it was read.
+//! Waits for a command's remaining output to be written before the process exits.
 
 use std::{io, pin::pin, sync::mpsc::Receiver, time::Duration};
 
@@ -6,16 +6,17 @@ use futures::future::{Either, select};
 
 use crate::{engine::Stop, ports::Clock};
 
-/// What a reader is given who stands still, once somebody has asked the command to end.
+/// How long to keep waiting for a blocked reader after a stop request.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// How the showing ended; `None` where it was given up, since nobody reads.
+/// Waits for the output thread and returns its result. Returns `None` if the output is still
+/// blocked `PATIENCE` after a stop request.
 pub(crate) async fn read_out<C: Clock>(
     shown: Receiver<io::Result<()>>,
     stop: &Stop,
     clock: &C,
 ) -> Option<io::Result<()>> {
-    // A thread that ended by a panic has told of it.
+    // If the thread panicked, treat the output as closed.
     let ended = clock.beside(move || {
         let ended = shown.recv();
         ended.unwrap_or_else(|_| Err(io::ErrorKind::BrokenPipe.into()))

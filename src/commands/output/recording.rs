@@ -1,4 +1,4 @@
-//! What a run tells, kept so that it can be told again.
+//! Records a run's events and result for `baoctl replay` and `baoctl report`.
 
 use std::{
     env,
@@ -15,27 +15,27 @@ use crate::{
     ui::{Renderer as _, document::Document, ndjson::Ndjson},
 };
 
-/// Runs that are kept without being asked for.
+/// How many automatic recordings are kept.
 const KEPT: usize = 50;
-/// Lines that may wait for a slow disk; more are lost.
+/// How many lines can queue for a slow disk. Further lines are dropped.
 const WAITING: usize = 4096;
-/// How long the end of a command waits for the disk.
+/// How long a finishing command waits for the recording to be written.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// A run's events and its result. A run that is resumed goes on in the same file.
+/// A run's events and its result. A resumed run appends to the same file.
 pub(crate) struct Recording {
-    /// The file that was asked for.
+    /// The file of `--record`.
     file: Option<PathBuf>,
-    /// What came before the run had a name.
+    /// Events that arrived before the run's ID, which names the default file, was known.
     early: Vec<Event>,
     disk: Option<Disk>,
 }
 
-/// The thread that writes: a disk that does not answer must not keep the run from
-/// renewing its lease.
+/// The writer thread. It is separate so that an unresponsive disk cannot stop the run from renewing
+/// its Lease.
 struct Disk {
     lines: SyncSender<Line>,
-    /// Closed by the thread at its end.
+    /// Disconnects when the thread exits.
     over: Receiver<()>,
 }
 
@@ -45,7 +45,7 @@ enum Line {
 }
 
 impl Recording {
-    /// Nothing is written before a run begins, unless a file was asked for.
+    /// If `file` is `None`, nothing is written unless a run starts.
     pub(crate) const fn new(file: Option<PathBuf>) -> Self {
         Self {
             file,
@@ -54,7 +54,7 @@ impl Recording {
         }
     }
 
-    /// Keeps an event. What cannot be kept takes nothing from the run.
+    /// Records an event. A failure to record does not affect the run.
     pub(crate) fn event(&mut self, event: &Event) {
         if !event.event.is_recorded() {
             return;
@@ -68,7 +68,7 @@ impl Recording {
         }
     }
 
-    /// Keeps the result.
+    /// Records the result, and waits briefly for the writer thread to finish.
     pub(crate) fn close(&mut self, result: &Document) {
         if self.disk.is_none() && self.file.is_some() {
             self.begin(None);
@@ -104,7 +104,7 @@ impl Recording {
 
 impl Disk {
     fn write(&self, line: Line) {
-        // Full or closed: the run goes on without its record.
+        // If the queue is full or closed, drop the line so that the run continues.
         let _ = self.lines.try_send(line);
     }
 }
@@ -120,7 +120,7 @@ fn write(file: File, lines: &Receiver<Line>) -> io::Result<()> {
     Ok(())
 }
 
-/// Where runs are kept, by the XDG base directory specification.
+/// The directory for recordings, following the XDG base directory specification.
 pub(crate) fn folder() -> Option<PathBuf> {
     let set = |name| env::var_os(name).map(PathBuf::from);
     let state = set("XDG_STATE_HOME").filter(|path| path.is_absolute());
@@ -128,7 +128,7 @@ pub(crate) fn folder() -> Option<PathBuf> {
     Some(state?.join("baoctl/runs"))
 }
 
-/// The runs that are kept, the oldest first: their names begin with the time.
+/// Lists the recordings, oldest first. Their names begin with the start time.
 pub(crate) fn kept(folder: &Path) -> io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for entry in fs::read_dir(folder)? {
@@ -150,7 +150,7 @@ fn open_own(run: &str) -> io::Result<File> {
     #[cfg(unix)]
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
     builder.recursive(true).create(&folder)?;
-    // The id comes from the resource, where anybody may have written it.
+    // The ID is read from the cluster and is untrusted, so keep only safe characters.
     let name: String = run
         .chars()
         .filter(|c| c.is_ascii_alphanumeric() || *c == '-')
@@ -164,7 +164,8 @@ fn open_own(run: &str) -> io::Result<File> {
     Ok(file)
 }
 
-/// A file for its owner alone: a halt has lines of the servers' logs.
+/// Opens a file for appending. Only its owner can read a new file, because halts quote the servers'
+/// logs.
 pub(crate) fn open(file: &Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
     #[cfg(unix)]

@@ -1,5 +1,5 @@
-//! The files of `--junit`, `--summary` and `--record`: whether they can be written is known
-//! before anything is done, what stands in them once it is over.
+//! The files of `--junit`, `--summary` and `--record`. They are checked for write access before the
+//! command starts, and completed when it finishes.
 
 use std::{
     ffi::OsString,
@@ -23,7 +23,7 @@ use crate::{
     },
 };
 
-/// The files a command was asked for.
+/// Returns the command's report file flags, if it takes any.
 pub(crate) fn of(command: &Command) -> Option<ReportArgs> {
     match command {
         Command::Preflight(typed) => Some(typed.reports.clone()),
@@ -43,7 +43,7 @@ pub(crate) fn of(command: &Command) -> Option<ReportArgs> {
     }
 }
 
-/// The file of `--log-file`.
+/// Opens the file of `--log-file`.
 pub(crate) fn log(arguments: &OutputArgs) -> Result<Option<File>, Error> {
     let file = arguments.log_file.as_deref();
     let opened = file.map(|file| {
@@ -55,8 +55,7 @@ pub(crate) fn log(arguments: &OutputArgs) -> Result<Option<File>, Error> {
     opened.transpose()
 }
 
-/// Tries each file, so that one which cannot be written ends the command while
-/// nothing is changed yet.
+/// Checks that each file is writable, so that the command fails before it changes anything.
 pub(crate) fn check(files: &ReportArgs) -> Result<(), Error> {
     let junit = files.junit.as_deref();
     let junit = junit.map(|file| ("--junit", file, try_replacing(file)));
@@ -75,7 +74,7 @@ pub(crate) fn check(files: &ReportArgs) -> Result<(), Error> {
     Ok(())
 }
 
-/// The screen, and behind it the files.
+/// Returns a renderer that writes to both the screen and the report files.
 pub(crate) fn beside(screen: Screen, files: &ReportArgs) -> Box<dyn Renderer + Send> {
     Box::new(Reported {
         screen: screen.renderer(),
@@ -86,8 +85,8 @@ pub(crate) fn beside(screen: Screen, files: &ReportArgs) -> Box<dyn Renderer + S
     })
 }
 
-/// Writes them for a command that ended with this document. What fails here takes
-/// nothing from how it ended.
+/// Writes the JUnit and summary files for a command's result. A failure is printed, but does not
+/// change the exit code.
 pub(crate) fn write(files: &ReportArgs, report: &Report, document: &Document, look: Look) {
     let cases = report.cases(document);
     let junit = files.junit.as_deref().map(|file| {
@@ -103,7 +102,7 @@ pub(crate) fn write(files: &ReportArgs, report: &Report, document: &Document, lo
         if let Err(error) = written {
             let message = format!("cannot write {}", file.display());
             let error = Error::new(ExitCode::Unexpected, message).because(error);
-            // Where stderr is gone there is nobody left to tell.
+            // A failed write to stderr cannot be reported.
             let _ = outcome::error(&mut io::stderr().lock(), look, &error.body());
         }
     }
@@ -127,7 +126,8 @@ impl Renderer for Reported {
     fn close(&mut self, result: &Document) -> io::Result<()> {
         let shown = self.screen.close(result);
         self.recording.close(result);
-        // Any other error ends the command, and is what the files tell of then.
+        // An error other than a broken pipe fails the command, which then writes that error to the
+        // files instead.
         if !matches!(&shown, Err(error) if error.kind() != io::ErrorKind::BrokenPipe) {
             write(&self.files, &self.report, result, self.look);
         }
@@ -135,7 +135,7 @@ impl Renderer for Reported {
     }
 }
 
-/// Puts the text there at once: who reads the file sees the old one or the whole.
+/// Replaces the file atomically, so that a reader never sees partial content.
 fn replace(file: &Path, text: &str) -> io::Result<()> {
     let part = part(file);
     let written = begun(&part)
@@ -160,14 +160,15 @@ fn appending(file: &Path) -> io::Result<File> {
     OpenOptions::new().append(true).create(true).open(file)
 }
 
-/// A file of its own: a link that somebody has put there is not followed.
+/// Creates a new file. Fails if the path exists, so a planted symlink is not followed.
 fn begun(part: &Path) -> io::Result<File> {
     let file = OpenOptions::new().write(true).create_new(true).open(part)?;
     readable(&file)?;
     Ok(file)
 }
 
-/// Beside the file, so that it can take its place, under a name that nobody can guess.
+/// Returns an unguessable temporary path in the same directory, so that it can be renamed to
+/// `file`.
 fn part(file: &Path) -> PathBuf {
     let mut name = OsString::from(".");
     name.push(file.file_name().unwrap_or_default());
@@ -175,7 +176,7 @@ fn part(file: &Path) -> PathBuf {
     file.with_file_name(name)
 }
 
-/// Whoever publishes the file is often another user than whoever ran this.
+/// Makes the file world-readable, because another user often publishes it.
 #[cfg(unix)]
 fn readable(file: &File) -> io::Result<()> {
     use std::os::unix::fs::PermissionsExt as _;

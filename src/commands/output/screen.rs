@@ -1,4 +1,4 @@
-//! What this invocation's outputs can show.
+//! Detects what stdout and stderr can display.
 
 use std::{
     env,
@@ -14,11 +14,11 @@ use crate::{
     },
 };
 
-/// The screen for flags, environment and terminals. Each output is judged by
-/// itself.
+/// Builds the screen from the flags and the environment. Terminal support is detected separately
+/// for stdout and stderr.
 #[must_use]
 pub fn of(arguments: &OutputArgs) -> Screen {
-    // A moving line and log lines in between would tear each other.
+    // Log lines would corrupt a live progress line, so `--verbose` selects plain progress.
     let progress = match arguments.progress {
         _ if arguments.quiet => ui::Progress::None,
         ProgressChoice::Auto if arguments.verbose > 0 => ui::Progress::Plain,
@@ -62,7 +62,7 @@ fn look(terminal: bool, columns: Columns, arguments: &OutputArgs) -> Look {
     let set = |name| env::var_os(name).filter(|value| !value.is_empty());
     let dumb = set("TERM").is_some_and(|term| term == "dumb");
     Look {
-        // A dumb terminal cannot take back what it has shown.
+        // A dumb terminal cannot redraw lines.
         terminal: terminal && !dumb,
         columns: if terminal { columns } else { Columns::Endless },
         detail: if arguments.output == Format::Wide {

@@ -1,4 +1,4 @@
-//! Events on their way to the screen and into the result.
+//! Passes a command's events to the renderer and accumulates its result.
 
 use std::{fs, future::Future, io, mem, pin::pin};
 
@@ -19,12 +19,12 @@ use crate::{
     },
 };
 
-/// The listening end of one command's events.
+/// The receiver of one command's events.
 pub(crate) struct Show {
     renderer: Box<dyn Renderer>,
     receiver: Option<Receiver<Event>>,
     carried_flags: CarriedFlags,
-    /// What the command has come to so far.
+    /// The result accumulated so far.
     pub(crate) result: UpgradeResult,
 }
 
@@ -42,13 +42,13 @@ impl Show {
         }
     }
 
-    /// Returns when what has come in is shown: somebody is about to be asked.
+    /// Waits until all received events are displayed. Call it before prompting the user.
     pub(crate) fn settle(&mut self) {
         self.drain();
         self.renderer.settle();
     }
 
-    /// Shows what has come in, without waiting.
+    /// Passes the queued events to the renderer without waiting for more.
     fn drain(&mut self) {
         while let Some(event) = self
             .receiver
@@ -62,14 +62,13 @@ impl Show {
     fn take(&mut self, event: Event) {
         self.result.record(&event);
         if let Err(error) = self.renderer.event(&self.carried_flags.event(event)) {
-            // The run learns that nobody listens, and stops at its next safe
-            // point.
+            // Dropping the receiver signals the run to stop at its next safe point.
             tracing::debug!(%error, "the screen is gone");
             self.receiver = None;
         }
     }
 
-    /// Shows events until the work is done, then what is left of them.
+    /// Displays events while `work` runs, and then the events that remain queued.
     pub(crate) async fn during<T>(&mut self, work: impl Future<Output = T>) -> T {
         let mut work = pin!(work);
         loop {
@@ -107,7 +106,7 @@ impl Show {
         self.close_with(Document::UpgradeResult(Box::new(result)))
     }
 
-    /// Presents and returns another document instead.
+    /// Presents and returns `document` instead of the accumulated result.
     pub(crate) fn close_with(mut self, document: Document) -> Result<Document, Error> {
         self.drain();
         let document = self.carried_flags.document(document);
@@ -116,7 +115,7 @@ impl Show {
     }
 }
 
-/// What was sent so far.
+/// Counts the requests sent to Kubernetes and OpenBao so far.
 pub(crate) fn requests<T: Transport, C: Clock + 'static>(session: &Session<T, C>) -> Requests {
     use crate::ports::BaoNodes as _;
     Requests {
@@ -131,7 +130,7 @@ pub(crate) fn requests<T: Transport, C: Clock + 'static>(session: &Session<T, C>
     }
 }
 
-/// The process's largest resident set, where the system tells.
+/// The process's peak resident set size, if the system reports it.
 pub(crate) fn peak_rss_kib() -> Option<u64> {
     let status: io::Result<String> = fs::read_to_string("/proc/self/status");
     status

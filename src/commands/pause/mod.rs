@@ -1,5 +1,5 @@
-//! `baoctl pause`: stops the operator, and a running upgrade at its next safe
-//! point. And the end of such a pause.
+//! `baoctl pause`: pauses the operator, and stops a running upgrade at its next safe point. This
+//! module also ends such a pause.
 
 mod wait;
 
@@ -33,11 +33,10 @@ use crate::{
     },
 };
 
-/// Attempts against writers that change the resource at the same moment, and against a
-/// server that is busy or away.
+/// How many times to attempt a write that conflicts with another writer, or that fails because the
+/// API server is overloaded or unavailable.
 const TRIES: usize = 5;
 
-/// Runs it.
 pub(super) async fn run(
     target: &TargetArgs,
     screen: Screen,
@@ -58,7 +57,7 @@ pub(super) async fn run(
     let cluster = loop {
         let cluster = kubernetes.cluster_to_change().await?;
         if asked.is_some() && cluster.pause_requested == asked {
-            // Only the answer was lost.
+            // The previous attempt succeeded, but its response was lost.
             result.message = Some(paused(&cluster).to_owned());
             break cluster;
         }
@@ -79,7 +78,7 @@ pub(super) async fn run(
             by: by.clone(),
             at: kubernetes.clock.wall(),
             reason: arguments.reason.clone(),
-            // A run has set spec.paused itself and knows what it was before.
+            // A run sets spec.paused itself, so take the original value from its record.
             paused_before: match &cluster.run {
                 Fact::Known(Some(run)) => run.paused_before,
                 _ => cluster.spec.paused,
@@ -113,7 +112,7 @@ pub(super) async fn run(
         let (rest, asked) = (pin!(wait::at_rest(&kubernetes)), pin!(stop.asked()));
         let waited = match select(rest, asked).await {
             Either::Left((Ok(seen), _)) => seen.to_owned(),
-            // The pause itself was written: not the error of a command that did nothing.
+            // The pause was written, so do not return an error that implies that nothing changed.
             Either::Left((Err(error), _)) => {
                 code = ExitCode::Unexpected;
                 let why = error.body().message;
@@ -141,7 +140,7 @@ pub(super) async fn run(
     shown(screen.present(&document), code)
 }
 
-/// What a pause does that was just asked for.
+/// The message that describes the effect of a new pause.
 const fn paused(cluster: &Cluster) -> &'static str {
     let pause = &Conventions::of(cluster).pause;
     match cluster.run {
@@ -150,8 +149,8 @@ const fn paused(cluster: &Cluster) -> &'static str {
     }
 }
 
-/// Ends a pause that is all there is to resume, before any server is asked: whoever may
-/// pause alone has no right to more. `None` where there is more to do.
+/// Ends the pause if there is no upgrade to resume, and otherwise returns `None`. It contacts no
+/// OpenBao server, because a user who may only pause lacks the permissions for that.
 pub(super) async fn end_lone_pause(
     kubernetes: &KubeSession<SystemClock>,
     request: &Request,
@@ -179,8 +178,8 @@ pub(super) async fn end_lone_pause(
     shown(shows.close(&document), ExitCode::Ok).map(Some)
 }
 
-/// Puts `spec.paused` back as it was before exactly this request, against
-/// writers that change the resource at the same moment.
+/// Ends exactly this pause request and restores the earlier value of `spec.paused`. Retries on
+/// conflicts and other transient errors.
 pub(super) async fn end_pause<C: Clock + Clone + 'static>(
     kubernetes: &KubeSession<C>,
     request: &PauseRequest,
@@ -219,7 +218,7 @@ pub(super) async fn end_pause<C: Clock + Clone + 'static>(
     }
 }
 
-/// A server that was busy or away is given time; who was only overtaken tries at once.
+/// Waits if the API server was overloaded or unavailable. A conflict is retried immediately.
 async fn before_next_try<C: Clock>(clock: &C, error: &PortError) {
     if !matches!(error, PortError::Conflict { .. }) {
         clock.sleep(PAUSE).await;

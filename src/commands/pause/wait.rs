@@ -1,4 +1,4 @@
-//! `baoctl pause --wait`: until nobody changes the cluster any more.
+//! `baoctl pause --wait`: waits until neither baoctl nor the operator is changing the cluster.
 
 use std::time::Duration;
 
@@ -15,14 +15,14 @@ use crate::{
     ports::{Checkpoints as _, Clock, Freshness, Leases as _},
 };
 
-/// How long the operator is given to say that it has seen the pause; it looks at each
-/// cluster every few seconds (`docs/facts/operator.md` P23).
+/// How long to wait for the operator to acknowledge the pause. It reconciles each cluster every few
+/// seconds (`docs/facts/operator.md` P23).
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Between two looks.
+/// The poll interval.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// Waits until no run is at work and the operator has acknowledged the pause; says
-/// what was seen.
+/// Waits until no upgrade is running and the operator has acknowledged the pause or `PATIENCE` has
+/// passed. Returns the message to print.
 pub(super) async fn at_rest<C: Clock + Clone + 'static>(
     kubernetes: &KubeSession<C>,
 ) -> Result<&'static str, Error> {

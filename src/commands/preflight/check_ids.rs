@@ -1,4 +1,4 @@
-//! The ids of preflight's checks, as they are typed and as they are listed.
+//! Validates and lists the IDs of preflight checks.
 
 use crate::{
     cli::{Command, change::WaiverArgs},
@@ -12,7 +12,7 @@ use crate::{
     },
 };
 
-/// Every check with what it asks, in the order of a report.
+/// The ID and description of every check, in report order.
 fn all() -> impl Iterator<Item = &'static (&'static str, &'static str)> {
     preflight::CHECKS
         .iter()
@@ -20,8 +20,8 @@ fn all() -> impl Iterator<Item = &'static (&'static str, &'static str)> {
         .chain(preflight::chart::CHECKS)
 }
 
-/// Refuses an id that no check has before anything is asked of a cluster: a waiver
-/// with a typing error would waive nothing, and a report without findings would pass.
+/// Rejects unknown check IDs before the cluster is contacted. A mistyped `--ignore-check` would
+/// waive nothing, and a mistyped `--only` would give an empty report that passes.
 pub(crate) fn typed(command: &Command) -> Result<(), Error> {
     let is_id = |id: &str| all().any(|(check, _)| *check == id);
     let (waivers, only): (Option<&WaiverArgs>, &[String]) = match command {
@@ -56,12 +56,12 @@ pub(crate) fn why_unknown(id: &str) -> Option<String> {
     ids().all(|check| check != id).then_some(why)
 }
 
-/// Whether a report shows this check, where only some were asked for.
+/// Whether `--only` selects this check, by its ID or its category.
 pub(crate) fn is_asked_for(check: &str, only: &[String]) -> bool {
     only.is_empty() || only.iter().any(|id| id == check || id == category(check))
 }
 
-/// Refuses a report that would lack a check it was asked for: an empty one would pass.
+/// Fails if an ID in `--only` matches no finding, because an empty report would pass.
 pub(crate) fn all_found(findings: &[Finding], only: &[String]) -> Result<(), Error> {
     let is_there = |id: &String| {
         let id = std::slice::from_ref(id);

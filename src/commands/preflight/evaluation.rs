@@ -1,4 +1,4 @@
-//! Looks at the cluster until every check of preflight can be evaluated.
+//! Observes the cluster and evaluates the preflight checks, retrying inconclusive ones.
 
 use std::time::Duration;
 
@@ -37,7 +37,7 @@ pub(crate) struct Checks<'a, T, C> {
 pub(crate) struct Evaluation {
     pub(crate) survey: Survey,
     pub(crate) findings: Vec<Finding>,
-    /// Why the run has its pod order.
+    /// Why this pod order was chosen.
     pub(crate) order_reason: String,
 }
 
@@ -130,7 +130,8 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
     }
 }
 
-/// Reads the stored supplement of the record, and finds green's earlier claims if it lacks them.
+/// Loads the stored supplement of the run record. If it does not list the green claims that predate
+/// the upgrade, finds them.
 async fn complete_supplement<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     run: &RunRecord,

@@ -1,4 +1,4 @@
-//! What the flags of one invocation add to a run.
+//! Merges the flags of one invocation into the run record.
 
 use std::path::{Path, PathBuf};
 
@@ -9,7 +9,7 @@ use crate::{
     model::{intent::Intent, observation::Observation, record::RunRecord, waiver::Waiver},
 };
 
-/// What the flags of this invocation add to the run.
+/// Adds this invocation's waivers to the run, and decides which snapshot file it needs.
 pub(crate) fn with_flags(
     run: &mut RunRecord,
     intent: &Intent,
@@ -43,8 +43,8 @@ pub(crate) fn with_flags(
         return;
     }
     match &intent.snapshot {
-        // A run that was killed between naming the file and recording it left
-        // one that nobody vouches for: it stays, and the next has another name.
+        // A run that was killed after it wrote the file but before it recorded the snapshot leaves
+        // an unverified file. Keep that file, and use another name.
         Some(file) => {
             // The file may be the only snapshot from before the point of no return.
             let is_protected = !irreversible::is_known_reversible(run, observed);
@@ -55,8 +55,8 @@ pub(crate) fn with_flags(
             };
             run.snapshot_wanted = Some(file.display().to_string());
         }
-        // Where a file lies on this machine is not for the resource to say:
-        // without a word of whoever resumes there is none.
+        // A path stored in the cluster must not decide where this machine writes, so a resume
+        // without `--snapshot` has no file.
         None if starts_rollback || run.waivers.contains(&Waiver::AllowNoSnapshot) => {
             run.snapshot_wanted = None;
         }

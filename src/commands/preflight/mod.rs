@@ -1,4 +1,4 @@
-//! `baoctl preflight`: judges, changes nothing.
+//! `baoctl preflight`: runs the checks without changing the cluster.
 
 pub(super) mod check_ids;
 pub(super) mod evaluation;
@@ -56,11 +56,10 @@ use crate::{
     },
 };
 
-/// How long what could not be evaluated is looked at again: a server that restarts is
-/// back by then, and who waits for a report still reads it.
+/// How long to retry checks that could not be evaluated. It is long enough for a server to restart,
+/// and short enough for a user who is waiting for the report.
 const PATIENCE: Duration = Duration::from_secs(6);
 
-/// Runs it.
 pub(super) async fn run(
     target: &TargetArgs,
     screen: Screen,

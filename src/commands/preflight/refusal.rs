@@ -1,4 +1,4 @@
-//! What a preflight that does not pass ends with.
+//! Builds the error for a failed preflight.
 
 use crate::{
     error::Error,
@@ -18,7 +18,7 @@ pub(crate) fn refusal(findings: &[Finding]) -> Option<Error> {
     refusal_with(findings, Vec::new())
 }
 
-/// The same, with steps to take after the remedies.
+/// Like `refusal`, with the steps in `last` added after the remedies.
 pub(crate) fn refusal_with(findings: &[Finding], last: Vec<NextStep>) -> Option<Error> {
     let causes = causes(findings);
     let ((first, blocked), others) = causes.split_first()?;
@@ -39,7 +39,7 @@ pub(crate) fn without_trust(error: Error, findings: &[Finding], last: Vec<NextSt
 fn causes(findings: &[Finding]) -> Vec<(&Finding, usize)> {
     let mut causes = reported(findings);
     causes.retain(|(finding, _)| finding.verdict.stops());
-    // A failure says more than a check that could not be evaluated.
+    // List failures first: they are more informative than checks that could not be evaluated.
     causes.sort_by_key(|(finding, _)| finding.verdict != Verdict::Fail);
     causes
 }
@@ -54,7 +54,7 @@ fn with_causes(mut error: Error, causes: &[(&Finding, usize)], last: Vec<NextSte
     error.steps(last).hint("This command changed nothing")
 }
 
-/// The command with every flag that it lacks, if it lacks any.
+/// Suggests the command with all missing flags added. Returns no step if none are missing.
 pub(crate) fn completed(
     command: Command,
     for_access: &[&str],

@@ -66,14 +66,16 @@ fn causes(findings: &[Finding]) -> impl Iterator<Item = &str> {
     stopping.map(|it| it.blocked_by.as_deref().unwrap_or(&it.id))
 }
 
-/// This covers a token that baoctl withholds, for which no login failure is recorded.
+/// Detects a forbidden login from the survey. This covers a token that baoctl withholds, for which
+/// no login failure is recorded.
 fn is_login_forbidden(survey: &Survey) -> bool {
     let prefix = PortError::Forbidden(String::new()).to_string();
     let why = survey.login.unknown();
     why.is_some_and(|why| why.starts_with(&prefix))
 }
 
-/// One closed port can be a server that has just exited, so that requires every Ready pod.
+/// Whether retrying cannot make the servers reachable. A closed port counts only if every Ready pod
+/// has one, because a single server may have just exited.
 fn is_permanently_unreachable(observed: &Observation) -> bool {
     let pods = observed.workloads().flat_map(|set| &set.pods);
     let failures: Vec<Option<ConnectionFailure>> = pods

@@ -1,4 +1,4 @@
-//! `baoctl preflight --list-targets`: where a cluster can go.
+//! `baoctl preflight --list-targets`: lists the versions that a cluster can upgrade to.
 
 use crate::{
     commands::shown,
@@ -40,7 +40,7 @@ pub(super) fn list(
     shown(screen.present_supplemented(&result), ExitCode::Ok)
 }
 
-/// What is known of an upgrade, the most serious first.
+/// Lists the known problems of an upgrade, the most serious first.
 fn target(data: &VersionData, from: &Version, to: &Version) -> Target {
     let mut known = Vec::from_iter(data.bad_pair(from, to).map(str::to_owned));
     let mut refused = !known.is_empty();

@@ -1,4 +1,4 @@
-//! Real time.
+//! The system clock, used outside simulations.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ pub(crate) struct SystemClock {
 }
 
 impl SystemClock {
-    /// Starts counting.
+    /// Creates a clock whose monotonic time starts at zero.
     #[must_use]
     pub(crate) fn start() -> Self {
         Self { start: running() }
@@ -34,8 +34,7 @@ impl Clock for SystemClock {
     }
 }
 
-/// Time since the machine started, while it was suspended included: a lease ages
-/// in a closed laptop too.
+/// Time since boot, including suspended time, because a Lease also ages while a laptop sleeps.
 #[cfg(any(target_os = "linux", target_os = "android"))]
 fn running() -> Duration {
     let now = rustix::time::clock_gettime(rustix::time::ClockId::Boottime);

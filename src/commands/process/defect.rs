@@ -1,5 +1,4 @@
-//! A defect of baoctl's own, told like any other error: what it means for the cluster
-//! and how to go on.
+//! Reports a panic as an ordinary error, with its effect on the cluster and the next steps.
 
 use std::{
     env,
@@ -12,11 +11,11 @@ use crate::{
     model::{command::Command, exit_code::ExitCode},
 };
 
-/// Where the last panic was, and what it said.
+/// The location and message of the last panic.
 static LAST: Mutex<Option<String>> = Mutex::new(None);
 
-/// Has panics told by `caught` alone, and by Rust itself too where a backtrace is
-/// asked for.
+/// Installs a panic hook that saves the message for `caught` to report. Rust's default output is
+/// printed only if `RUST_BACKTRACE` is set.
 pub fn tell_panics_as_errors() {
     let usual = panic::take_hook();
     panic::set_hook(Box::new(move |panic| {
@@ -29,7 +28,7 @@ pub fn tell_panics_as_errors() {
     }));
 }
 
-/// Does some work; a panic in it becomes an error.
+/// Runs `work`, and converts a panic into an error.
 pub(crate) fn caught<T>(work: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
     panic::catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(|_| {
         let last = LAST.lock().ok().and_then(|mut last| last.take());

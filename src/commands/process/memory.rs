@@ -1,11 +1,9 @@
-//! Keeps the process's memory off the disk and away from other processes:
-//! tokens live in it.
+//! Keeps the process's memory, which holds tokens, off the disk and away from other processes.
 
 use rustix::process::{Resource, Rlimit, setrlimit};
 
-/// Forbids core dumps, and on Linux the tracing of this process by others of
-/// the same user. What the system does not allow is logged: a tool that refuses
-/// to start in the middle of the night is worse.
+/// Disables core dumps, and on Linux tracing by other processes of the same user. A failure is only
+/// logged, because refusing to start during an incident would be worse.
 pub(crate) fn keep_private() {
     let none = Rlimit {
         current: Some(0),

@@ -1,17 +1,17 @@
-//! What tells a run, and a process, from every other.
+//! Unique IDs for runs and processes.
 
 use jiff::Timestamp;
 
-/// The identity of a run that begins now, in the process with this nonce.
+/// Returns the ID of a run that starts at `now` in the process with this nonce.
 pub(crate) fn run_id(now: Timestamp, nonce: &str) -> String {
     format!("{}-{nonce}", now.strftime("%Y%m%dT%H%M%SZ"))
 }
 
-/// Eight hex digits no other process has.
+/// Returns eight random hex digits that identify this process.
 pub(crate) fn nonce() -> String {
     let mut bytes = [0_u8; 4];
     if getrandom::fill(&mut bytes).is_err() {
-        // Only uniqueness among processes counts here.
+        // The value only has to differ between processes, so the PID is an adequate fallback.
         bytes = std::process::id().to_be_bytes();
     }
     bytes.iter().fold(String::new(), |mut text, byte| {

@@ -1,4 +1,4 @@
-//! Signals and the overall time limit as requests to stop.
+//! Turns signals and `--timeout` into stop requests.
 
 use std::{pin::pin, sync::Arc, time::Duration};
 
@@ -14,15 +14,15 @@ use crate::{
     model::exit_code::ExitCode,
 };
 
-/// Listens for SIGINT, SIGTERM and SIGHUP, and for `--timeout` to pass. A second
-/// SIGINT or SIGTERM means: leave now. Under `nohup` a SIGHUP means nothing.
+/// Listens for SIGINT, SIGTERM and SIGHUP, and for `--timeout` to expire. A second SIGINT or
+/// SIGTERM requests an immediate exit. SIGHUP is ignored under `nohup`.
 pub(crate) fn listen(timeout: Option<Duration>) -> std::io::Result<Stop> {
     let begun = Arc::new(Notify::new());
     begun.notify_one();
     listen_from(begun, timeout)
 }
 
-/// The same, where the time counts from when something has begun.
+/// Like `listen`, but the timeout starts only when `begun` is notified.
 pub(crate) fn listen_from(begun: Arc<Notify>, timeout: Option<Duration>) -> std::io::Result<Stop> {
     let (stopper, stop) = Stop::new();
     let stopper = Arc::new(stopper);
@@ -36,7 +36,7 @@ pub(crate) fn listen_from(begun: Arc<Notify>, timeout: Option<Duration>) -> std:
                 tokio::time::sleep(timeout).await;
                 stopper.ask(StopReason::TimedOut);
             }
-            // The last end must not be dropped: that would look like a request.
+            // Keep the stopper alive: dropping the last one would look like a stop request.
             None => std::future::pending::<()>().await,
         }
         drop(stopper);
@@ -44,8 +44,8 @@ pub(crate) fn listen_from(begun: Arc<Notify>, timeout: Option<Duration>) -> std:
     Ok(stop)
 }
 
-/// Does what changes nothing, unless a signal comes first: then it is given up where it
-/// stands, and whoever called cleans up.
+/// Runs work that does not change the cluster, and cancels it if a signal arrives. The caller must
+/// clean up.
 pub(crate) async fn unless_stopped(
     work: impl Future<Output = Result<ExitCode, Error>>,
 ) -> Result<ExitCode, Error> {
@@ -81,8 +81,8 @@ fn on(kind: SignalKind, reason: StopReason, stopper: &Arc<Stopper>) -> std::io::
     Ok(())
 }
 
-/// Whether whoever started this process had the signal ignored: listening would
-/// undo that. Where the kernel does not say so in a file, it is taken for not.
+/// Whether the parent process set this signal to be ignored, which installing a handler would undo.
+/// Returns false if `/proc` does not report it.
 fn ignored(kind: SignalKind) -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status

@@ -1,4 +1,4 @@
-//! `baoctl replay` and `baoctl report`: a run that is over, told again.
+//! `baoctl replay` and `baoctl report`: show a recorded run.
 
 mod reader;
 
@@ -16,7 +16,7 @@ use crate::{
     ui::{Progress, Screen},
 };
 
-/// Tells the whole run, line by line.
+/// Prints every event of the run, and then its result.
 pub(super) fn replay(screen: Screen, arguments: &ReplayArgs) -> Result<ExitCode, Error> {
     let (events, result) = read(&found(arguments)?)?;
     let progress = match screen.progress {
@@ -32,13 +32,13 @@ pub(super) fn replay(screen: Screen, arguments: &ReplayArgs) -> Result<ExitCode,
     shown(renderer.close(&result), ExitCode::Ok)
 }
 
-/// Tells what it came to.
+/// Prints only the result of the run.
 pub(super) fn report(screen: Screen, arguments: &ReplayArgs) -> Result<ExitCode, Error> {
     let (_, result) = read(&found(arguments)?)?;
     shown(screen.present(&result), ExitCode::Ok)
 }
 
-/// The file that is meant.
+/// Finds the recording by path or run ID. The default is the newest one.
 fn found(arguments: &ReplayArgs) -> Result<PathBuf, Error> {
     let wanted = arguments.run.as_deref();
     if let Some(file) = wanted.map(Path::new).filter(|file| file.is_file()) {

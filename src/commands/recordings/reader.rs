@@ -30,7 +30,8 @@ enum LineError {
     Invalid(String),
     #[error("written by a newer baoctl: the format is {found}, and this version reads {known}")]
     NewerFormat { found: Value, known: &'static str },
-    /// Every released form of events and results is readable, so this is not an older one.
+    /// This version reads the events and results of every earlier release, so the file is newer or
+    /// was edited.
     #[error("written by a newer baoctl, or edited: {0}")]
     UnknownContent(#[from] serde_json::Error),
 }

@@ -1,4 +1,4 @@
-//! Signals while the world's time passes: they come from outside of it.
+//! Receives real signals while a simulation runs in virtual time.
 
 use std::{
     io,
@@ -14,7 +14,7 @@ use tokio::{runtime::Builder, signal::unix::signal};
 
 use crate::{commands::process::signals, engine::Stopper};
 
-/// Listens on a thread of its own, which ends with the process.
+/// Turns signals into stop requests and sets `called`. Its thread runs until the process exits.
 pub(super) fn listen(stopper: Stopper, called: Arc<AtomicBool>) -> io::Result<()> {
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let mut heeded = Vec::new();

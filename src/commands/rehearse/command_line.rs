@@ -1,4 +1,4 @@
-//! What whoever rehearses types, as it would be typed in life.
+//! Builds the baoctl command lines that a rehearsal runs, as a user would type them.
 
 use crate::{
     decide::facts::versions::is_one_way,
@@ -10,18 +10,18 @@ use crate::{
     },
 };
 
-/// What a process is run for.
+/// What a simulated baoctl process does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Purpose {
-    /// The upgrade.
+    /// Starts or continues the upgrade.
     Upgrade,
-    /// The way back.
+    /// Rolls back.
     GoBack,
-    /// What comes after the place where it was to stop.
+    /// Continues after the run stopped at its `until` gate.
     Promote,
 }
 
-/// The command line that is rehearsed.
+/// Returns the command line for this step of the scenario.
 pub(super) fn command_line(scenario: &Scenario, purpose: Purpose) -> Vec<String> {
     with_waivers(scenario, purpose, &waivers(scenario))
 }
@@ -39,12 +39,12 @@ pub(super) fn in_life(scenario: &Scenario) -> Command {
     printed(&command_line(&real, Purpose::Upgrade))
 }
 
-/// The words of a command line, the program's name first, as a command to print.
+/// Converts a command line, which starts with the program's name, to a printable command.
 pub(super) fn printed(words: &[String]) -> Command {
     Command::new(Command::BAOCTL, "").args(words.iter().skip(1))
 }
 
-/// The same cluster with what goes wrong by chance.
+/// Returns a command that rehearses this kind of upgrade with random faults.
 pub(super) fn with_faults(scenario: &Scenario) -> Command {
     let cluster = &scenario.cluster;
     let subcommand = match cluster.strategy {
@@ -72,7 +72,7 @@ pub(super) fn waiver_words(waivers: &[Waiver]) -> Vec<String> {
 
 fn with_waivers(scenario: &Scenario, purpose: Purpose, waivers: &[Waiver]) -> Vec<String> {
     let cluster = &scenario.cluster;
-    // What the operator left stuck is finished, towards where it was going.
+    // An upgrade that the operator left stuck is taken over and finished with the same target.
     let takes_over = cluster.operator == OperatorState::Stuck;
     let blue_green = cluster.is_blue_green() && !scenario.restart;
     let back = purpose == Purpose::GoBack;
@@ -90,7 +90,7 @@ fn with_waivers(scenario: &Scenario, purpose: Purpose, waivers: &[Waiver]) -> Ve
         .chain(&[cluster.name.as_str(), "-n", cluster.namespace.as_str()])
         .map(|word| (*word).to_owned())
         .collect();
-    // Where the template says it nobody else need.
+    // On a chart cluster the pod template defines the target, unless baoctl sets the image.
     let names_target = (!cluster.is_chart() || scenario.set_image)
         && (purpose == Purpose::Upgrade || (back && !blue_green));
     if takes_over {
@@ -135,8 +135,8 @@ fn with_waivers(scenario: &Scenario, purpose: Purpose, waivers: &[Waiver]) -> Ve
     words
 }
 
-/// What is waived: what the scenario says, and a one-way door where it says
-/// nothing of that. Whoever rehearses wants to see what is behind it.
+/// Returns the scenario's waivers. An irreversible upgrade is accepted by default, because the user
+/// of a rehearsal wants to see it run to the end.
 fn waivers(scenario: &Scenario) -> Vec<Waiver> {
     let mut waivers = scenario.waivers.clone().unwrap_or_default();
     if scenario.cluster.keys_after.is_some() {

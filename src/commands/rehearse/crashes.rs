@@ -1,5 +1,4 @@
-//! Rehearsals in which baoctl is killed once, each time at another place, and
-//! run again.
+//! `--crashes`: kills baoctl at a different write in each rehearsal, and then runs it again.
 
 use crate::{
     cli::rehearse::{RehearseArgs, Writes},
@@ -26,7 +25,6 @@ use super::{
     variation::Variation,
 };
 
-/// Runs them.
 pub(super) fn run(
     scenario: &Scenario,
     writes: Writes,
@@ -81,7 +79,7 @@ pub(super) fn run(
             repeat: again.clone().flag("--crashes", write),
             patient: true,
         });
-    // They come in the order of the list.
+    // Results arrive in list order, so they match `points`.
     let mut points = points.into_iter();
     let list = List {
         length,
@@ -122,8 +120,8 @@ fn with_crash(scenario: &Scenario, write: u64, side: Side) -> Scenario {
     crashing
 }
 
-/// What differs from an undisturbed run, besides violations and hangs.
-/// Where the run is sent back, how far it had come decides what is left to do.
+/// Describes how a rehearsal differs from the undisturbed one, apart from violations and hangs. For
+/// a rollback, the end state is not compared, because it depends on how far the upgrade got.
 fn wrong(undisturbed: &Rehearsed, rehearsed: &Rehearsed, back: bool) -> Option<String> {
     if rehearsed.killed == 0 {
         return Some("baoctl was not killed".to_owned());

@@ -1,5 +1,5 @@
-//! A renderer that lets the world hear what baoctl tells, so that faults can
-//! wait for an event, and tells of the faults as they strike.
+//! A renderer that passes baoctl's events to the simulation, so that they can trigger faults. It
+//! also displays faults as they are injected.
 
 use std::{cell::RefCell, convert::Infallible, future::poll_fn, io, rc::Rc};
 
@@ -17,10 +17,10 @@ use crate::{
     ui::{Renderer, document::Document},
 };
 
-/// What one rehearsal shows, across the processes of which it is made.
+/// The output state of one rehearsal, shared by all of its simulated processes.
 #[derive(Default)]
 pub(super) struct Told {
-    /// The screen; none where only the outcome counts.
+    /// `None` if only the outcome is needed.
     pub(super) screen: Option<Box<dyn Renderer>>,
     /// The last process's result.
     pub(super) result: Option<Document>,
@@ -34,7 +34,6 @@ pub(super) struct Told {
 }
 
 impl Told {
-    /// What is told on this screen, or on none.
     pub(super) fn on(screen: Option<Box<dyn Renderer>>) -> Self {
         Self {
             screen,
@@ -42,7 +41,7 @@ impl Told {
         }
     }
 
-    /// Whether the last process could not go back, because the new version has led.
+    /// Whether the last process could not roll back, because the new version has been leader.
     pub(super) fn is_shut(&self) -> bool {
         let refused = |finding: &Finding| {
             finding.id == check_id::VERSION_NO_DOWNGRADE && finding.verdict == Verdict::Fail
@@ -76,7 +75,7 @@ impl Told {
         })
     }
 
-    /// Shows that baoctl is run again, with which command.
+    /// Shows the command line with which baoctl is run again.
     pub(super) fn show_typed(&mut self, at: Timestamp, command: String) -> io::Result<()> {
         self.show(&Event {
             seq: 0,
@@ -85,7 +84,7 @@ impl Told {
         })
     }
 
-    /// Shows faults that have struck.
+    /// Shows faults that were injected.
     pub(super) fn show_strikes(&mut self, strikes: &[InjectedFault]) -> io::Result<()> {
         strikes.iter().try_for_each(|strike| {
             self.show(&Event {
@@ -102,12 +101,12 @@ impl Told {
     }
 }
 
-/// Shows faults as they strike, for as long as it is polled.
+/// Shows faults as they are injected. Never completes.
 pub(super) async fn show_strikes(world: &Shared, told: &Rc<RefCell<Told>>) -> Infallible {
     loop {
         let strikes = poll_fn(|cx| world.lock().poll_strikes(cx.waker())).await;
         if let Err(error) = told.borrow_mut().show_strikes(&strikes) {
-            // The run learns of it at its next event.
+            // The run notices the failure at its next event.
             tracing::debug!(%error, "the screen is gone");
         }
     }
@@ -137,13 +136,13 @@ impl Renderer for EventTap {
             self.world.lock().oracle.halts();
             told.halt = Some(halt.reason);
         }
-        // What struck before it comes first.
+        // Show the faults that were injected before this event first.
         let strikes = self.world.lock().untold_strikes();
         told.show_strikes(&strikes)?;
         told.show(event)
     }
 
-    /// Keeps the result: there may be another process after this one.
+    /// Stores the result instead of showing it, because another process may follow.
     fn close(&mut self, result: &Document) -> io::Result<()> {
         self.told.borrow_mut().result = Some(result.clone());
         Ok(())

@@ -1,4 +1,4 @@
-//! The scenario file.
+//! Reads the file of `--scenario`.
 
 use std::{fs, io, path::Path};
 
@@ -9,7 +9,6 @@ use crate::{
     sim::scenario::Scenario,
 };
 
-/// Reads it.
 pub(super) fn read(file: &Path) -> Result<Scenario, Error> {
     let text = text(file).map_err(|error| {
         Error::new(
@@ -28,7 +27,7 @@ pub(super) fn read(file: &Path) -> Result<Scenario, Error> {
 }
 
 fn text(file: &Path) -> io::Result<String> {
-    // Before it is opened: opening a pipe waits for whoever writes to it.
+    // Check the file type first, because opening a pipe blocks until it has a writer.
     if !fs::metadata(file)?.is_file() {
         return Err(io::Error::other(
             "it is not a regular file; save the scenario to a file and pass its path",

@@ -45,7 +45,7 @@ use crate::{
 
 /// The speed on a terminal: a wave takes about five seconds.
 const FOLLOWED: u32 = 10;
-/// The same as the main thread has.
+/// The stack size of a simulation thread, equal to that of the main thread.
 const STACK: usize = 8 << 20;
 
 struct Simulated<'a> {
@@ -219,7 +219,7 @@ impl Simulated<'_> {
             Some(Upgraded::Settled(health)) => {
                 Ok(health.clone().map(|healthy| Healthy { at: now, ..healthy }))
             }
-            // It was up to date.
+            // The cluster was already up to date, so no upgrade was simulated.
             None => self.simulate(member)?.health_since_start(now),
         }
     }

@@ -18,7 +18,7 @@ use jiff::Timestamp;
 
 use crate::sim::{executor::Pace, sim_time::SimTime};
 
-/// How long a signal may go unnoticed at a human pace.
+/// The longest real sleep, which limits how long a signal can go unnoticed.
 const NOTICE: Duration = Duration::from_millis(50);
 
 pub(in crate::commands) struct FleetClock {
@@ -53,7 +53,7 @@ impl FleetClock {
         let (alarm, rung) = oneshot::channel();
         let at = self.elapsed.get() + duration;
         self.alarms.borrow_mut().entry(at).or_default().push(alarm);
-        // Dropping the sender rings it.
+        // `advance` wakes this task by dropping the sender.
         let _ = rung.await;
     }
 

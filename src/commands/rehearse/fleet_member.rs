@@ -158,16 +158,16 @@ impl Simulation {
         self.play(self.operations().read())?
     }
 
-    /// Also returns how much virtual time the check took.
+    /// Runs the dry run, and also returns how much virtual time it took.
     pub(super) fn check(&self) -> Result<(Checked, Duration), Error> {
         let began = self.world.lock().now();
         let mut checked = self.play(self.operations().check())??;
-        // Every simulation assigns the same UIDs.
+        // Every simulation assigns the same UIDs, so substitute a unique one.
         checked.found.uid = self.member.id.to_string();
         Ok((checked, self.world.lock().now().since(began)))
     }
 
-    /// Sends each event to `events`, and waits until it is taken.
+    /// Runs the upgrade. Sends each event to `events`, and waits until it is received.
     pub(super) fn upgrade(
         &self,
         approved: &Found,
@@ -240,7 +240,7 @@ impl Simulation {
         }))
     }
 
-    /// The same for a cluster that has run the target since the fleet's clock started.
+    /// Runs the health check on a cluster that has run the target since the fleet's clock started.
     pub(super) fn health_since_start(
         mut self,
         now: Timestamp,
@@ -254,7 +254,8 @@ impl Simulation {
         self.moments.push(Moment { simulated, fleet });
     }
 
-    /// Counts back from the first moment after `time`.
+    /// Converts a simulated time to fleet time, counting back from the first recorded moment at or
+    /// after it.
     fn on_fleet_clock(&self, time: Timestamp) -> Option<Timestamp> {
         let moment = self.moments.iter().find(|it| it.simulated >= time)?;
         let before = moment.simulated.duration_since(time);

@@ -1,4 +1,4 @@
-//! `baoctl rehearse`: the same run on an embedded cluster.
+//! `baoctl rehearse`: runs the real upgrade code on a simulated cluster.
 
 mod calls;
 mod command_line;
@@ -49,11 +49,9 @@ use crate::{
     ui::Screen,
 };
 
-/// Speed at a terminal where none was asked for: an upgrade of three pods takes
-/// about twenty seconds.
+/// The default speed on a terminal. An upgrade of three pods then takes about twenty seconds.
 const FOLLOWED: u32 = 3;
 
-/// Runs it.
 pub(super) fn run(
     target: &TargetArgs,
     screen: Screen,
@@ -61,7 +59,8 @@ pub(super) fn run(
 ) -> Result<ExitCode, Error> {
     let scenario = scenario(target, arguments)?;
     if let Some(file) = &arguments.save {
-        // Of one rehearsal all that happens, of many what they have in common.
+        // For a single rehearsal, save its random faults too. For `--seeds`, save only the scenario
+        // that all seeds share.
         let scenario = match arguments.seeds {
             None => with_chance(&scenario, &amount(&arguments.faults), arguments.seed),
             Some(_) => scenario.clone(),
@@ -87,7 +86,7 @@ pub(super) fn run(
     if let Some(seeds) = &arguments.seeds {
         return seeds::run(&scenario, seeds.clone(), arguments, screen);
     }
-    // Of a real one the command is printed that upgrades it.
+    // With `--from-cluster`, the suggested upgrade command must reach that real cluster.
     let carried_flags = match arguments.from_cluster {
         Some(_) => CarriedFlags::of(target, None, None),
         None => CarriedFlags::default(),
@@ -107,7 +106,7 @@ fn scenario(target: &TargetArgs, arguments: &RehearseArgs) -> Result<Scenario, E
             scenario
         }
         (None, Some(to)) => Scenario::undisturbed(to.clone()),
-        // Which version it stays on shows once the cluster is known.
+        // The target is a placeholder. It is set to the cluster's version below.
         (None, None) if arguments.restart => Scenario::undisturbed(Shape::default().version),
         (None, None) => {
             return Err(Error::new(ExitCode::Usage, "--to is required"));
@@ -171,7 +170,7 @@ fn scenario(target: &TargetArgs, arguments: &RehearseArgs) -> Result<Scenario, E
     Ok(scenario)
 }
 
-/// Faults that chance does not draw would never be seen.
+/// Rejects fault numbers that the random generator never produces.
 fn drawn(faults: &Chance) -> Result<(), Error> {
     let Chance::Of(numbers) = faults else {
         return Ok(());
@@ -193,14 +192,14 @@ fn drawn(faults: &Chance) -> Result<(), Error> {
     }
 }
 
-/// A fault that waits for an event that does not exist never strikes.
+/// Rejects faults that wait for an unknown event, because they would never be injected.
 fn known_events(scenario: &Scenario) -> Result<(), Error> {
     for (at, planned) in scenario.faults.iter().enumerate() {
         let Some(name) = &planned.when.event else {
             continue;
         };
         let tried = serde_json::from_value::<EventKind>(json!({ "type": name }));
-        // What strikes is told by the rehearsal, and not by baoctl.
+        // `faultStruck` comes from the rehearsal, not from baoctl, so it cannot trigger a fault.
         if matches!(tried, Ok(EventKind::Unrecognized)) || name == "faultStruck" {
             let text = format!("faults[{at}].when.event: unknown event {name:?}");
             return Err(unusable(&text));
@@ -221,9 +220,9 @@ fn pace(speed: Option<Speed>, screen: Screen) -> Pace {
     }
 }
 
-/// How long the world goes on after the last word, so that what was set going
-/// shows: an un-paused operator takes its first look within that.
+/// How long the simulation continues after baoctl exits, so that delayed effects appear. An
+/// unpaused operator reconciles within this time.
 const AFTERMATH: Duration = Duration::from_secs(30);
 
-/// The same where the operator finishes the upgrade: a pod takes it 10 to 20 s.
+/// Replaces `AFTERMATH` if the operator finishes the upgrade. It needs 10 to 20 s for each pod.
 const HANDED_OVER: Duration = Duration::from_secs(180);

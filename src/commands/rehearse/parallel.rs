@@ -1,7 +1,7 @@
-//! Many rehearsals, one on each core, told in the order of their list.
+//! Runs many rehearsals in parallel, one on each core, and reports them in list order.
 //!
-//! Each has a world, a clock and a thread of its own, so that nothing of one
-//! reaches another and the report is the same on any number of cores.
+//! Each has its own simulation and clock and runs on a single thread. They share no state, so the
+//! report is the same on any number of cores.
 
 use std::{
     cell::RefCell,
@@ -39,34 +39,34 @@ use super::{
     variation::Variation,
 };
 
-/// One rehearsal of the list.
+/// The input of one rehearsal.
 #[derive(Debug)]
 pub(super) struct Billing {
     pub(super) scenario: Scenario,
     pub(super) variation: Variation,
     pub(super) seed: u64,
-    /// The command that shows it again.
+    /// The command that reproduces this rehearsal.
     pub(super) repeat: Command,
-    /// Whether to run it again when it would not begin, as a person does.
+    /// Whether to run baoctl again after a failed preflight, as a user would.
     pub(super) patient: bool,
 }
 
-/// Rehearsals to be played. They are made as they are needed: a range of seeds
-/// may be longer than any memory.
+/// The rehearsals to run. They are generated lazily, because a range of seeds may not fit in
+/// memory.
 pub(super) struct List<I> {
     pub(super) length: u64,
-    /// What becomes of each, for the bar.
+    /// The progress bar's word for a finished rehearsal, such as "crashed".
     pub(super) done: &'static str,
-    /// Nothing is begun after so long.
+    /// No rehearsal starts after this duration.
     pub(super) within: Option<Duration>,
     pub(super) rehearsals: I,
 }
 
-/// One that was played.
+/// A finished rehearsal.
 pub(super) struct Played {
     pub(super) billing: Billing,
     pub(super) rehearsed: Rehearsed,
-    /// What the last process said at its end.
+    /// The result of the last process.
     pub(super) result: Option<Document>,
 }
 
@@ -80,10 +80,10 @@ impl Played {
     }
 }
 
-/// Plays one here and now.
+/// Runs one rehearsal on the current thread.
 pub(super) fn perform(billing: Billing, screen: Screen) -> Result<Played, Error> {
     let told = Rc::new(RefCell::new(Told::default()));
-    // A request to stop ends the list, not a run in the middle.
+    // A stop request ends the list, but does not interrupt a running rehearsal.
     let (_stopper, unheard) = Stop::new();
     let performance = Performance {
         seed: billing.seed,
@@ -103,8 +103,8 @@ pub(super) fn perform(billing: Billing, screen: Screen) -> Result<Played, Error>
     })
 }
 
-/// Plays the list, lets `take` add each to the report, and shows that. A request
-/// to stop ends it after the rehearsals that are being played.
+/// Runs the list, calls `take` to add each result to the report, and prints the report. After a
+/// stop request, only the running rehearsals finish.
 pub(super) fn perform_all(
     list: List<impl Iterator<Item = Billing> + Send>,
     mut report: RehearsalReport,
@@ -127,11 +127,11 @@ pub(super) fn perform_all(
         }
         left.is_none()
     })?;
-    // Whoever spoke up after the last of them stopped nothing.
+    // Ignore a stop request or timeout if every rehearsal ran anyway.
     left = left.filter(|_| report.runs < report.planned);
     bar.end();
     report.seconds = began.elapsed().as_secs_f64();
-    // What was found counts, however early the list was left.
+    // A failure determines the exit code even if the list was stopped early.
     let code = match left {
         _ if report.failed > 0 => ExitCode::Unexpected,
         Some(reason) => reason.exit_code(),
@@ -142,15 +142,15 @@ pub(super) fn perform_all(
     shown(screen.present(&document), code)
 }
 
-/// How many may be begun before the earliest of them is told: those that are
-/// done wait for it in memory.
+/// How many rehearsals may start before the oldest one is reported. This limits the finished
+/// results that wait in memory.
 const AHEAD: usize = 256;
 
-/// As much as the main thread has, which plays a whole run as well.
+/// The stack size of a worker. It equals that of the main thread, which also runs whole rehearsals.
 pub(super) const STACK: usize = 8 << 20;
 
-/// Hands each on in the order of the list, as soon as all before it are done,
-/// until `go_on` says no.
+/// Runs the list on all cores, and passes the results to `go_on` in list order. Starts no more
+/// rehearsals once `go_on` returns false.
 fn each(
     list: impl Iterator<Item = Billing> + Send,
     screen: Screen,
@@ -162,12 +162,12 @@ fn each(
     let (send, receive) = mpsc::channel();
     let (allow, allowed) = mpsc::channel();
     for _ in 0..AHEAD {
-        // The other end is here.
+        // This cannot fail, because the receiver is still in scope.
         let _ = allow.send(());
     }
     let allowed = Mutex::new(allowed);
     thread::scope(|scope| {
-        // Dropped on every way out: who waits for it goes home.
+        // Move the sender here so that every return drops it, which releases waiting workers.
         let allow = allow;
         for _ in 0..cores {
             let (list, enough, send) = ((&list, &allowed), &enough, send.clone());
@@ -186,7 +186,7 @@ fn each(
             early.insert(number, played);
             while let Some(played) = early.remove(&next) {
                 next += 1;
-                // Nobody may be left to take it.
+                // Let another rehearsal start. The workers may already have exited.
                 let _ = allow.send(());
                 match played {
                     Ok(played) if go_on(&played) => {}
@@ -202,7 +202,7 @@ fn each(
     })
 }
 
-/// Plays one after the other until the list is at its end, or it is enough.
+/// Runs rehearsals from the list until it is empty or `enough` is set.
 fn work(
     (list, allowed): (
         &Mutex<impl Iterator<Item = (usize, Billing)>>,
@@ -212,7 +212,7 @@ fn work(
     screen: Screen,
     send: &Sender<(usize, Result<Played, Error>)>,
 ) {
-    // A warning of one simulated run, among many, tells nobody whose it is.
+    // Disable logging, because a warning would not identify which rehearsal it came from.
     let _silent = tracing::subscriber::set_default(NoSubscriber::default());
     while !enough.load(Ordering::Relaxed) {
         let may = allowed

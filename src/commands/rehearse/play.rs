@@ -1,5 +1,5 @@
-//! Plays a scenario: one process after another until one comes to an end of
-//! its own, then the oracle's verdict.
+//! Runs a scenario. Starts simulated baoctl processes one after another until the run is over, and
+//! then checks the invariants.
 
 use std::{
     cell::RefCell,
@@ -37,43 +37,42 @@ use super::{
     variation::Variation,
 };
 
-/// Most processes of one rehearsal: a run that needs more does not get on.
+/// The most restarts after a kill in one rehearsal. A run that needs more is not making progress.
 const MOST: u32 = 100;
 
-/// Until whoever started a process that was killed has started the next: a
-/// shell's loop, or a Job with its first back-off left out.
+/// The delay before a killed process is restarted, as by a shell loop or by a Job without its first
+/// back-off.
 const RESTART: Duration = Duration::from_secs(1);
 
-/// Until a person has typed a command again that would not begin.
+/// The delay before the simulated user runs the next command.
 const TYPED_AGAIN: Duration = Duration::from_secs(10);
 
-/// How often they do.
+/// How many times the simulated user retries after a failed preflight.
 const REFUSALS: u32 = 3;
 
 /// How a rehearsal ended.
 pub(super) struct Rehearsed {
     pub(super) seed: u64,
-    /// The command that shows it again.
+    /// The command that reproduces this rehearsal.
     pub(super) repeat: Command,
-    /// What the last process exited with; `None` when it never ended.
+    /// The exit code of the last process, or `None` if it never exited.
     pub(super) code: Option<ExitCode>,
-    /// Its error, if it ended with one that is no halt.
+    /// The last process's error, if it failed with something other than a halt.
     pub(super) failure: Option<Error>,
     /// How many processes were killed.
     pub(super) killed: u32,
-    /// How many processes were run again because one before them would not
-    /// begin.
+    /// How many times baoctl was run again, after a failed preflight or to change direction.
     pub(super) again: u32,
     /// When the last process ended.
     pub(super) ended_at: Timestamp,
-    /// Writes that were sent.
+    /// How many writes baoctl sent.
     pub(super) writes: u64,
-    /// How the cluster was left, without what differs from run to run.
+    /// The final state of the cluster, without the values that differ between runs.
     pub(super) end_state: Value,
-    /// What was planned to go wrong, and did or did not.
+    /// Which planned faults were injected, and which were not.
     pub(super) faults: document::Faults,
     pub(super) verdict: Verdict,
-    /// What the scenario expects, and what came instead.
+    /// How the outcome differs from what the scenario expects, if it does.
     surprise: Option<String>,
 }
 
@@ -118,7 +117,7 @@ impl Rehearsed {
         })
     }
 
-    /// What was judged, and what was not.
+    /// The outcome of each invariant, including those that were not checked.
     pub(super) fn invariants(&self, scenario: &Scenario) -> Vec<document::Invariant> {
         let blue_green = scenario.cluster.is_blue_green();
         let rules = Rule::of(blue_green).map(|rule| {
@@ -141,7 +140,7 @@ impl Rehearsed {
         rules.collect()
     }
 
-    /// For the result.
+    /// Builds the rehearsal section of the result document.
     pub(super) fn document(&self, scenario: &Scenario) -> document::Rehearsal {
         document::Rehearsal {
             scenario: scenario.name.clone(),
@@ -165,21 +164,21 @@ impl Rehearsed {
     }
 }
 
-/// One performance of a scenario.
+/// The settings for one run of a scenario.
 pub(super) struct Performance<'a> {
     pub(super) seed: u64,
-    /// The command that shows it again.
+    /// The command that reproduces this rehearsal.
     pub(super) repeat: Command,
     pub(super) pace: Pace,
     pub(super) screen: Screen,
-    /// A person's request to stop, and that there is one.
+    /// The user's stop request. `called` is set when a signal arrives.
     pub(super) stop: &'a Stop,
     pub(super) called: Arc<AtomicBool>,
-    /// Whether to run it again when it would not begin, as a person does.
+    /// Whether to run baoctl again after a failed preflight, as a user would.
     pub(super) patient: bool,
 }
 
-/// Plays it.
+/// Runs a scenario, with a temporary snapshot file if the variation needs one.
 pub(super) fn play(
     scenario: &Scenario,
     variation: Variation,
@@ -263,7 +262,7 @@ fn play_processes(
                 again += 1;
                 type_again();
             }
-            // At its gate it is looked at, and then gone on with.
+            // The run stopped at its `until` gate, so the simulated user continues it.
             Ended::With(Ok(ExitCode::Paused))
                 if scenario.until.is_some()
                     && !scenario.back
@@ -280,7 +279,7 @@ fn play_processes(
                 world.lock().turn_back(scenario);
                 type_again();
             }
-            // Where the door is shut, what was printed is typed.
+            // The rollback is no longer possible, so follow baoctl's advice and finish the upgrade.
             Ended::With(Ok(_)) if scenario.back && !forward && told.borrow().is_shut() => {
                 (again, forward) = (again + 1, true);
                 world.lock().turn_forward(scenario);
@@ -305,7 +304,7 @@ fn play_processes(
     drop(snapshot);
     let ended_at = world.lock().now().wall();
     let strikes = world.lock().untold_strikes();
-    // A screen that is gone shows no result either, and that is told.
+    // If the output has failed, printing the result also fails and reports that.
     let _ = told.borrow_mut().show_strikes(&strikes);
     let faults = faults(&world.lock());
     let ending = match code {
@@ -344,7 +343,7 @@ fn code_of(result: &Result<ExitCode, Error>) -> ExitCode {
     }
 }
 
-/// What struck until now, and what did not.
+/// Lists the faults that have been injected, and those that have not.
 fn faults(world: &World) -> document::Faults {
     let struck = world.strikes().iter();
     let struck = struck.filter(|strike| strike.missed.is_none());
@@ -365,7 +364,7 @@ fn faults(world: &World) -> document::Faults {
     }
 }
 
-/// Lets the world go on after the last word, and judges how it was left.
+/// Continues the simulation after baoctl has exited, and checks the final state.
 fn settle(world: &Shared, scenario: &Scenario, finished: bool) -> Verdict {
     let mut world = world.lock();
     if scenario.hand_over {

@@ -1,5 +1,5 @@
-//! One process of a rehearsal: the same code as `upgrade rolling` and `resume`,
-//! on the world's ports.
+//! One simulated baoctl process. It runs the code of `upgrade` and `resume` against the simulated
+//! cluster.
 
 use futures::future::{Either, select};
 use std::{cell::RefCell, ffi::OsString, pin::pin, rc::Rc, sync::Arc};
@@ -34,10 +34,10 @@ use crate::{
     ui::Screen,
 };
 
-/// The user who rehearses, as the embedded API server knows them.
+/// The user name with which a rehearsal calls the simulated API server.
 pub(super) const USER: &str = "rehearsal";
 
-/// What the command line asks for.
+/// Converts an `upgrade` or `resume` command line to a request.
 pub(super) fn request(cli: &Cli, screen: Screen) -> Result<Request, Error> {
     match &cli.command {
         Command::Upgrade(typed) => Ok(request::of_upgrade(&cli.target, screen, typed)),
@@ -74,15 +74,15 @@ pub(super) async fn process(
     variation.apply(&mut words, purpose, scenario);
     if number > 1 || variation != Variation::default() {
         let now = world.lock().now().wall();
-        // Where the screen is gone the run learns it by its own events.
+        // If the output has failed, the run notices at its next event.
         let _ = told
             .borrow_mut()
             .show_typed(now, printed(&words).to_string());
     }
     words.push("--yes".to_owned());
     if number > 1 && snapshot.is_own() && words.iter().any(|word| word == "--snapshot") {
-        // In place of what the process before has left. Any other file may be the
-        // snapshot of a real cluster.
+        // Overwrite only a file that an earlier process of this rehearsal left. Any other file may
+        // be the snapshot of a real cluster.
         words.push("--force".to_owned());
     }
     invoke(world, scenario, number, words, screen, told, stop).await
@@ -130,7 +130,7 @@ pub(super) async fn invoke(
     Ok(result?.exit_code())
 }
 
-/// The ports of the world, for this request.
+/// Opens a session on the simulated cluster.
 pub(super) async fn open_session(
     world: &Shared,
     scenario: &Scenario,
@@ -150,7 +150,7 @@ pub(super) async fn open_session(
         }
         None => None,
     };
-    // The embedded API server knows this one account by name.
+    // The simulated API server knows the operator's account as a fixed caller.
     let locked = operator.as_ref().map(|_| client(Caller::operator()));
     let kube = Kube::new(
         ClusterRef {

@@ -1,4 +1,4 @@
-//! The command line that shows one rehearsal of many again.
+//! Builds the command line that reproduces one rehearsal of a series.
 
 use std::path::Path;
 
@@ -12,7 +12,7 @@ use crate::{
 
 use super::{command_line::waiver_words, world::order_name};
 
-/// The command that shows this one again.
+/// Returns the command that runs the rehearsal with this seed.
 pub(super) fn repeat(seed: u64, arguments: &RehearseArgs) -> Command {
     let coloured = arguments.coloured;
     let subcommand = match coloured {

@@ -1,4 +1,4 @@
-//! Many rehearsals of one scenario, each with its own seed, and a table.
+//! `--seeds`: rehearses one scenario once for each seed, and summarizes the results.
 
 use std::ops::Range;
 
@@ -24,7 +24,6 @@ use super::{
     variation::Variation,
 };
 
-/// Runs them.
 pub(super) fn run(
     scenario: &Scenario,
     seeds: Range<u64>,
@@ -66,7 +65,7 @@ fn with_random_faults(name: &str) -> String {
     format!("{name} with random faults")
 }
 
-/// The cluster and the variation of a seed, if each seed has its own.
+/// Returns the scenario and the variation for a seed. They vary only with `--any-cluster`.
 pub(super) fn clusters(
     scenario: &Scenario,
     seed: u64,
@@ -80,23 +79,23 @@ pub(super) fn clusters(
     (cluster, variation)
 }
 
-/// The scenario with what goes wrong by chance with this seed.
+/// Returns the scenario with this seed's random faults added.
 pub(super) fn with_chance(scenario: &Scenario, amount: &Amount, seed: u64) -> Scenario {
     let mut drawn = scenario.clone();
-    // Another stream than the world's: the same faults in another world.
+    // Use a random stream separate from the simulation's, so that the faults do not depend on it.
     let mut rng = SimRng::seeded(seed ^ 0x5eed);
     drawn.faults.extend(draw(scenario, amount, &mut rng));
     if scenario.faults.is_empty() && !drawn.faults.is_empty() {
         drawn.name = with_random_faults(&scenario.name);
     }
     if *amount != Amount::None {
-        // What chance brings, no file can expect.
+        // The scenario's expected outcome does not account for random faults.
         drawn.expect = None;
     }
     drawn
 }
 
-/// The flag's meaning.
+/// Converts the value of `--faults` for the fault generator.
 pub(super) fn amount(faults: &Chance) -> Amount {
     match faults {
         Chance::None => Amount::None,
@@ -106,7 +105,7 @@ pub(super) fn amount(faults: &Chance) -> Amount {
     }
 }
 
-/// Adds one to the report.
+/// Adds one rehearsal's outcome to the report.
 pub(super) fn count(report: &mut RehearsalReport, played: &Played) {
     let rehearsed = &played.rehearsed;
     report.runs += 1;

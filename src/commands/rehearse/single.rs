@@ -1,4 +1,4 @@
-//! One rehearsal, shown as the real thing is.
+//! Runs one rehearsal, with the same output as a real upgrade.
 
 use std::{
     cell::RefCell,
@@ -27,7 +27,6 @@ use crate::{
     },
 };
 
-/// Runs it.
 pub(super) fn run(
     scenario: &Scenario,
     pace: Pace,
@@ -35,7 +34,7 @@ pub(super) fn run(
     screen: Screen,
     carried_flags: &CarriedFlags,
 ) -> Result<ExitCode, Error> {
-    // Where stderr is gone the rehearsal learns it by its own events.
+    // If stderr is closed, the rehearsal notices at its next event.
     let _ = screen.announce(
         "rehearsal: this upgrade runs on a simulated cluster in virtual time; no real cluster is changed",
     );
@@ -85,10 +84,9 @@ pub(super) fn run(
     }
 }
 
-/// The rehearsal's part of the result.
+/// Adds the rehearsal's outcome to the result.
 fn present(result: &mut UpgradeResult, rehearsed: &Rehearsed, scenario: &Scenario, code: ExitCode) {
-    // What differs from machine to machine has no place in a run that is the
-    // same on all of them.
+    // Omit memory use, so that a rehearsal's output is the same on every machine.
     result.peak_rss_kib = None;
     result.exit_code = code;
     code.outcome().clone_into(&mut result.outcome);
@@ -96,7 +94,8 @@ fn present(result: &mut UpgradeResult, rehearsed: &Rehearsed, scenario: &Scenari
         result.error = Some(error.body());
     } else if let Some(failure) = &rehearsed.failure {
         result.error = Some(failure.body());
-        // An earlier command's: this one did not begin, and the cluster has moved on.
+        // These fields are from an earlier process. The last one did not start its run, and the
+        // cluster has changed since.
         result.halt = None;
         result.halted_at = None;
         result.health = None;

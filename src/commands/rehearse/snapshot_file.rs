@@ -1,16 +1,15 @@
-//! The file a rehearsal takes its snapshot to.
+//! Manages the snapshot files of rehearsals.
 
 use std::{env, fs, io, os::unix::fs::DirBuilderExt as _, path::PathBuf};
 
 use crate::sim::scenario::Scenario;
 
-/// Taken away at the end: a snapshot of an embedded cluster must not be taken
-/// for one of the real cluster. One that was there before stays, and halts the
-/// run, as in life.
+/// Deletes the snapshot when dropped, so that it cannot be mistaken for one of a real cluster. A
+/// file that already existed is kept, and halts the run as it would a real one.
 pub(super) struct SnapshotFile(Option<PathBuf>);
 
 impl SnapshotFile {
-    /// The one of this rehearsal, which has not begun.
+    /// Call this before the rehearsal starts, to record whether the file already exists.
     pub(super) fn of(scenario: &Scenario) -> Self {
         let file = scenario.snapshot.as_ref();
         Self(
@@ -19,13 +18,13 @@ impl SnapshotFile {
         )
     }
 
-    /// Whether it is the rehearsal's to overwrite: nothing was there when it began.
+    /// Whether the rehearsal may overwrite the file, because it did not exist at the start.
     pub(super) const fn is_own(&self) -> bool {
         self.0.is_some()
     }
 }
 
-/// Rehearsals that are played side by side write to no common file.
+/// Appends `number` to the snapshot's name, so that parallel rehearsals do not share a file.
 pub(super) fn with_own_file(mut scenario: Scenario, number: u64) -> Scenario {
     if let Some(file) = &mut scenario.snapshot {
         file.as_mut_os_string().push(format!(".{number}"));
@@ -38,7 +37,7 @@ impl Drop for SnapshotFile {
         if let Some(file) = &self.0
             && let Err(error) = fs::remove_file(file)
         {
-            // A run that was refused has made none.
+            // A run that was refused has not created the file.
             tracing::debug!(%error, file = %file.display(), "no snapshot to take away");
         }
     }

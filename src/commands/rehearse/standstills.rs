@@ -1,5 +1,5 @@
-//! Rehearsals in which everything stands still for good at each write in turn:
-//! every wait of the program has to end by itself.
+//! `--standstills`: injects a permanent hang at each write in turn, to check that every wait in
+//! baoctl times out.
 
 use std::time::Duration;
 
@@ -21,29 +21,30 @@ use crate::{
 /// Longer than any run.
 const FOR_GOOD: Duration = Duration::from_secs(24 * 3600);
 
-/// What deadlines take in which nothing is answered.
+/// The extra time allowed for request deadlines to expire when nothing responds.
 const OF_DEADLINES: Duration = Duration::from_secs(75);
 
-/// In the middle of what follows a write.
+/// A delay that places the hang in the middle of the work that follows a write.
 const A_MOMENT: Duration = Duration::from_millis(1500);
 
-/// What stands still.
+/// What hangs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Still {
-    /// Nothing that baoctl sends arrives, and nothing refuses it.
+    /// Every request from baoctl is dropped without an error.
     Network,
-    /// The servers hang, and no controller does anything; the API server answers.
+    /// The OpenBao servers and the controllers hang, but the API server responds.
     Cluster,
 }
 
 impl Still {
     const ALL: [Self; 2] = [Self::Network, Self::Cluster];
 
-    /// How long a run may go on. Without the API server: until the lease was not
-    /// renewed for 300 s. With it: until no pod has come for 300 s, or where
-    /// somebody still leads, until one that hangs was waited for as long as for its
-    /// start, or for the first byte of its snapshot. Each with a minute and more for
-    /// the deadlines of what was asked before and after.
+    /// How long a run may last after the hang begins.
+    ///
+    /// Without the API server, the run ends once the Lease has not been renewed for 300 s.
+    /// Otherwise it ends once no pod has appeared for 300 s. If there is still a leader, it instead
+    /// waits for a hung server until the start timeout, or the timeout for a snapshot's first byte.
+    /// Each limit adds over a minute for the deadlines of the requests before and after.
     fn longest(self, played: &Played) -> Duration {
         let scenario = &played.billing.scenario;
         match self {
@@ -75,8 +76,8 @@ impl Still {
     }
 }
 
-/// The servers that hang: all, or under blue/green, where their names are not
-/// known beforehand, two of three voters.
+/// The servers to hang: all of them, or two of three voters for blue/green, whose pod names are not
+/// known in advance.
 fn hung(scenario: &Scenario) -> Vec<FaultTarget> {
     let shape = &scenario.cluster;
     if shape.is_blue_green() {
@@ -86,7 +87,7 @@ fn hung(scenario: &Scenario) -> Vec<FaultTarget> {
     (0..shape.replicas).map(pod).collect()
 }
 
-/// Where it stands still.
+/// What hangs, and when.
 #[derive(Debug, Clone, Copy)]
 struct Point {
     still: Still,
@@ -94,7 +95,6 @@ struct Point {
     after: Duration,
 }
 
-/// Runs them.
 pub(super) fn run(
     scenario: &Scenario,
     arguments: &RehearseArgs,

@@ -1,11 +1,11 @@
-//! What a scenario expects of its rehearsal, where it came otherwise.
+//! Compares a rehearsal's outcome with what its scenario expects.
 
 use crate::{
     model::{exit_code::ExitCode, halt::HaltReason},
     sim::scenario::Scenario,
 };
 
-/// The first that did, after "expects".
+/// Describes the first unmet expectation, as text that follows the word "expects".
 pub(super) fn surprise(
     scenario: &Scenario,
     code: Option<ExitCode>,
@@ -13,7 +13,7 @@ pub(super) fn surprise(
     halt: Option<HaltReason>,
 ) -> Option<String> {
     let expect = scenario.expect.as_ref()?;
-    // A person's own request to stop is no ending of the scenario's.
+    // An interruption by the user is not an outcome of the scenario.
     let stopped = |code: &ExitCode| matches!(code, ExitCode::Interrupted | ExitCode::Terminated);
     let code = code.filter(|code| !stopped(code))?.number();
     if code != expect.exit {

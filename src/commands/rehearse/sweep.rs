@@ -1,5 +1,4 @@
-//! The same rehearsal once more for each point of an undisturbed one, with
-//! something happening there.
+//! Repeats a rehearsal for each write of an undisturbed run, with a fault injected at that write.
 
 use crate::{
     cli::rehearse::RehearseArgs,
@@ -17,23 +16,23 @@ use super::{
     variation::Variation,
 };
 
-/// What a sweep is called.
+/// The labels and settings of a sweep.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Sweep {
     /// The flag that asks for it.
     pub(super) flag: &'static str,
-    /// What happens, after the scenario's name.
+    /// The text that follows the scenario's name in the report's title.
     pub(super) title: &'static str,
-    /// What becomes of each rehearsal, for the bar.
+    /// The progress bar's word for a finished rehearsal.
     pub(super) done: &'static str,
-    /// Whether baoctl is run again when it would not begin.
+    /// Whether to run baoctl again after a failed preflight.
     pub(super) patient: bool,
 }
 
 impl Sweep {
-    /// Plays them. `points` gives the list for so many writes, `at` the scenario of
-    /// a point; `judge` sees each once it is counted, and how many failures there
-    /// were before.
+    /// Runs the sweep. `points` lists the injection points for a number of writes, and `at` builds
+    /// the scenario for one point. `judge` receives each result after it is added to the report,
+    /// with the number of failures that the report had before.
     pub(super) fn play<P: Copy + Send + Sync>(
         self,
         (scenario, arguments): (&Scenario, &RehearseArgs),
@@ -64,7 +63,7 @@ impl Sweep {
                 .zip(&points)
                 .map(|(number, point)| billing(at(scenario, *point), number)),
         };
-        // They come in the order of the list.
+        // Results arrive in list order, so they match `points`.
         let mut in_order = points.iter();
         perform_all(list, report, screen, |report, played| {
             let before = report.failures.len();

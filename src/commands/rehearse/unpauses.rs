@@ -1,5 +1,5 @@
-//! Rehearsals in which somebody un-pauses the operator at each write in turn:
-//! beside a baoctl that sees it, and behind one that was killed there.
+//! `--unpauses`: unpauses the operator at each write in turn, once with baoctl running and once
+//! with baoctl killed at that write.
 
 use std::time::Duration;
 
@@ -17,11 +17,9 @@ use crate::{
 
 use super::sweep::Sweep;
 
-/// Until the next look at a baoctl that died: the operator has done what it
-/// would do by then.
+/// How long a killed baoctl stays down. It is long enough for the operator to react.
 const AWAY: Duration = Duration::from_secs(60);
 
-/// Runs them.
 pub(super) fn run(
     scenario: &Scenario,
     arguments: &RehearseArgs,
@@ -52,7 +50,7 @@ pub(super) fn run(
                 );
             }
             let code = played.rehearsed.code.map(ExitCode::number);
-            // Seen, it halts the run; at the very end it comes too late to matter.
+            // A running baoctl must halt (exit code 5), unless the unpause came too late to matter.
             if alive && !matches!(code, Some(0 | 5)) {
                 report.failed(SeedFailure {
                     seed: arguments.seed,

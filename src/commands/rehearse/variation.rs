@@ -14,8 +14,8 @@ use crate::{
     },
 };
 
-/// Selects the half of the seeds that vary. With this value, the regression seeds do not, and so
-/// keep the runs that once failed.
+/// A hash multiplier that selects the half of the seeds that get a variation. With this value, the
+/// regression seeds get none, so they still reproduce the runs that once failed.
 const SELECTOR: u64 = 0x1cee_df5b_351e_2db9;
 
 /// The default changes nothing.

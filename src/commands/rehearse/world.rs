@@ -1,4 +1,4 @@
-//! A world like a real cluster, which is only read.
+//! `--from-cluster`: reads a real cluster to build a simulation of it.
 
 use std::ffi::OsString;
 
@@ -22,10 +22,10 @@ use crate::{
     },
 };
 
-/// The shape of a real cluster.
+/// Reads a real cluster's version, size, leader and other settings.
 pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error> {
     let kubernetes = KubeSession::open_to_read(target, Some(name)).await?;
-    // Those of `status`, which only reads as well.
+    // Use the default access flags of `status`, which is also read-only.
     let typed = Cli::of(&["baoctl", "status"].map(OsString::from))
         .map_err(|error| Error::new(ExitCode::Unexpected, error.to_string()))?;
     let Command::Status(status) = &typed.command else {
@@ -54,7 +54,7 @@ pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error
     })?;
     let cluster = &session.cluster;
     let image = voters.image.clone().unwrap_or_default();
-    // There the template says what is to come.
+    // On a chart cluster the pod template holds the target version, so use the running one.
     let (strategy, version) = match (&cluster.chart, &cluster.status.current_version) {
         (Some(_), Some(running)) => (Strategy::Chart, running),
         _ => (Strategy::default(), &cluster.spec.version),

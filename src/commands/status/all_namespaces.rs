@@ -31,7 +31,6 @@ struct Listed {
     warnings: Vec<String>,
 }
 
-/// Runs it.
 pub(crate) async fn run(
     target: &TargetArgs,
     screen: Screen,
@@ -79,7 +78,7 @@ pub(crate) async fn run(
         list.exit_code.outcome().clone_into(&mut list.outcome);
     }
     for warning in &list.warnings {
-        // Where stderr is gone there is nobody to tell.
+        // A failed write to stderr cannot be reported.
         let _ = screen.announce(warning);
     }
     let code = list.exit_code;

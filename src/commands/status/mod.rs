@@ -1,4 +1,4 @@
-//! `baoctl status`: how the cluster stands, by every node's own word.
+//! `baoctl status`: shows the state of a cluster, as each server reports it.
 
 pub(super) mod all_namespaces;
 mod watch;
@@ -62,7 +62,6 @@ const ATTEMPTS: u32 = 3;
 /// An observation that fails faster than this was refused a connection, so a retry cannot help.
 const REFUSED: Duration = Duration::from_secs(1);
 
-/// Runs it.
 pub(super) async fn run(
     target: &TargetArgs,
     screen: Screen,
@@ -92,9 +91,10 @@ pub(super) async fn run(
     let has_resource = target.kind != Some(KindArg::StatefulSet);
     let (cluster, unread) = match kubernetes.cluster().await {
         Ok(cluster) => (cluster, None),
-        // Where the resource or its kind is gone, the servers may be all that is left.
+        // If the OpenBaoCluster or its CRD was deleted, the servers may still be running.
         Err(error) => match kubernetes.by_name().await {
-            // Whether an upgrade is unfinished stands on the resource alone.
+            // `--wait` needs the OpenBaoCluster, which alone records whether an upgrade is
+            // unfinished.
             Some(cluster) if !arguments.wait && has_resource => {
                 (cluster, Some(error.body().message))
             }
@@ -165,7 +165,7 @@ pub(super) async fn run(
 pub(super) struct Report {
     pub(super) status: UpgradeStatus,
     pub(super) assessment: Assessment,
-    /// Whether the assessment had the leader's list and a response from every server.
+    /// Whether the assessment had the Raft configuration and a response from every server.
     is_complete: bool,
     /// The holder of the Lease.
     holder: Fact<Option<String>>,
@@ -277,7 +277,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     }
 }
 
-/// Replaces the advice, which would be about an upgrade.
+/// Reports an unfinished repair. Its next steps replace those for an upgrade.
 async fn report_repair<C: Clock + Clone + 'static>(
     status: &mut UpgradeStatus,
     kubernetes: &KubeSession<C>,

@@ -1,4 +1,5 @@
-//! `baoctl status --watch` and `--wait`: looks until something ends it.
+//! `baoctl status --watch` and `--wait`: poll the cluster until stopped, or for `--wait` until no
+//! upgrade is running.
 
 use std::{future::Future, pin::pin, time::Duration};
 
@@ -21,11 +22,11 @@ use crate::{
     },
 };
 
-/// Between two looks.
+/// The poll interval.
 const PAUSE: Duration = Duration::from_secs(2);
 
-/// Looks in a row at which the resource was refused or not there, after which it stays so:
-/// an API server that has just started forbids everything for a moment.
+/// How many consecutive polls must find the cluster forbidden or missing before `--wait` fails. An
+/// API server that has just started briefly forbids every request.
 const REFUSED: u32 = 3;
 
 /// Watches the cluster. `observe` returns its status and the holder of the Lease. `refusal`
@@ -88,8 +89,8 @@ where
     shown(watched.close_supplemented(&result), code)
 }
 
-/// How the wait for the end of an upgrade ends, if it does. What could not be seen
-/// ends nothing. `idle` where no baoctl is at work for certain.
+/// Returns the exit code of `--wait`, or `None` to keep waiting, which includes a cluster that
+/// could not be read. `idle` means that no baoctl process can still be running.
 fn ended(status: &UpgradeStatus, idle: bool) -> Option<ExitCode> {
     status.cluster.as_ref()?;
     let ours = status.run.is_some() || status.run_unreadable.is_some();

@@ -212,8 +212,9 @@ async fn preflight_report<T: Transport, C: Clock + Clone + 'static>(
     report.map_err(|error| error.body().message)
 }
 
-/// A restart is refused while a pod is behind its template. An upgrade to the template's own
-/// image runs the same checks.
+/// Returns the goal whose checks evaluate the cluster's health, normally a restart. That is refused
+/// while a pod is behind its template, and an upgrade to the template's own image then runs the
+/// same checks.
 fn health_check(beginning: &Beginning<'_>) -> Goal {
     if choose(&Goal::Restart, beginning).is_ok() {
         return Goal::Restart;

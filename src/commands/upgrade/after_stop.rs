@@ -1,4 +1,4 @@
-//! What to type after a run that was asked to stop, and stopped.
+//! The next steps to suggest after a run has stopped or halted.
 
 use crate::{
     decide::{diagnosis::another_target, facts::versions::is_one_way},

@@ -1,4 +1,5 @@
-//! What a person is asked before a run, and told when they ended it.
+//! The confirmation prompt before a run, the command that a plan suggests, and the message after a
+//! stop.
 
 use std::{
     io::{self, Write as _},
@@ -35,8 +36,9 @@ use crate::{
     },
 };
 
-/// Asks, and remembers what was accepted by typing it. No token is kept meanwhile: people
-/// may think for long, or leave with Ctrl-C. The next request logs in again.
+/// Asks for confirmation, and records the waiver if the user accepts an irreversible upgrade at the
+/// prompt. The token is revoked first, because the user may take a long time or press Ctrl-C. The
+/// next request logs in again.
 pub(super) async fn consent<T: Transport, C: Clock + 'static>(
     request: &Request,
     session: &Session<T, C>,
@@ -65,7 +67,7 @@ pub(super) async fn consent<T: Transport, C: Clock + 'static>(
     Ok(given)
 }
 
-/// Asks on a thread of its own: a signal ends the command while a person thinks.
+/// Prompts on a separate thread, so that a signal can end the command while it waits for input.
 async fn answered(
     question: String,
     word: Option<String>,
@@ -80,7 +82,7 @@ async fn answered(
     let mut line = OpenLine(true);
     let (sender, answer) = oneshot::channel();
     thread::spawn(move || {
-        // Nobody waits for it any more where a signal came first.
+        // The receiver is gone if a signal arrived first.
         let _ = sender.send(ask());
     });
     let answer = answer.await;
@@ -88,7 +90,7 @@ async fn answered(
     answer.unwrap_or(Ok(Consent::Declined))
 }
 
-/// A question stands on the last line, and nobody has answered it.
+/// Ends the prompt's line when dropped, if the prompt is still unanswered.
 struct OpenLine(bool);
 
 impl Drop for OpenLine {
@@ -99,7 +101,7 @@ impl Drop for OpenLine {
     }
 }
 
-/// The question before anything is changed.
+/// Builds the text of the confirmation prompt.
 fn question(
     cluster: &ClusterRef,
     server: &str,
@@ -120,13 +122,13 @@ fn question(
     } else {
         ""
     };
-    // The embedded one has no address.
+    // The simulated API server has no address.
     let at = if server.is_empty() {
         String::new()
     } else {
         format!(" at {server}")
     };
-    // Its template may have changed since it was begun.
+    // Compare the versions too, because the template may have changed since the restart began.
     if run.is_restart() && run.from == *to {
         return format!("{verb} the restart of {cluster}{at} on {to}, one pod at a time?");
     }
@@ -137,14 +139,14 @@ fn question(
     format!("{verb} the upgrade of {cluster}{at} from {from} to {to}{way}?")
 }
 
-/// The word that has to be typed instead of a yes, where the door that opens
-/// one way was not accepted by its flag.
+/// Returns the version that the user must type instead of "yes", if the upgrade is irreversible and
+/// `--accept-one-way` was not passed.
 fn word(run: &RunRecord, irreversible: bool) -> Option<String> {
     (irreversible && !run.waivers.contains(&Waiver::AcceptOneWay))
         .then(|| run.target.version.to_string())
 }
 
-/// What to type for what was planned, with the same words on safety.
+/// Returns the command that runs this plan, with the same waivers.
 pub(super) fn again(plan: &Plan, request: &Request) -> Command {
     let image = match &request.goal {
         Goal::To { image, .. }
@@ -182,7 +184,7 @@ pub(super) fn again(plan: &Plan, request: &Request) -> Command {
     }
 }
 
-/// The flags that one kind of upgrade takes.
+/// Returns the request's flags that are specific to its kind of upgrade.
 fn options(request: &Request) -> String {
     let mut flags: Vec<String> = Vec::new();
     if request.driver_change.takes_over() {
@@ -208,7 +210,7 @@ fn options(request: &Request) -> String {
     flags.join(" ")
 }
 
-/// What to say of a run that was asked to stop.
+/// Returns the message for a run that stopped on request.
 pub(super) fn stopped(why: StopReason, safe: bool, run: &RunRecord) -> String {
     let stop = why.text();
     let text = RunText::of(run);

@@ -56,7 +56,7 @@ pub(super) async fn run(request: Request) -> Result<ExitCode, Error> {
     let ended = ended.map(|result| result.exit_code());
     match read_out(read, &stop, &session.kubernetes.clock).await {
         Some(written) => ended.and_then(|code| shown(written, code)),
-        // An error would be told to nobody either, and wait for them as well.
+        // The output is blocked, so printing an error would block too. Return only its exit code.
         None => Ok(ended.unwrap_or_else(|error| error.exit_code())),
     }
 }
@@ -98,15 +98,16 @@ async fn open_session(
     Ok(session)
 }
 
-/// What belongs to one process alone.
+/// The state of one real or simulated baoctl process.
 pub(super) struct Invocation {
     pub(super) events: Events,
     pub(super) show: Show,
-    /// A part of the lease's holder that no other process has.
+    /// The part of the Lease's holder identity that is unique to this process.
     pub(super) nonce: String,
-    /// Requests to stop, from the first check on.
+    /// Stop requests, which apply from the start of preflight.
     pub(super) stop: Stop,
-    /// Told when the run itself begins: the checks and the question take none of its time.
+    /// Notified when the run starts, so that preflight and the prompt do not count towards
+    /// `--timeout`.
     pub(super) begun: Arc<Notify>,
     /// The `--verify` command.
     pub(super) verifier: Option<Verifier>,

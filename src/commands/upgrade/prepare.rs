@@ -51,27 +51,27 @@ use crate::{
     },
 };
 
-/// What the checks and the question came to.
+/// The outcome of preflight and confirmation.
 pub(super) enum Prepared {
-    /// A run, which somebody has agreed to.
+    /// The run is confirmed and can start.
     Run(Box<Ready>),
-    /// None: this pause is all there is to resume.
+    /// There is no upgrade to run, only this pause to end.
     EndPause(PauseRequest),
-    /// None; the result says why.
+    /// No run starts. The command's result explains why.
     Over(ExitCode),
-    /// None, for only the plan was asked for.
+    /// This is a dry run, and the document is its plan.
     Planned(Box<Document>),
-    /// None: a signal came first.
+    /// A signal arrived before the run could start.
     Stopped(StopReason),
 }
 
 /// A run that may begin.
 pub(super) struct Ready {
     pub(super) run: RunRecord,
-    /// The record on the resource when that was decided.
+    /// The run record that the cluster had when this run was chosen.
     pub(super) record_before: Fact<Option<RunRecord>>,
     pub(super) resumed: bool,
-    /// The pause request that its start answers.
+    /// The pause request that starting this run ends.
     pub(super) answers: Option<PauseRequest>,
 }
 
@@ -154,7 +154,7 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         show.result.error = Some(error.body());
         return Ok(Prepared::Over(ExitCode::PreflightFailed));
     }
-    // The question stands below what was told.
+    // Finish printing the findings and the plan before the prompt appears.
     show.settle();
     if consent(request, session, &mut record, resumed, &survey.observed).await? == Consent::Declined
     {
@@ -226,7 +226,8 @@ fn new_warnings(shown: &[Finding], mut findings: Vec<Finding>) -> Vec<Finding> {
     findings
 }
 
-/// Without a CA, only a run continues, so that preflight can list what else is missing.
+/// Chooses the run. A missing CA is reported here unless there is a run to check, in which case
+/// preflight also lists what else is missing.
 fn choice<T, C>(
     request: &Request,
     session: &Session<T, C>,
@@ -242,7 +243,8 @@ fn choice<T, C>(
     }
 }
 
-/// Waiting does not supply a missing flag.
+/// How long preflight retries. It does not retry if a flag is missing, because waiting cannot fix
+/// that.
 fn patience<T, C>(session: &Session<T, C>) -> Duration {
     if session.missing_flags.is_empty() {
         PATIENCE

@@ -17,10 +17,11 @@ pub(super) fn verifier(args: &VerifyArgs, cluster: &ClusterRef) -> Option<Verifi
     Some(Verifier::new(Box::new(shell), args.verify_timeout))
 }
 
-/// Notes in the record whether the run has a command.
+/// Records in the run whether it uses a `--verify` command.
 ///
 /// # Errors
-/// The run was started with a command, and neither flag was passed.
+/// Fails if the run was started with `--verify`, and neither `--verify` nor `--no-verify` was
+/// passed.
 pub(super) fn record(
     args: &VerifyArgs,
     run: &mut RunRecord,

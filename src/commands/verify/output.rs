@@ -30,7 +30,7 @@ impl Tail {
     /// The last lines, without control characters, recognizable credentials or any of `secrets`.
     pub(super) fn lines(&mut self, secrets: &[String]) -> Vec<String> {
         let text = String::from_utf8_lossy(self.bytes.make_contiguous());
-        // A token that was cut in two would not be recognized.
+        // Drop a partial word at the start: a truncated token would escape redaction.
         let is_cut = |c: char| self.is_truncated && is_token_char(c);
         let mut text = without_escapes(text.trim_start_matches(is_cut)).replace('\t', " ");
         for secret in secrets.iter().filter(|secret| !secret.is_empty()) {
