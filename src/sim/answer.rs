@@ -1,4 +1,4 @@
-//! A reply that is waited for.
+//! The future for the response to a simulated request.
 
 use std::{
     future::Future,

@@ -1,4 +1,4 @@
-//! The API server under the real `kube::Client`.
+//! Connects the real `kube::Client` to the simulated API server.
 
 use std::{
     io,

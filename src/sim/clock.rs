@@ -1,4 +1,4 @@
-//! Virtual time as the port `Clock`.
+//! Implements the `Clock` port with virtual time.
 
 use std::{
     future::Future,

@@ -1,4 +1,4 @@
-//! Where baoctl is to die: at its k-th write.
+//! Crash points: kills the simulated baoctl process at its k-th write.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! What happens when something arrives, in the world or at baoctl.
+//! Delivers requests to the simulated cluster, and responses to baoctl.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Spans of time as scenario files write them: `500ms`, `20s`, `2m`.
+//! Parses and formats the durations in scenario files: `500ms`, `20s`, `2m`.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! What a run leaves behind, to be compared with what another one left.
+//! The cluster's final state, in a form that can be compared between runs.
 
 use serde_json::{Map, Value, json};
 

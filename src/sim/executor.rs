@@ -1,5 +1,4 @@
-//! Runs a process in the world: whenever the process has nothing to do, the
-//! world goes on.
+//! Runs a simulated baoctl process, and advances the simulation whenever the process is waiting.
 
 use std::{
     future::{Future, poll_fn},

@@ -1,4 +1,4 @@
-//! How a scenario says that its rehearsal ends.
+//! The outcome that a scenario expects from its rehearsal.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,5 +1,4 @@
-//! What can go wrong, as the vocabulary of scenarios. `docs/faults.md` has all
-//! numbers.
+//! The faults that a scenario can inject. `docs/faults.md` lists them by number.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! What follows a fault that has struck: its end, for most.
+//! The delayed follow-up of an injected fault, which usually ends the fault.
 
 use super::world::World;
 

@@ -1,4 +1,4 @@
-//! What goes wrong by chance, drawn from a seed.
+//! Generates random faults from a seed.
 
 use std::time::Duration;
 

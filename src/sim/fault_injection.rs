@@ -1,4 +1,4 @@
-//! Lets faults strike, and end.
+//! Injects faults into the simulation, and ends them.
 
 use http::Method;
 use serde_json::json;

@@ -1,4 +1,4 @@
-//! Whom a fault befalls.
+//! Selects the pod that a fault affects.
 
 use std::{fmt, str::FromStr};
 

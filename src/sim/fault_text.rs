@@ -1,4 +1,4 @@
-//! A fault in words.
+//! Describes faults for the rehearsal's output.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! How baoctl's requests get into the world, and what it waits for.
+//! Accepts baoctl's requests into the simulation, and tracks the responses that it waits for.
 
 use std::{
     task::{Poll, Waker},

@@ -1,4 +1,4 @@
-//! The world's truth in the oracle's words, and its judgement at the end.
+//! Gives the invariant checker the simulation's actual state, and runs its final check.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Whether the pre-promotion hook is still to succeed, in the oracle's words.
+//! Reports to the invariant checker whether the pre-promotion hook has yet to succeed.
 
 use serde_json::Value;
 

@@ -1,4 +1,4 @@
-//! What of the planned faults struck, and what never did.
+//! Tracks which planned faults were injected, and which never were.
 
 use std::{
     mem,

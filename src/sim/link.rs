@@ -1,4 +1,4 @@
-//! The way between baoctl and the world, with what goes wrong on it.
+//! The network link between baoctl and the simulated cluster, with its latency and faults.
 
 use std::{collections::HashMap, time::Duration};
 

@@ -1,5 +1,5 @@
-//! The oracle's looks at the world, of which a rehearsal has thousands: what has not
-//! changed since the last one is not read again.
+//! The invariant checker's observations of the simulation. A rehearsal makes thousands, so
+//! unchanged state is not read again.
 
 use std::time::Duration;
 

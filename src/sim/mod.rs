@@ -1,8 +1,8 @@
-//! An embedded cluster in virtual time, spoken to at the wire: the real
-//! adapters talk to it and cannot tell.
+//! A simulated cluster that runs in virtual time. It speaks the HTTP APIs of Kubernetes and
+//! OpenBao, so the real adapters use it unchanged.
 //!
-//! Its rules come from what real servers did (`docs/facts/`), never from
-//! what baoctl expects.
+//! Its behavior comes from observations of real servers (`docs/facts/`), never from what baoctl
+//! expects.
 
 mod answer;
 pub mod api;

@@ -1,4 +1,4 @@
-//! What is on its way between baoctl and the world.
+//! The messages in flight between baoctl and the simulated cluster.
 
 use std::{
     collections::BTreeMap,

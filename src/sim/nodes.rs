@@ -1,4 +1,4 @@
-//! The way to the embedded nodes, under the real OpenBao client.
+//! Connects the real OpenBao client to the simulated servers.
 
 use std::time::Duration;
 

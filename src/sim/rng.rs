@@ -1,5 +1,5 @@
-//! The world's chance: one seeded stream whose values are the same on every
-//! machine and with every version of the library.
+//! The simulation's seeded random number generator. Its values are the same on every machine and
+//! with every version of the library.
 
 use std::time::Duration;
 

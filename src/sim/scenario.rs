@@ -1,4 +1,4 @@
-//! A scenario file: a cluster, an upgrade, and what goes wrong meanwhile.
+//! A scenario file: a cluster, an upgrade, and the faults to inject during it.
 
 use std::{path::PathBuf, time::Duration};
 

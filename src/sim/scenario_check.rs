@@ -1,4 +1,4 @@
-//! Whether the values of a scenario make sense together.
+//! Validates that a scenario's values are consistent.
 
 use super::{
     fault::Fault,

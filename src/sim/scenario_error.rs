@@ -1,4 +1,4 @@
-//! Why a scenario file is of no use, in words for whoever wrote it.
+//! Explains to its author why a scenario file is invalid.
 
 use crate::model::yaml::{self, YamlError, place};
 

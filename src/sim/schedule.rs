@@ -1,4 +1,4 @@
-//! What is planned to go wrong, waiting for its moment.
+//! The planned faults that have not been injected yet.
 
 use super::{
     fault::Fault,

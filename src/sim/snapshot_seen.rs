@@ -1,4 +1,4 @@
-//! What is recorded and demanded about a snapshot, in the oracle's words.
+//! Reports recorded and required snapshots to the invariant checker.
 
 use std::{fmt::Write as _, fs};
 

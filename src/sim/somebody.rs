@@ -1,4 +1,4 @@
-//! What somebody else does to the cluster meanwhile: by hand, or with a baoctl of theirs.
+//! Changes that another user makes during a run, manually or with their own baoctl.
 
 use http::{Method, Request};
 use hyper::body::Bytes;

@@ -1,5 +1,5 @@
-//! How the operator of a cluster replaces its servers, and what its objects are
-//! called under it.
+//! The strategy by which a cluster's servers are replaced, and the names of its objects under each
+//! strategy.
 
 use std::fmt::Write as _;
 

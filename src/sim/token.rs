@@ -1,4 +1,4 @@
-//! What the token of a login can do for itself.
+//! The kinds of token that a login can return, and whether each can renew itself or wrap responses.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! The whole world: its parts and its time.
+//! The whole simulation: its components and its virtual time.
 
 use std::{
     collections::BTreeMap,

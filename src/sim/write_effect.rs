@@ -1,4 +1,4 @@
-//! What a request of baoctl's changed, in the oracle's words.
+//! Determines what a request from baoctl changed, for the invariant checker.
 
 use http::{Method, Request};
 use hyper::body::Bytes;

@@ -1,4 +1,4 @@
-//! Writes that a fault tells apart.
+//! The subresources by which a fault can select writes.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Pods that outlive their StatefulSet, and the set that takes them over.
+//! Pods that outlive their StatefulSet, and their adoption by a new one.
 
 use serde_json::json;
 

@@ -1,4 +1,4 @@
-//! What a request is answered with.
+//! The responses of the simulated API server.
 
 use http::Response;
 use hyper::body::Bytes;

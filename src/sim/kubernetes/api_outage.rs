@@ -1,5 +1,5 @@
-//! The API server away: controllers and scheduler stand still, the kubelet goes
-//! on with what it knows and tells of it later.
+//! An API server outage. The controllers and the scheduler stop. The kubelet continues with its
+//! last known state, and reports changes afterwards.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Server-side apply: what an applied configuration makes of an object.
+//! Server-side apply: merges an applied configuration into an object.
 
 use serde_json::Value;
 

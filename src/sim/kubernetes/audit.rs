@@ -1,4 +1,4 @@
-//! Every write that was asked for, for an oracle.
+//! The audit log of every attempted write, for the invariant checker.
 
 use super::kind::Kind;
 use crate::sim::sim_time::SimTime;

@@ -1,4 +1,4 @@
-//! Who sends a request, and what it may do.
+//! The identity and permissions of a request's sender.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,5 @@
-//! Claims: made with a StatefulSet's pods, left behind by them and by the set,
-//! and with the last use of one that is deleted its data goes.
+//! PersistentVolumeClaims. They are created with a StatefulSet's pods, and outlive both the pods
+//! and the StatefulSet. A deleted claim loses its data once no pod uses it.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! What the API server fills in and what it refuses, kind by kind.
+//! The API server's defaulting and validation for each kind.
 
 use serde_json::{Value, json};
 

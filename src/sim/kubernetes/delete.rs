@@ -1,4 +1,4 @@
-//! Deletions: conditions, grace, finalizers, and what goes along.
+//! Deletion: preconditions, grace periods, finalizers and dependent objects.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Objects that are there when a scenario begins.
+//! Creates the objects that exist when a scenario starts.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! What a scenario can do to the cluster behind everybody's back.
+//! Lets a scenario set faults and change the cluster directly, without an API request.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The faults a scenario can ask for.
+//! The Kubernetes faults that a scenario can inject.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

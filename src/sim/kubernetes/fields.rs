@@ -1,4 +1,4 @@
-//! Sets of fields as managedFields keep them (`FieldsV1`).
+//! Field sets in the format of managedFields (`FieldsV1`).
 
 use std::collections::BTreeMap;
 

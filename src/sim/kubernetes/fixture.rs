@@ -1,4 +1,4 @@
-//! A cluster as the operator makes it, at rest (`docs/facts/operator.md` P3).
+//! An idle cluster as the operator creates it (`docs/facts/operator.md` P3).
 
 use k8s_openapi::ByteString;
 use serde_json::{Value, json};

@@ -1,5 +1,4 @@
-//! A stand-in for the pod of a validation hook's Job: it is there, runs, and
-//! ends with a log.
+//! A minimal model of the pod of a validation hook's Job. It starts, runs and exits with a log.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,5 +1,5 @@
-//! A policy of the cluster's own that pins images at admission, as Kyverno's
-//! `mutateDigest` does (kyverno#3531).
+//! An admission policy that pins images to digests, as Kyverno's `mutateDigest` does
+//! (kyverno#3531).
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! Containers that a mesh's webhook puts into new pods, and that are no good.
+//! Failing containers that a service mesh's webhook injects into new pods.
 
 use std::time::Duration;
 

@@ -1,5 +1,5 @@
-//! A stand-in for Jobs: they run for a while and end; what they did is the
-//! world's.
+//! A minimal model of Jobs, which run for a while and finish. Their effects are simulated outside
+//! this module.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The kinds of objects that are served, and where.
+//! The kinds of objects that the API server serves, and their API paths.
 
 /// A kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -1,5 +1,4 @@
-//! Scheduler and kubelet: how a pod comes up and how its container is kept
-//! running.
+//! The scheduler and the kubelet: starting a pod, and restarting its container.
 
 use std::time::Duration;
 

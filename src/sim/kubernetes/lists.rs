@@ -1,4 +1,4 @@
-//! Which lists merge by key, which are sets and which are one value.
+//! The merge strategy of each list field: by key, as a set, or atomic.
 
 use serde_json::Value;
 

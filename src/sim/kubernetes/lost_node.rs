@@ -1,4 +1,4 @@
-//! A node that is away: nothing on it is heard of.
+//! An unreachable Kubernetes node, which reports nothing about its pods.
 
 use super::{Kubernetes, kind::Kind, object::Key, timers::Task};
 use crate::sim::sim_time::SimTime;

@@ -1,4 +1,4 @@
-//! The Kubernetes of the embedded cluster: its API server and controllers.
+//! The simulated Kubernetes API server and controllers.
 
 mod admission;
 mod adoption;

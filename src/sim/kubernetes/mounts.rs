@@ -1,4 +1,4 @@
-//! What a pod's server finds in its settings: the ConfigMaps its pod mounts.
+//! Reads a server's configuration from the ConfigMaps that its pod mounts.
 
 use serde_json::Value;
 

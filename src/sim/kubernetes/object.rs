@@ -1,4 +1,4 @@
-//! One stored revision of an object, with its bytes as they go over the wire.
+//! One stored revision of an object, with its serialized form.
 
 use std::sync::{Arc, OnceLock};
 

@@ -1,4 +1,4 @@
-//! managedFields: who owns which fields, and how writes move that.
+//! managedFields: which manager owns each field, and how writes change the ownership.
 
 use std::sync::LazyLock;
 

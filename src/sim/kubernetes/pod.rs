@@ -1,4 +1,4 @@
-//! A pod as scheduler and kubelet see it, and how one is made.
+//! Pod creation, and the state that the scheduler and the kubelet keep for a pod.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! How long a container's `preStop` hook keeps it from being told to end.
+//! How long a container's `preStop` hook delays its SIGTERM.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Gets, lists, watches and logs.
+//! Serves get, list, watch and log requests.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! A quota that takes no more pods.
+//! An exhausted quota that rejects new pods.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Reviews, tokens and the server's version.
+//! Serves review requests, token requests and the API server's version.
 
 use std::time::Duration;
 

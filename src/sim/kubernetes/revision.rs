@@ -1,4 +1,4 @@
-//! The name of a template's revision: the same for the same template.
+//! Derives a revision name from a pod template. Equal templates get the same name.
 
 use serde_json::Value;
 

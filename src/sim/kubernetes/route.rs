@@ -1,4 +1,4 @@
-//! What a request's path and query ask for.
+//! Parses a request's path and query.
 
 use std::collections::BTreeMap;
 

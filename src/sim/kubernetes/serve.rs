@@ -1,4 +1,4 @@
-//! From a request to its answer.
+//! Handles an API request and builds its response.
 
 use http::{Method, Request};
 use hyper::body::Bytes;

@@ -1,4 +1,4 @@
-//! The controller of EndpointSlices: which pods a Service leads to.
+//! The EndpointSlice controller, which tracks the pods behind each Service.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Refusals as real `Status` objects.
+//! Error responses, as the `Status` objects that a real API server returns.
 
 use serde_json::{Value, json};
 

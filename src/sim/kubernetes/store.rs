@@ -1,4 +1,4 @@
-//! All objects under one counter of revisions.
+//! The object store, with one revision counter for all objects.
 
 use std::{collections::BTreeMap, sync::Arc};
 

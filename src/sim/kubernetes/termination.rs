@@ -1,4 +1,4 @@
-//! How a pod goes: deletion, signals, grace, removal.
+//! Pod termination: deletion, signals, the grace period and removal.
 
 use std::{sync::Arc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! What is to be done, and when.
+//! The scheduled work of the controllers and the kubelet.
 
 use std::collections::BTreeMap;
 

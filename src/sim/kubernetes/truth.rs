@@ -1,4 +1,4 @@
-//! What is so, for an oracle that must not parse JSON.
+//! A typed view of the actual Kubernetes state, so that the invariant checker need not parse JSON.
 
 use serde_json::Value;
 

@@ -1,4 +1,4 @@
-//! What a request does not write stays as it was.
+//! Preserves the fields that a request cannot write, such as server-managed metadata.
 
 use serde_json::Value;
 

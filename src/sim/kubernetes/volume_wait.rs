@@ -1,4 +1,4 @@
-//! A pod's volume that does not come.
+//! A pod that waits for an unavailable volume.
 
 use std::time::Duration;
 

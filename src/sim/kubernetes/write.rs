@@ -1,4 +1,4 @@
-//! Creations and changes: conditions, ownership, generation, storage.
+//! Creates and updates objects: preconditions, field ownership, generation and storage.
 
 use std::sync::Arc;
 

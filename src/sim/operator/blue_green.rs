@@ -1,4 +1,4 @@
-//! The manager of blue/green upgrades: what it does before any phase
+//! What the operator's blue/green upgrade manager does before the first phase
 //! (`docs/facts/operator.md` P33).
 
 use serde_json::{Value, json};

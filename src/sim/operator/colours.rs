@@ -1,8 +1,8 @@
-//! What the workload controller renders under `BlueGreen`
-//! (`docs/facts/operator.md` P32, P34): whoever holds the lock, and whatever
-//! the manager of upgrades does.
+//! What the workload controller renders under `BlueGreen` (`docs/facts/operator.md` P32, P34),
+//! regardless of who holds the lock and of what the upgrade manager does.
 //!
-//! Its status is not part of this world: no pass of it is ever completed there (P37).
+//! Its status is not simulated, because under this strategy the real controller never completes a
+//! reconciliation (P37).
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! The conditions of the resource, as the status controller words them
+//! The conditions of the OpenBaoCluster, in the status controller's wording
 //! (`docs/facts/operator.md` P5).
 
 use serde_json::{Map, Value, json};

@@ -1,4 +1,4 @@
-//! The Job that has the leader step down (`docs/facts/operator.md` P29).
+//! The Job that makes the leader step down (`docs/facts/operator.md` P29).
 
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};

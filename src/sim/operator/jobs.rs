@@ -1,4 +1,4 @@
-//! What the executor's Jobs do in the world.
+//! Applies the effect of the executor's finished Jobs: the leader steps down.
 
 use crate::sim::{kubernetes::FinishedJob, oracle::WriteEffect, world::World};
 

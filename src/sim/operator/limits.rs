@@ -1,4 +1,4 @@
-//! The upgrades that operators from 0.6 refuse or give up.
+//! The upgrades that operators from 0.6 refuse or abandon.
 
 use jiff::Timestamp;
 use serde_json::Value;

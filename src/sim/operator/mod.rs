@@ -1,5 +1,4 @@
-//! The in-cluster operator: its controllers, and what wakes them
-//! (`docs/facts/operator.md` P23).
+//! The simulated operator: its controllers, and what triggers them (`docs/facts/operator.md` P23).
 
 mod blue_green;
 mod catch_up;

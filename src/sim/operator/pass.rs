@@ -1,5 +1,5 @@
-//! What one pass of the upgrade manager has in hand: the status as it read it,
-//! and the changes it has yet to write.
+//! The state of one pass of the upgrade manager: the status that it read, and the changes that it
+//! has yet to write.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! When a controller looks at its resource next.
+//! A controller's work queue, which schedules its next reconciliation.
 
 use std::time::Duration;
 

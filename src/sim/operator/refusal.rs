@@ -1,5 +1,5 @@
-//! Whether the operator could still write its status: asked with dry runs, for
-//! the oracle.
+//! Uses dry runs to test whether the operator can still write its status, for the invariant
+//! checker.
 
 use serde_json::{Map, Value, json};
 

@@ -1,5 +1,5 @@
-//! The operator's own rolling upgrade: one pass after the other, each with the
-//! status it read at its beginning (`docs/facts/operator.md` P26).
+//! The operator's own rolling upgrade. Each pass works from the status that it read at its start
+//! (`docs/facts/operator.md` P26).
 
 use std::time::Duration;
 

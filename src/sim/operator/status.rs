@@ -1,4 +1,4 @@
-//! The status controller: it runs while paused, too (`docs/facts/operator.md`
+//! The status controller, which also runs while the cluster is paused (`docs/facts/operator.md`
 //! P19).
 
 use std::time::Duration;

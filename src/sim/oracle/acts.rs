@@ -1,4 +1,4 @@
-//! Judges single writes of baoctl.
+//! Checks each of baoctl's writes against the invariants.
 
 use std::time::Duration;
 

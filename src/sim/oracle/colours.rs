@@ -1,4 +1,4 @@
-//! Judges single writes of blue/green (G in `docs/invariants.md`).
+//! Checks each write of a blue/green upgrade (G in `docs/invariants.md`).
 
 use serde_json::Value;
 

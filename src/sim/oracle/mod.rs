@@ -1,9 +1,8 @@
-//! Judges what baoctl does by the world's truth. Shares no code with what
-//! decides.
+//! The invariant checker. It checks baoctl's actions against the simulation's actual state, and
+//! shares no code with baoctl's decision logic.
 //!
-//! The invariants and their numbers are those of `docs/invariants.md`.
-//! A condition that baoctl could not have known of yet is nobody's fault: it
-//! counts once it has lasted for two seconds.
+//! The invariants and their numbers are those of `docs/invariants.md`. A condition counts only once
+//! it has lasted for two seconds, because baoctl may not have observed it earlier.
 
 mod acts;
 mod claims;

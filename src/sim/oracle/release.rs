@@ -1,5 +1,5 @@
-//! Judges what lets a pod go: an eviction, a deletion, a partition that falls;
-//! and what is replaced with none of them.
+//! Checks the writes that let a pod be replaced: an eviction, a deletion or a lowered partition.
+//! Also checks for pods that are replaced without such a write.
 
 use super::{FRESH, NodeSeen, Oracle, PodSeen, View, acts::SETTLE};
 use crate::sim::sim_time::SimTime;

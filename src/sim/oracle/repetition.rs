@@ -1,5 +1,4 @@
-//! Judges what is done again: after a halt, after a step-down that was in vain,
-//! after a process that was killed.
+//! Checks actions that are repeated after a halt, an ineffective step-down or a killed process.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! What the judge is told of a run, and cannot see.
+//! The facts about a run that the invariant checker cannot observe and must be given.
 
 use super::Oracle;
 

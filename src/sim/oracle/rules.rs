@@ -1,4 +1,4 @@
-//! The invariants by name, and which of them nobody judges.
+//! The list of invariants, including those that are not checked.
 
 /// One of `docs/invariants.md`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,4 +1,4 @@
-//! Judges how the cluster was left.
+//! Checks the cluster's final state.
 
 use serde_json::Value;
 

@@ -1,4 +1,4 @@
-//! What the oracle looks at: the truth, in the few words it needs.
+//! The subset of the simulation's actual state that the invariant checker reads.
 
 use super::SnapshotSeen;
 

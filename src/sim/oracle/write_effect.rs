@@ -1,4 +1,4 @@
-//! What a write of baoctl's changed.
+//! The effects that a write by baoctl can have.
 
 /// A write that was done, by what it changed.
 #[derive(Debug, Clone, PartialEq, Eq)]

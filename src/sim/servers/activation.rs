@@ -1,4 +1,4 @@
-//! A raft leader becoming the active node, and ceasing to be.
+//! How a Raft leader becomes the active server, and how it stops being active.
 
 use std::time::Duration;
 

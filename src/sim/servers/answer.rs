@@ -1,4 +1,4 @@
-//! The form of an answer: status, headers, envelope.
+//! Builds OpenBao responses: status, headers and JSON envelope.
 
 use http::{
     HeaderName, HeaderValue, Response, StatusCode,

@@ -1,5 +1,5 @@
-//! A request's way through a node: answered here, forwarded, redirected,
-//! refused, or left hanging (`docs/facts/openbao.md` O20).
+//! How a server routes a request: it responds, forwards, redirects, rejects or hangs
+//! (`docs/facts/openbao.md` O20).
 
 use http::{Method, Request, Response};
 use hyper::body::Bytes;

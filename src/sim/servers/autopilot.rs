@@ -1,4 +1,4 @@
-//! Autopilot: what the active node makes of the echoes, and its rounds.
+//! Autopilot: how the active server evaluates the standbys' heartbeats, and its periodic rounds.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -1,5 +1,5 @@
-//! The client's way in: the endpoints of the Service it goes through, where there
-//! is one, and what becomes of its attempts there.
+//! How the simulated client reaches the servers, through a Service's endpoints if there is one, and
+//! the outcome of its attempts.
 
 use super::{
     Servers,

@@ -1,4 +1,4 @@
-//! The members of the raft cluster, as one entry of the log lists them.
+//! The Raft configuration: the members that one log entry lists.
 
 /// A member.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,4 +1,4 @@
-//! Who becomes the raft leader: timers, pre-votes and votes.
+//! Raft leader election: timers, pre-votes and votes.
 
 use super::{Event, Servers, node::Role};
 use crate::sim::sim_time::SimTime;

@@ -1,5 +1,4 @@
-//! What is done to the servers by somebody else: stopped processes, cut links,
-//! slow disks, seals that stay shut.
+//! Faults in the servers: frozen processes, network partitions, slow disks and failures to unseal.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,4 +1,4 @@
-//! The beginning: a cluster at rest, or the first server founding one.
+//! The initial state of the servers: an idle cluster, or a first server that initializes one.
 
 use super::{
     Event, Servers,

@@ -1,5 +1,5 @@
-//! A standby's connection to the active node, over which it forwards requests
-//! and says every few seconds how far it is.
+//! A standby's connection to the active server, over which it forwards requests and reports its
+//! progress every few seconds.
 
 use super::{Event, Servers, node::Echo, release::Release};
 use crate::sim::sim_time::SimTime;

@@ -1,5 +1,5 @@
-//! `sys/leader` and `sys/seal-status`: what a node says of itself without a
-//! token (`docs/facts/openbao.md` O14, O15).
+//! `sys/leader` and `sys/seal-status`: what a server reports about itself without a token
+//! (`docs/facts/openbao.md` O14, O15).
 
 use http::Response;
 use hyper::body::Bytes;

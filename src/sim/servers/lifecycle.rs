@@ -1,4 +1,4 @@
-//! A process's beginning: from its start to being reached by the leader.
+//! Server startup, from the start of the process until the leader contacts it.
 
 use std::time::Duration;
 

@@ -1,8 +1,8 @@
-//! A raft log in aggregate: runs of entries of one term, and apart from them
-//! the few entries whose content matters.
+//! A compact Raft log. It stores ranges of entries with the same term, and separately the few
+//! entries whose content matters.
 //!
-//! Two entries of the same index and term are the same entry, so the runs are
-//! all it takes to compare two logs.
+//! Two entries with the same index and term are identical, so the ranges are enough to compare two
+//! logs.
 
 use super::{configuration::Configuration, release::Release, tokens::Token};
 use crate::sim::sim_time::SimTime;

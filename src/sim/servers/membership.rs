@@ -1,4 +1,4 @@
-//! Changes of members that somebody asks for.
+//! Requests that change the Raft membership.
 
 use super::{Servers, log::Entry, node::Role};
 use crate::sim::sim_time::SimTime;

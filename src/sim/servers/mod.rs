@@ -1,8 +1,8 @@
-//! The OpenBao servers of the embedded cluster: what happens to them, in order.
+//! The simulated OpenBao servers, and the ordering of their events.
 //!
-//! Everything is a function of the shape, the seed, and what was done to the
-//! servers and when. Replication and the client's writes are settled in
-//! aggregate whenever somebody looks, not entry by entry.
+//! The state is determined by the initial shape, the seed, and the inputs and their times.
+//! Replication and the client's writes are computed in bulk when the state is observed, not entry
+//! by entry.
 
 mod activation;
 mod answer;

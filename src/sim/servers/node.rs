@@ -1,4 +1,4 @@
-//! One incarnation of a server process.
+//! The state of one server process, from its start to its exit.
 
 use std::collections::BTreeMap;
 

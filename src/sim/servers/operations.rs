@@ -1,4 +1,4 @@
-//! The logical paths as a node that may answer them does.
+//! Handles OpenBao's logical API paths on the server that a request was routed to.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The texts of errors (`docs/facts/openbao.md` O20, O21).
+//! OpenBao's error messages (`docs/facts/openbao.md` O20, O21).
 
 /// 503.
 pub(super) const SEALED: &str = "Vault is sealed";

@@ -1,4 +1,4 @@
-//! A leader's log becoming its followers', and what that commits.
+//! Replicates the leader's log to its followers, and advances the commit index.
 
 use std::time::Duration;
 

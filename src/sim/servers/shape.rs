@@ -1,4 +1,4 @@
-//! What a simulated cluster of servers is like before anything happens.
+//! The initial settings of the simulated servers.
 
 use std::time::Duration;
 

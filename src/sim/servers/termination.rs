@@ -1,4 +1,4 @@
-//! A process's end: SIGTERM, SIGKILL, and what becomes of its requests.
+//! Server shutdown: SIGTERM, SIGKILL, and what happens to requests in progress.
 
 use std::time::Duration;
 

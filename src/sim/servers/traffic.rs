@@ -1,4 +1,4 @@
-//! The client that writes all the time, and what was acknowledged to it.
+//! A simulated client that writes continuously, and the writes that were acknowledged to it.
 
 use std::time::Duration;
 

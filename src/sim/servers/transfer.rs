@@ -1,5 +1,5 @@
-//! Stepping down: the queue, the wait for the state lock, the teardown, the
-//! transfer to whom raft picks, and the pause.
+//! Leader step-down: queueing, waiting for the state lock, teardown, the transfer to the voter that
+//! Raft picks, and the pause before the old leader tries to become active again.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! What is really the case, for whoever judges a run.
+//! The actual state of the servers, for checking a run.
 
 use super::{
     Acknowledged, Configuration, Release, Role, Segment, Servers,

@@ -1,4 +1,4 @@
-//! As much of the truth as there is to judge at every look, by reference.
+//! A borrowed view of the server state that the invariant checker reads at every observation.
 
 use super::{
     Member, Release, Servers,

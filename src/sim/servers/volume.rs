@@ -1,4 +1,4 @@
-//! What outlives a process: the raft data on a pod's volume.
+//! The Raft data on a pod's volume, which survives restarts.
 
 use super::log::Log;
 

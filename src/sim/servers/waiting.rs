@@ -1,4 +1,4 @@
-//! Requests that hang, and answers on their way.
+//! Blocked requests, and responses in flight.
 
 use http::{Request, Response};
 use hyper::body::Bytes;
