@@ -35,11 +35,11 @@ spec:
   arguments:
     parameters:
       # Preflight and upgrade take the same flags. An irreversible upgrade needs more:
-      #   --to 2.7.2 --accept-one-way --snapshot /backup/prod.snap
+      #   --to 2.7.3 --accept-one-way --snapshot /backup/prod.snap
       # Save the snapshot on storage that outlives the pod: a run that is resumed within
       # an hour does not take another.
       - name: upgrade
-        value: --to 2.6.2
+        value: --to 2.6.6
   templates:
     - name: upgrade
       steps:

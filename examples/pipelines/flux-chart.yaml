@@ -73,7 +73,7 @@ spec:
             - rolling
             - prod
             - --namespace=vault
-            - --to=2.6.2
+            - --to=2.6.6
             - --yes
             - --timeout=2h
             - --token-file=/run/secrets/openbao/token

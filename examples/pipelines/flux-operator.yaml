@@ -64,7 +64,7 @@ spec:
   template:
     metadata:
       annotations:
-        example.com/release: 2.6.2
+        example.com/release: 2.6.6
     spec:
       restartPolicy: Never
       serviceAccountName: baoctl
@@ -102,7 +102,7 @@ spec:
   template:
     metadata:
       annotations:
-        example.com/release: 2.6.2
+        example.com/release: 2.6.6
     spec:
       restartPolicy: Never
       serviceAccountName: baoctl
