@@ -54,9 +54,11 @@ pub(crate) fn back(run: &RunRecord, cluster: &ClusterRef, when: &str) -> NextSte
             format!("To roll back{when}, set the template's image back to {from}, then run");
         return NextStep::run(description, run.resume_command(cluster));
     }
-    let command = match run.blue_green {
-        Some(_) => Command::baoctl("upgrade rollback", cluster),
-        None => rolling(run, cluster, from),
+    // Chart clusters refuse `upgrade rollback`, and a take-over may not be recorded yet.
+    let command = if run.blue_green.is_none() && (run.template_image.is_some() || run.took_over) {
+        rolling(run, cluster, from)
+    } else {
+        Command::baoctl("upgrade rollback", cluster)
     };
     NextStep::run(format!("To roll back{when}"), command)
 }
