@@ -29,7 +29,9 @@ pub fn retyped(text: &str, program: &str) -> String {
     commands = <super::Command as clap::Subcommand>::augment_subcommands(commands);
     commands = commands.subcommands(super::RecoveryCommand::definitions());
     let is_command = |rest: &str| {
-        let verb = rest.split(|c: char| !c.is_alphanumeric()).next();
+        let verb = rest
+            .split(|c: char| !c.is_alphanumeric() && c != '-')
+            .next();
         verb.is_some_and(|verb| commands.find_subcommand(verb).is_some()) || rest.starts_with("--")
     };
     let mut parts = text.split(OWN);
