@@ -53,7 +53,7 @@ pub fn write<const N: usize>(
     Ok(())
 }
 
-/// Like [`write`]. If the rows do not fit even without the spare columns, the values of column
+/// Like [`write()`]. If the rows do not fit even without the spare columns, the values of column
 /// `group` become headings. A context name can be longer than the rest of its row.
 pub(super) fn write_grouped<const N: usize>(
     out: &mut dyn Write,

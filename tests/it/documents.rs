@@ -38,6 +38,7 @@ fn files(folder: &str, extension: &str) -> Vec<PathBuf> {
 fn manuals() -> Vec<PathBuf> {
     let mut manuals = files("docs", "md");
     manuals.push(root().join("README.md"));
+    manuals.push(root().join("examples/README.md"));
     manuals
 }
 
