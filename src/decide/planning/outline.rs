@@ -252,11 +252,12 @@ impl Draft<'_> {
     }
 
     /// Whether a pod is not replaced. A rollback restores the template of the pods that the upgrade
-    /// has not reached.
+    /// has not reached. A chart's template can have other pending changes, which replace every pod.
     fn stays(&self, pod: &Pod, workload: &Workload) -> bool {
         let run = self.run;
-        let is_set_back =
-            run.abandoned.is_some() && !run.target.is_image(workload.image.as_deref());
+        let is_set_back = run.abandoned.is_some()
+            && !run.kind().is_on_chart()
+            && !run.target.is_image(workload.image.as_deref());
         gates::on_target(pod, workload, run, self.observed)
             || is_set_back && runs_the_target(run, pod)
     }
