@@ -24,13 +24,16 @@ pub fn sanitized(text: &str, longest: usize) -> String {
     kept.map(shown).chain(['…']).collect()
 }
 
-/// Removes the escape sequences that color a program's output or move its cursor. Call it before
-/// redaction, because a sequence can hide where a credential starts.
+/// Removes the escape sequences that color a program's output or move its cursor. Redact before and
+/// after: a sequence can mark where a credential starts, or can split one.
 pub(crate) fn without_escapes(text: &str) -> String {
+    // `tput sgr0` also selects the default character set.
+    let text = text.replace("\u{1b}(B", "");
     let mut parts = text.split("\u{1b}[");
     let mut out = parts.next().unwrap_or_default().to_owned();
     for part in parts {
-        let rest = part.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';' || c == '?');
+        let rest =
+            part.trim_start_matches(|c: char| c.is_ascii_digit() || matches!(c, ';' | ':' | '?'));
         out.push_str(
             rest.strip_prefix(|c: char| c.is_ascii_alphabetic())
                 .unwrap_or(rest),

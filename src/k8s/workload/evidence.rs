@@ -103,7 +103,7 @@ impl<C: Clock + 'static> Kube<C> {
         size: (i64, i64),
     ) -> Vec<String> {
         let log = self.read_log(pod, container, previous, size);
-        let log = without_audit_entries(&without_escapes(&log.await));
+        let log = without_escapes(&redacted(&without_audit_entries(&log.await)));
         // Redact before splitting, because a private key spans several lines.
         let log = redacted(&log);
         let lines = log.lines().map(|line| one_line(line, WIDTH));
