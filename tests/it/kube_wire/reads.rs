@@ -381,7 +381,7 @@ async fn evidence_is_clean_and_short() {
     let evidence = kube.evidence(&voters.pods[0], None).await;
     let events: Vec<String> = evidence.events.iter().map(ToString::to_string).collect();
     assert_eq!(events, ["BackOff: b", "Old: a"]);
-    assert_eq!(evidence.log, ["previous: before", "[31mpanic", "last"]);
+    assert_eq!(evidence.log, ["previous: before", "panic", "last"]);
     let asked = api.asked();
     let log = "GET /api/v1/namespaces/vault/pods/prod-0/log?&container=openbao&limitBytes=4194304";
     assert_eq!(
