@@ -11,15 +11,16 @@ use crate::{
 };
 
 /// How often the same action may succeed before the run concludes that something, possibly the run
-/// itself, keeps undoing it. The hold changes twice for each pod below the leader (six times with
-/// seven voters), and once more for each pod that is lost meanwhile.
+/// itself, keeps undoing it. Some repetition is normal: the hold changes twice for each pod with a
+/// lower ordinal than the leader (six times with seven voters), and once more for each pod that is
+/// lost meanwhile.
 const TIMES: u32 = 40;
 
 /// How long an action may keep failing or timing out.
 const REFUSED: Duration = Duration::from_secs(5 * 60);
 
-/// The same limit for an eviction. It is longer because a disruption budget may be waiting for an
-/// unrelated pod.
+/// How long an eviction may keep failing. This is longer than `REFUSED`, because a disruption
+/// budget may be waiting for an unrelated pod.
 const EVICTION_REFUSED: Duration = Duration::from_secs(10 * 60);
 
 /// The longest gap between two failures that count as one streak. A conflicting eviction is retried
@@ -32,7 +33,7 @@ const APART: Duration = Duration::from_secs(3 * 60);
 #[derive(Debug, Default)]
 pub(super) struct ActionLimits {
     times: BTreeMap<String, u32>,
-    /// When each act was first and last refused.
+    /// For each action, the times of the first and the last failure in its current streak.
     refused: BTreeMap<String, (Duration, Duration)>,
     /// For the pod release that failed last: when its failures began, and their time limit.
     release: Option<(Duration, Duration)>,

@@ -14,8 +14,8 @@ use crate::{
     ports::{BaoNodes, Clock, Workloads},
 };
 
-/// How often, and at what interval, a standby that is behind is asked for its index again. Under
-/// load every standby is behind, but advances at once.
+/// How many times, and at what interval, to read the index of a standby that is behind. Under load,
+/// every standby is behind, but a healthy one's index keeps advancing.
 const READINGS: (u32, Duration) = (10, Duration::from_millis(300));
 /// Part of every log line that lists the Raft members, in both log formats.
 const MEMBER: &str = "Suffrage:";
@@ -27,7 +27,7 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     let (kube, nodes) = (&ports.kube, &ports.nodes);
     let pods = || observed.workloads().flat_map(|set| &set.pods);
     let name = |pod: &Pod| pod.pod.name.clone();
-    // Without a leader, every server fails the read.
+    // Skip the test reads if there is no leader, because every server would fail them.
     let has_leader = leadership::is_claimed(observed);
     let serves = |pod: &&Pod| {
         observed
@@ -59,7 +59,8 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     evidence
 }
 
-/// A server's applied index as soon as it has changed, or after the last reading.
+/// Polls a server's applied index until it changes or `READINGS` is used up, and returns the last
+/// value. Returns `None` if the server does not report an index.
 async fn applied_later<K, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     pod: &Pod,

@@ -10,8 +10,8 @@ use crate::{
 
 use super::{Kube, Ports};
 
-/// Reads the StatefulSet that the status does not name as blue, and the related resources of both
-/// sides unless they are `known`.
+/// For a blue/green run, reads the StatefulSet that the status does not name as blue, and the
+/// related resources of both sides. Uses `known` for those resources if it is given.
 pub(super) async fn of_run<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     cluster: &Cluster,
@@ -40,8 +40,8 @@ pub(super) async fn of_run<K: Kube, B: BaoNodes, C: Clock>(
     (other.into(), read)
 }
 
-/// The voters' StatefulSet. The operator deletes blue's before its status names green, so
-/// green's takes its place in phase `Cleanup`.
+/// Reads the voters' StatefulSet. In phase `Cleanup`, falls back to green's, because the operator
+/// deletes blue's before it updates the status.
 pub(super) async fn voters<K: Kube>(
     kube: &K,
     cluster: &Cluster,

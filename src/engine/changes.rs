@@ -62,8 +62,9 @@ impl Changes {
             let seen = observed.workloads().flat_map(|set| &set.pods);
             self.pods.extend(seen.map(|pod| pod.pod.name.clone()));
         } else {
-            // A pod that is missing now counts as replaced when it appears. Only the pods of a
-            // later StatefulSet count as created.
+            // On the first observation, record every expected pod, so that a missing one is
+            // reported as replaced when it appears. Only the pods of a later StatefulSet are
+            // reported as created.
             let names = observed.workloads().flat_map(Workload::pod_names);
             self.pods = names.collect();
         }

@@ -29,8 +29,8 @@ impl Events {
         )
     }
 
-    /// Sends an event. Waits if the channel is full, because a lost step event would leave a gap in
-    /// the record.
+    /// Sends an event. Waits if the channel is full, because dropping the event would leave a gap
+    /// in the recorded events.
     pub async fn emit(&self, at: Timestamp, event: EventKind) {
         self.seq.set(self.seq.get() + 1);
         let seq = self.seq.get();

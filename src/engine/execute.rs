@@ -95,7 +95,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
             }
             Action::ResetProgress => {
                 let upgrade = known(cluster.status.upgrade.as_ref(), "status.upgrade")?;
-                // With the run's own target, the spec would look changed by someone else.
+                // Keep the target that is already in the status. With the run's own target, the
+                // spec would appear to have been changed by another user.
                 let progress = Progress {
                     target: upgrade.target_version.clone(),
                     ..progress_of(run, cluster.spec.replicas, &[])
@@ -187,8 +188,6 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
         let pod = pod(observed, node)?;
         match self.step_down {
             StepDownVia::Direct => nodes.step_down(pod).await,
-            // The executor's own limit is 10 min, but a Job that cannot start is detected much
-            // sooner.
             StepDownVia::Job => kube.step_down_job(cluster, &node.name).await,
         }
     }
@@ -215,8 +214,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
         let given_up = async {
             select(pin!(self.stop.asked()), pin!(self.events.closed())).await;
         };
-        // Only the download can be cancelled. A finished file must be recorded, or the next run
-        // would refuse it.
+        // Only the download can be cancelled. A finished file must be added to the run record, or
+        // the next run would refuse to overwrite it.
         let Some(taken) = unless(download, given_up).await else {
             let why = "cancelled because the run is stopping";
             return Err(PortError::Other(why.to_owned()));

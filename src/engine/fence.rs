@@ -17,8 +17,8 @@ use crate::{
     ports::{BaoNodes, Checkpoints, Clock, Freshness, PortError},
 };
 
-/// How long a run waits for its lease to be renewed before it gives up: nothing
-/// may be written meanwhile.
+/// How long renewals of the Lease may keep failing before the run halts. The run writes nothing
+/// meanwhile.
 pub(super) const UNRENEWED: Duration = Duration::from_secs(300);
 
 /// How long a run's final writes, or an action in progress, wait for the Lease to be renewed.
@@ -91,7 +91,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             Ok(cluster) => cluster,
             Err(error) => return Claim::Unseen(error),
         };
-        // The read may have outlasted the lease.
+        // Check the Lease again, because it may have expired during the read.
         if let Err(claim) = self.lease_in_hand(ownership).await {
             return claim;
         }

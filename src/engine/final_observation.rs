@@ -62,8 +62,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    /// After a halt, this observation also emits events for a change of leader, and for the point
-    /// of no return if that change passed it.
+    /// Observes the cluster once, with a timeout. After a halt, also emits events for what changed,
+    /// such as a new leader or the point of no return.
     async fn last_observation(&mut self, end: &End, run_state: &mut RunState) -> Observation {
         let clock = self.ports.clock;
         let timeout = end.last_timeout(run_state.ends_quickly);

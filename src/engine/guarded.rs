@@ -31,10 +31,11 @@ const CONFLICTS: u32 = 40;
 /// each other or by another writer. A run begins with about ten.
 const IN_A_ROW: u32 = 40;
 
-/// How long a forbidden write is tried again.
+/// How long to retry a write that is forbidden or unauthenticated.
 const FORBIDDEN: Duration = Duration::from_secs(10);
 
-/// Attempts to correct the record before a halt. One can conflict with a write of the operator.
+/// How many times `keep_rollback_possible` tries to correct the run record. An attempt can conflict
+/// with a write by the operator.
 const CORRECTIONS: u32 = 3;
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
@@ -145,7 +146,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 })
                 .await;
                 let result = self.refused(run_state, &action, &error, now).await;
-                // A Job that could not be read may still make the leader step down.
+                // Only a forbidden direct request proves that no step-down happened. With a Job,
+                // the error may come from reading the Job, which can still make the leader step
+                // down.
                 let is_denied_step_down = matches!(
                     (&action, self.step_down, &error),
                     (
@@ -269,8 +272,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 self.pause(Duration::from_secs(1)).await;
                 Ok(())
             }
-            // An API server that has just started forbids everything for a
-            // moment, until its RBAC caches are filled.
+            // Retry briefly: an API server that has just started forbids everything until its RBAC
+            // caches are filled.
             PortError::Forbidden(_) | PortError::Unauthenticated(_)
                 if now.saturating_sub(*run_state.forbidden_since.get_or_insert(now))
                     < FORBIDDEN =>

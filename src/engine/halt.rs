@@ -75,7 +75,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let leave = Box::pin(self.leave(run_state, ownership));
         let mut held = unless(leave, cutoff.clone()).await.flatten();
         if let Some(held) = &mut held {
-            // Keep these: servers are asked whether they could lead only before a step-down.
+            // Keep the earlier candidates: servers are asked whether they could lead only before a
+            // step-down.
             held.candidates.clone_from(&observed.candidates);
         }
         let observed = held.as_ref().unwrap_or(observed);
@@ -221,10 +222,12 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    /// Releases the cluster at once, for a run that has changed nothing but ownership.
+    /// Releases the operation lock and returns control to the operator, for a halted run that has
+    /// changed nothing else.
     async fn give_back(&self, ownership: &Ownership, observed: &Observation) -> Result<(), Halt> {
         let act = self.under(ownership, SharedSupplement::default());
-        // Leave the status idle at the original version.
+        // Complete with the original version as the target, so that the status shows an idle
+        // cluster at that version.
         let mut run = self.run.clone();
         run.target.version = run.from.clone();
         for _ in 0..5 {

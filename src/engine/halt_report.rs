@@ -53,7 +53,8 @@ impl HaltedOn {
     }
 }
 
-/// Completes a halt with the pod's own evidence.
+/// Adds evidence to a halt: the cluster problem that explains it, or else the events and log lines
+/// of the affected pod or hook. Also returns the context for choosing the next steps.
 pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     mut halt: Halt,
@@ -73,7 +74,8 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
         }
     }
     let mut image_in_question = true;
-    // The pod is healthy then, and the command's output is the evidence.
+    // Skip the pod's evidence if `--verify` failed: the pod is healthy, and the halt already has
+    // the command's output.
     if let Some(name) = halt
         .pod
         .as_ref()
@@ -145,7 +147,8 @@ pub(super) fn advise(
     let was_led = leadership::followed(&on.observed).is_some();
     let observed = if is_seen(&now) && now.cluster.known().is_some() {
         Observation {
-            // Keep these: servers are asked whether they could lead only before a step-down.
+            // Keep the earlier candidates: servers are asked whether they could lead only before a
+            // step-down.
             candidates: on.observed.candidates,
             ..now
         }
@@ -160,7 +163,8 @@ pub(super) fn advise(
             run,
             observed: &observed,
         };
-        // A repair that was safe with a leader may not be safe without one.
+        // Do not suggest the repair if the leader was lost since the halt: a repair that was safe
+        // with a leader may not be safe without one.
         let has_leader = leadership::followed(&observed).is_some();
         halt.advise(match on.cause.filter(|_| has_leader || !was_led) {
             Some(cause) => halted.after_repair(cause),
@@ -208,7 +212,8 @@ fn events(warnings: Vec<Warning>) -> impl Iterator<Item = String> {
 fn telling<'l>(log: &'l [String], cause: Option<&'l str>) -> impl Iterator<Item = &'l str> {
     let last = log.len().saturating_sub(LAST_LINES);
     let early = || log[..last].iter().map(String::as_str);
-    // Healthy servers log Raft errors whenever a peer restarts. Those must not hide others.
+    // Prefer errors that are not from Raft, because healthy servers log Raft errors whenever a peer
+    // restarts.
     let is_own = |line: &str| server_log::is_error(line) && !line.contains("storage.raft");
     let has_own = early().any(is_own);
     let errors = || early().filter(|line| is_own(line) || (!has_own && server_log::is_error(line)));

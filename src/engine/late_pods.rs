@@ -14,23 +14,26 @@ use crate::{
     ports::Workloads,
 };
 
-/// A sandbox and a container are created within a second or two. After this long, a volume that is
-/// slow or cannot be mounted has caused a warning.
+/// When to fetch warnings for a pod whose container has not started. A sandbox and a container are
+/// created within a second or two, and by this time a slow or unmountable volume has caused a
+/// warning.
 const NOT_BEGUN: Duration = Duration::from_secs(4);
-/// An operator-managed pod is Ready 6 to 7 s after its creation (`docs/facts/operator.md` P10).
+/// When to fetch warnings for a started pod that is not Ready. An operator-managed pod is Ready 6
+/// to 7 s after its creation (`docs/facts/operator.md` P10).
 const NOT_READY: Duration = Duration::from_secs(8);
-/// A deleted pod is recreated within 30 ms (`docs/facts/kubernetes.md` K23).
+/// When to fetch warnings for a StatefulSet that lacks a pod. A deleted pod is normally recreated
+/// within 30 ms (`docs/facts/kubernetes.md` K23).
 const MISSING: Duration = Duration::from_secs(2);
 /// How long fetched warnings are cached.
 const ASKED_AGAIN: Duration = Duration::from_secs(5);
 /// The allowance for clock skew. Warnings are kept for an hour even if resolved, so one that
 /// predates the problem by more than this belongs to an earlier problem.
 const CLOCKS_DIFFER: Duration = Duration::from_secs(60);
-/// A controller's exponential back-off retries after at most 16 min. If the start of the problem
-/// was not observed, a relevant warning can be this old.
+/// The maximum age of a relevant StatefulSet warning, if the start of the problem was not observed.
+/// A controller's exponential back-off retries after at most 16 min.
 const RETRIED_WITHIN: Duration = Duration::from_secs(1000);
-/// The kubelet repeats its warning about a missing volume every 2 min 3 s. It reports nothing once
-/// the volume is mounted, and the last warning remains.
+/// The maximum age of a relevant pod warning. The kubelet repeats its warning about a missing
+/// volume every 2 min 3 s, so an older one is left over from before the volume was mounted.
 const SAID_AGAIN: Duration = Duration::from_secs(123);
 /// The maximum number of objects whose warnings are fetched at once.
 const MOST: usize = 8;

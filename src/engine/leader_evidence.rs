@@ -1,4 +1,5 @@
-//! Searches the servers' logs for the reason why none of them can lead.
+//! Searches the servers' logs for evidence that a newer version has led, and for the Raft member
+//! list.
 
 use futures::future::join_all;
 
@@ -12,8 +13,8 @@ use crate::{
     ports::Workloads,
 };
 
-/// Adds the point of no return to a run that is about to be checked, if the logs show that it has
-/// passed.
+/// Marks `run` as past its point of no return if the logs show that a newer version has led. Call
+/// it before checking the run.
 pub(crate) async fn learn_from_logs(
     kube: &impl Workloads,
     observed: &Observation,

@@ -76,7 +76,8 @@ impl Ownership {
                     None => true,
                     // An earlier write succeeded, but its response was lost.
                     Some(other) if *other == holder => true,
-                    // baoctl never sets such a long duration, so do not wait for it to expire.
+                    // baoctl never sets such a long duration, so fail instead of waiting for it to
+                    // expire.
                     Some(other) if lease.duration > LONGEST => {
                         return Err(Halt::new(
                             HaltReason::LeaseLost,
@@ -158,8 +159,8 @@ impl Ownership {
         )
     }
 
-    /// Why nothing may be written now; `None` when it may. Less than half of
-    /// the lease's life left is too little for a write that may be slow.
+    /// Why no write may begin now; `None` if one may. A write can be slow, so more than half of the
+    /// Lease's duration must remain.
     pub(super) fn fenced<C: Clock>(&self, clock: &C) -> Option<Fence> {
         self.state.borrow().fenced(clock.monotonic())
     }
@@ -209,8 +210,8 @@ impl Ownership {
                 self.state.replace(LeaseState::taken(lease, sent));
             }
             Err(PortError::Conflict { .. } | PortError::NotFound(_)) => {
-                // Either another run took it, or our own renewal was applied
-                // and its answer lost.
+                // Either another run took the Lease, or an earlier renewal succeeded and its
+                // response was lost. Read the Lease to find out which.
                 match within(clock, Duration::from_secs(3), kube.lease()).await {
                     Ok(Some(lease)) if lease.holder.as_deref() == Some(self.holder.as_str()) => {
                         let mut state = self.state.borrow_mut();
@@ -286,8 +287,8 @@ impl Ownership {
                 return;
             };
             tracing::debug!(%error, "could not release the Lease");
-            // A renewal may have been in flight when the run ended, so the stored Lease may be
-            // newer than our copy.
+            // Read the Lease before retrying. A renewal may have been in flight when the run ended,
+            // so the stored Lease may be newer than our copy.
             match within(clock, Duration::from_secs(3), kube.lease()).await {
                 Ok(Some(lease)) if lease.holder.as_deref() == Some(self.holder.as_str()) => {
                     self.state.borrow_mut().lease = lease;

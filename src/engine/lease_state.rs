@@ -7,10 +7,10 @@ use crate::{
     ports::Lease,
 };
 
-/// How long a lease is good for without renewal (design 3).
+/// How long the Lease stays valid without a renewal.
 pub(super) const DURATION: Duration = Duration::from_secs(15);
 
-/// The time after which a request has either arrived or never will.
+/// The longest time that a request is assumed to be in transit to its server.
 const ON_ITS_WAY: Duration = Duration::from_secs(3);
 
 /// How long after the Lease expires an action in progress is abandoned.
@@ -84,9 +84,9 @@ impl LeaseState {
         })
     }
 
-    /// Whether another run may hold the Lease by the time that a request arrives. On a slow
-    /// connection, a renewal is 11 s old before the next one completes, and that must not interrupt
-    /// an action.
+    /// Whether another run may hold the Lease by the time that a request sent now arrives. This is
+    /// more lenient than `fenced`: on a slow connection, a renewal is 11 s old before the next one
+    /// completes, and that must not interrupt an action.
     pub(super) fn may_be_anothers(&self, now: Duration) -> bool {
         self.lost.is_some() || self.age(now) >= DURATION.saturating_sub(ON_ITS_WAY)
     }

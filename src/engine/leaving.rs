@@ -16,7 +16,8 @@ const LOOKS: u32 = 5;
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Holds back the pods that are not upgraded, if this run still controls the cluster. Returns
-    /// the observation made after that.
+    /// the observation made after that, or `None` if the run has not begun or the hold could not be
+    /// set.
     pub(super) async fn leave(
         &mut self,
         run_state: &mut RunState,
@@ -28,7 +29,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let one_way = is_one_way(&self.run.from, &self.run.target.version);
         for _ in 0..LOOKS {
             let fresh = self.observe(run_state, Freshness::Fresh, one_way).await;
-            // Do this even if the operator is unpaused: an unpause can race with a stop request.
+            // Set the hold even if the operator is already unpaused: an unpause can race with a
+            // stop request.
             let ours = fresh
                 .cluster
                 .known()

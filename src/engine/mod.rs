@@ -1,5 +1,5 @@
-//! The loop of a run: observe, decide, act, report, wait. Read-only commands and `pause` do their
-//! own waiting, as does `k8s/operator/jobs.rs` for the Job that it creates.
+//! The loop of a run: observe, decide, act, report, wait. Read-only commands, `pause` and
+//! `k8s/operator/jobs.rs` (for the Job that it creates) have their own wait loops.
 
 mod action_limits;
 mod answers;
@@ -62,7 +62,7 @@ impl<T: Workloads + Colours + Checkpoints + Leases> Kube for T {}
 /// run, and are wrapped to add deadlines to their calls.
 #[derive(Debug)]
 pub struct Ports<'a, K, B, C> {
-    /// Workloads, checkpoint and lease.
+    /// The Kubernetes API: workloads, blue/green resources, the run record and the Lease.
     pub kube: WithDeadlines<'a, K, C>,
     /// The OpenBao servers.
     pub nodes: WithDeadlines<'a, B, C>,

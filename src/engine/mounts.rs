@@ -1,4 +1,4 @@
-//! Holds a decision back until each new server was compared with the old leader's mounts.
+//! Delays a decision until the mounts of each new server have been compared with the old leader's.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -24,19 +24,20 @@ use crate::{
 /// How long a new server may take to get the keys of the namespaces from the leader. It took up to
 /// 18 s (`docs/facts/openbao.md` O33).
 const NAMESPACE_KEYS: Duration = Duration::from_secs(45);
-/// How many mounts are requested at once, and the pause before each further one. A rate limit can
-/// block a client for minutes, which would also hide the server from the run.
+/// How many mounts are requested without a pause, and the pause before each further request.
+/// Hitting a rate limit can block a client for minutes, and the run could then not observe the
+/// server.
 const PACE: (usize, Duration) = (8, Duration::from_millis(100));
 
 /// The progress of the comparison in this process. Pods are identified by their UID.
 #[derive(Debug, Default)]
 pub(super) struct Compared {
-    /// The new pods that last passed together. Each further pod repeats the comparison, which
-    /// finds the mounts that were enabled or loaded since.
+    /// The new pods that passed the last comparison. It is repeated whenever this set changes, to
+    /// cover mounts that were enabled or loaded in the meantime.
     passed: Vec<String>,
-    /// The leader's list, for the current comparison.
+    /// The leader's mounts, cached until the current comparison passes.
     backends: Option<Backends>,
-    /// The pods and paths that need no further request.
+    /// The (pod UID, mount path) pairs that have passed and need no further request.
     working: BTreeSet<(String, String)>,
     /// When each pod was first compared.
     since: BTreeMap<String, Duration>,
@@ -54,13 +55,14 @@ enum Outcome {
 enum Coverage {
     /// Every mount responded.
     Requests,
-    /// The log covers the mounts that could not be requested.
+    /// The server's log was checked for the mounts that could not be requested.
     Log,
     Incomplete,
 }
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Returns the decision, or the wait or halt that the comparison puts before it.
+    /// Returns `decision` unchanged, unless the comparison of mounts is incomplete (a wait) or has
+    /// failed (a halt).
     pub(super) async fn with_mounts_compared(
         &self,
         probe: &dyn MountProbe,
@@ -88,7 +90,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         decision
     }
 
-    /// The wait or halt that a new server causes. Lesser differences become warnings.
+    /// Compares one new server with the leader. Returns the resulting wait or halt, or `None` if
+    /// the run may continue. Minor differences only cause a warning.
     async fn obstacle(
         &self,
         probe: Option<&dyn MountProbe>,
@@ -207,7 +210,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
         let mut broken = Vec::new();
         for path in failed {
-            // A request outranks the logs, unless an unlisted namespace could have the same path.
+            // Ignore the logged failure if a request shows that the mount is loaded, or that it is
+            // broken on the leader too. A loaded mount counts only if all namespaces were listed:
+            // the log could mean the same path in an unlisted one.
             let is_settled = match probe {
                 Some(probe) => {
                     is_list_complete && probe.mount_state(pod, &path).await? == MountState::Loaded

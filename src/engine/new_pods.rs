@@ -22,12 +22,13 @@ use crate::{
 
 /// How long a reading of the Services stays valid, because no watch reports their changes.
 const SERVICES_AGE: Duration = Duration::from_secs(10);
-/// The same while the run waits for a Service.
+/// How long a reading stays valid if it failed, or while the run waits for a Service.
 const AWAITED_SERVICES_AGE: Duration = Duration::from_millis(500);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     pub(super) async fn inspect_new_pods(&self, run_state: &mut RunState, observed: &Observation) {
-        // Clients wait during a step-down, so nothing may delay the next decision.
+        // Skip these reads during a step-down: clients are waiting, so the next decision must not
+        // be delayed.
         if run_state.history.pending_step_down().is_some() {
             return;
         }
@@ -71,8 +72,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    /// The server's node ID, from the best source that has it: the response header, the
-    /// startup log, or the pod's configuration. Without any, the ID comes from the volume.
+    /// Finds the server's Raft node ID in its startup log, its response header or its
+    /// configuration, in that order. Returns `None` if none of them has it, for example because the
+    /// ID is stored only on the volume.
     async fn identity(
         &self,
         pod: &Pod,
@@ -83,7 +85,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let name = &pod.pod.name;
         let header = observed.node(name)?.health.known()?.node_id.clone();
         let cluster = observed.cluster.known()?;
-        // The operator always uses the pod's name, and a token is always present.
+        // The header is enough for operator clusters: the node ID is always the pod's name, and
+        // baoctl always has a token there.
         if cluster.chart.is_none() {
             return header.map(Identity::new);
         }

@@ -1,5 +1,5 @@
-//! One observation: concurrent reads, each with its deadline; what fails
-//! becomes unknown.
+//! Observes the cluster with concurrent reads. A read that fails or times out becomes an unknown
+//! fact.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -39,7 +39,7 @@ pub async fn observe<K: Kube, B: BaoNodes, C: Clock>(
     observe_explained(ports, freshness, known).await
 }
 
-/// Observes everything but what is known, with the warnings about unhealthy pods.
+/// Like `observe_but`, and also fetches the warning events about missing or unready pods.
 pub(super) async fn observe_explained<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     freshness: Freshness,
@@ -57,12 +57,12 @@ pub(super) struct Known<'a> {
     pub parts: Option<Fact<Option<ColourParts>>>,
     /// The server that is stepping down. The observation does not wait for its response.
     pub steps_down: Option<&'a PodName>,
-    /// Connections get time of their own to open. A run does not need this: it finds a slow
-    /// connection open in a later pass, and must not wait for a server that hangs.
+    /// Whether to open the connections first, with their own timeout. A run does not: it must not
+    /// wait for a server that hangs, and a slow connection finishes opening in a later pass.
     pub waits_for_connections: bool,
 }
 
-/// Observes everything but what is known.
+/// Observes the cluster, but skips the reads and waits that `known` makes unnecessary.
 pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     freshness: Freshness,
@@ -134,7 +134,8 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
         let expected: Vec<PodName> = observed.workloads().flat_map(Workload::pod_names).collect();
         let members = nodes.membership(&leader, &expected);
         observed.membership = if coloured {
-            // Only the autopilot state shows which voters are about to be demoted (O24).
+            // In a blue/green run, also read the autopilot state: only it shows which voters are
+            // about to be demoted (O24).
             futures::try_join!(members, nodes.autopilot(&leader))
                 .map(|(members, autopilot)| Membership {
                     autopilot: Some(autopilot),
@@ -151,7 +152,8 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
                 .pod_names()
                 .any(|pod| list.peer(&pod).is_some_and(|peer| !peer.voter))
         {
-            // Only autopilot knows whether that is permanent. Until it responds, the run waits.
+            // A pod that should vote is a non-voter, and only the autopilot state shows whether
+            // that is permanent. If this read fails, the run waits.
             list.autopilot = Box::pin(nodes.autopilot(&leader)).await.ok();
         }
     }
@@ -159,7 +161,7 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
     observed
 }
 
-/// The voters' StatefulSet, which every cluster has.
+/// Treats a missing voter StatefulSet as a failed read, because every cluster has one.
 fn there(voters: Result<Option<Workload>, PortError>) -> Fact<Workload> {
     let missing = || PortError::NotFound("the voters' StatefulSet".to_owned());
     voters.and_then(|found| found.ok_or_else(missing)).into()
@@ -191,7 +193,7 @@ pub(super) async fn candidates<K: Kube, B: BaoNodes, C: Clock>(
     pods: &[PodName],
 ) -> BTreeMap<PodName, Fact<bool>> {
     let nodes = &ports.nodes;
-    // Without a leader every standby answers that there is none.
+    // Do not ask without a leader: every standby would only report that there is none.
     if leadership::leader(observed).is_err() {
         return BTreeMap::new();
     }

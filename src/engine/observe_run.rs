@@ -24,7 +24,7 @@ use crate::{
 /// second decision.
 const PARTS_AGE: Duration = Duration::from_secs(10);
 
-/// The same while the Service's endpoints are waited for.
+/// How long to cache the blue/green resources while the run waits for the Service's endpoints.
 const ENDPOINTS_AGE: Duration = Duration::from_millis(250);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {

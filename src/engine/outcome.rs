@@ -29,7 +29,7 @@ pub struct Outcome {
     pub seconds: u64,
     /// Each upgraded pod, with a breakdown of its upgrade time.
     pub pods: Vec<(PodName, PodTimings)>,
-    /// Warnings that came up.
+    /// The warnings that the run emitted.
     pub warnings: Vec<String>,
 }
 
@@ -50,8 +50,8 @@ pub enum End {
 }
 
 impl End {
-    /// The timeout for each of the run's final steps. It is short if the user asked to stop
-    /// immediately.
+    /// The timeout for each of the run's final steps. It is short after a stop outside a safe
+    /// point, or if `quickly` is set.
     pub(super) const fn last_timeout(&self, quickly: bool) -> Duration {
         let at_once = matches!(self, Self::Stopped { safe: false, .. });
         Duration::from_secs(if at_once {

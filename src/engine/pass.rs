@@ -53,7 +53,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     ) -> ControlFlow<End, Freshness> {
         let clock = self.ports.clock;
         let one_way = is_one_way(&self.run.from, &self.run.target.version);
-        // After a conflict, the watch cache is known to be stale.
+        // A conflict resets `last_fresh` to zero. Bypass the watch cache then, because it is known
+        // to be stale.
         let freshness = if run_state.last_fresh.is_zero() {
             Freshness::Fresh
         } else {
@@ -78,7 +79,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         {
             return Box::pin(self.stop_at_the_door(run_state, ownership)).await;
         }
-        // The other servers responded before the request to a hung leader timed out.
+        // Before evicting a hung leader, observe again without waiting for it: the other servers'
+        // responses grew stale while the request to the leader timed out.
         run_state.skips_hung_leader = matches!(&decision, Decision::Act(action)
             if hung_step_down::is_eviction(action, &run_state.history));
         let is_old =
@@ -302,7 +304,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if safe_point::safe_point(&self.run, observed, &run_state.history, one_way) {
             return Some(End::Stopped { why, safe: true });
         }
-        // The next safe point comes after the `--verify` command, which the signal cancels.
+        // A signal cancels a running `--verify` command. The next safe point would come only after
+        // that command, so stop now.
         let is_signal = matches!(
             why,
             StopReason::Interrupted | StopReason::Terminated | StopReason::HungUp
@@ -314,8 +317,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if is_urgent && safe_point::is_out_of_reach(&self.world(run_state, observed)) {
             return Some(End::Stopped { why, safe: false });
         }
-        // An earlier process left the cluster in this state. Reaching a safe point would mean
-        // starting work, which the user does not want.
+        // This run has not begun, so an earlier process left the cluster between safe points. Stop
+        // now: reaching a safe point would mean starting work that the user asked to stop.
         let is_locked = |cluster| is_only_locked(&self.run, cluster);
         if !run_state.history.begun && !cluster.is_some_and(is_locked) {
             return Some(End::Stopped { why, safe: false });

@@ -43,15 +43,15 @@ pub struct Engine<'a, K, B, C> {
     pub run: RunRecord,
     /// The run record that the cluster had when this run was chosen.
     pub record_before: Fact<Option<RunRecord>>,
-    /// An earlier run's record was found on the resource.
+    /// Whether this run resumes a run record that was found in the cluster.
     pub resumed: bool,
     /// Whether the run takes over another holder's lock, or hands the upgrade to the operator.
     pub driver_change: DriverChange,
-    /// How long a new pod may take to be Ready, to answer and to catch up.
+    /// How long a new pod may take to become Ready, respond and catch up.
     pub start_timeout: Duration,
     /// The pause request that this run clears when it begins.
     pub answers: Option<PauseRequest>,
-    /// How leaders are stepped down.
+    /// Whether a step-down is requested directly or through a Job.
     pub step_down: StepDownVia,
     /// A suffix that makes the Lease's holder name unique to this process.
     pub nonce: String,
@@ -103,7 +103,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 Either::Right((why, _)) => Err(End::Stopped { why, safe: true }),
             }
         };
-        // A stop request that arrives after the run has ended skips the final steps.
+        // Remember the current stop request. If a new one arrives after the passes have ended, it
+        // cancels the Lease release and the final observation.
         let mut asked = stop.requested();
         let mut end = match acquired {
             Err(end) => end,

@@ -41,7 +41,7 @@ pub(super) struct RunState {
     pub(super) conflicts: u32,
     /// The number of actions performed since the run last waited.
     pub(super) in_a_row: u32,
-    /// Since when every write has been forbidden.
+    /// When the first write was forbidden since the last successful action, if any was.
     pub(super) forbidden_since: Option<Duration>,
     pub(super) slow_step_down_told: bool,
     /// The next observation confirms the eviction of a hung leader, and does not wait for it.
@@ -50,17 +50,18 @@ pub(super) struct RunState {
     pub(super) old_again: Option<String>,
     pub(super) stopping_told: bool,
     pub(super) changed: bool,
-    /// Something was written in this process, or may have been.
+    /// Whether this process has attempted an action, and so may have written to the cluster.
     pub(super) wrote: bool,
     /// The cached blue/green resources, and when they were read.
     pub(super) parts: Option<(Duration, Fact<Option<ColourParts>>)>,
     /// The cluster's health at the last successful observation, and the time of that observation.
     pub(super) last_seen: Option<(Timestamp, ClusterHealth)>,
-    /// What was waited for at the last decision, and since when.
+    /// The blockers and the time of the last decision, if that decision was to wait.
     pub(super) last_wait: Option<(Vec<Blocker>, Duration)>,
     /// The context of the halt, if the run has halted.
     pub(super) halted_on: Option<HaltedOn>,
-    /// The halt ran out of time, so the steps after it get short timeouts.
+    /// Whether the run's final steps get short timeouts, because the halt ran out of time or the
+    /// API server was unreachable.
     pub(super) ends_quickly: bool,
     /// The `--verify` command, if one was given.
     pub(super) verifier: Option<Verifier>,

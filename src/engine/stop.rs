@@ -1,4 +1,4 @@
-//! A request to stop: at the next safe point, or now.
+//! Requests to stop a run, either at the next safe point or immediately.
 
 use std::{future::poll_fn, pin::pin, task::Poll};
 
@@ -16,15 +16,15 @@ pub enum StopReason {
     Terminated,
     /// SIGHUP: the terminal was closed, or the connection to it was lost.
     HungUp,
-    /// The overall `--timeout`.
+    /// The overall `--timeout` expired.
     TimedOut,
-    /// A pause was requested on the resource.
+    /// A pause request was stored in the cluster.
     Paused,
-    /// A blue/green run has come as far as it was asked to go.
+    /// A blue/green run has reached the phase at which it was asked to stop.
     Reached(Until),
     /// The next action may let the new version lead, which is irreversible.
     AtTheDoor,
-    /// The operator finishes the upgrade.
+    /// The upgrade was handed over to the operator, which finishes it.
     HandedOver,
     /// The receiver of the events has closed.
     Unwatched,
@@ -115,8 +115,8 @@ impl Stop {
         }
     }
 
-    /// Resolves when the request changes. An existing request does not count, so a run that is
-    /// heading for a safe point still waits normally.
+    /// Resolves when the stop request changes. A request that already exists does not count, so a
+    /// run that is continuing to a safe point still sleeps between passes.
     pub async fn news(&self) {
         self.other_than(self.requested()).await;
     }

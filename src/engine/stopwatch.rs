@@ -84,7 +84,8 @@ impl Stopwatch {
         }
     }
 
-    /// Notes a wait from one decision, at `since`, to the next, at `now`.
+    /// Adds the wait between two decisions, from `since` to `now`, to the total for its cause. Only
+    /// waits before the pod's release or step-down are counted here.
     pub(super) fn waited(&mut self, blockers: &[Blocker], since: Duration, now: Duration) {
         let Some(begin) = self.begin else { return };
         if self.released.is_some() || self.step_down.is_some() {
@@ -147,7 +148,8 @@ impl Stopwatch {
             (Some(from), Some(to)) => to.saturating_sub(from),
             _ => Duration::ZERO,
         };
-        // Count the leader change and the 12 s settling time, but not the run's delay in noticing.
+        // After a step-down, the settling time covers the leader change and the following 12 s. Any
+        // further delay before the release is not counted as settling.
         let settle = match account.step_down {
             Some(_) => between(account.step_down, account.settled.min(account.release)),
             None => account.settle,

@@ -1,5 +1,5 @@
-//! Gathers the data for preflight with concurrent reads, access reviews and dry runs. The only
-//! change that it makes is to create or renew a token.
+//! Gathers the data for preflight with concurrent reads, access reviews and dry runs. Its only
+//! writes are a login and Raft entries that change no data, such as a token renewal.
 
 use std::{collections::BTreeSet, path::Path};
 
@@ -146,7 +146,7 @@ struct Token {
     backends: Option<Fact<Backends>>,
 }
 
-/// What only some runs need of the token.
+/// The optional uses of the token in this run: listing mounts, and changing the Raft membership.
 #[derive(Clone, Copy)]
 struct Needs {
     backends: bool,
@@ -163,8 +163,9 @@ impl Needs {
         }
     }
 
-    /// The paths to check. A check can be a real request, and a denied `remove-peer` in the audit
-    /// log of a rolling upgrade would be alarming.
+    /// The OpenBao paths whose permissions are checked. Omits writes that this run does not make,
+    /// because a check can be a real request, and a denied `remove-peer` in the audit log of a
+    /// rolling upgrade would be alarming.
     fn paths(self) -> Vec<&'static str> {
         let is_wanted = |need: &&PathNeed| {
             self.membership_changes
@@ -334,7 +335,8 @@ async fn room<K: Colours>(
     let (Some(planned), Some(cluster)) = (&run.blue_green, observed.cluster.known()) else {
         return Ok(None);
     };
-    // Once green exists, blue's pods may be gone.
+    // Skip the check once green exists: the estimate is based on one of blue's pods, which may be
+    // gone by then.
     if run.abandoned.is_some() || observed.has_green(&planned.green) {
         return Ok(None);
     }
@@ -357,7 +359,8 @@ fn free_bytes(run: &RunRecord, access: &Access) -> Fact<Option<u64>> {
     }
 }
 
-/// The green pods that the run creates.
+/// The names of the green pods that the run creates. Empty unless it is a blue/green run that has
+/// not been abandoned.
 fn made(observed: &Observation, run: &RunRecord) -> Vec<PodName> {
     match (&run.blue_green, observed.cluster.known()) {
         (Some(colours), Some(cluster)) if run.abandoned.is_none() => colours

@@ -19,17 +19,21 @@ use super::{Kube, reconcile::Engine};
 const URGENT: Duration = Duration::from_secs(2);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Resolves if the operator is unpaused while the hold is `OnDelete`. Within 2 s, the operator
-    /// then lets the StatefulSet controller replace every old pod (`docs/facts/operator.md` P20). A
-    /// write whose response is lost would otherwise hide the unpause until it times out. If the
-    /// unpause was already observed, resolves when the hold that counters it should be sent again.
+    /// Resolves when the pending `action` should be cancelled because the operator was unpaused
+    /// while the hold is `OnDelete`. Within 2 s, the operator then lets the StatefulSet controller
+    /// replace every old pod (`docs/facts/operator.md` P20), so the run cannot wait for a lost
+    /// response to time out.
+    ///
+    /// If the operator is already unpaused and `action` is the hold that counters it, resolves
+    /// after `URGENT`, so that the hold is sent again.
     pub(super) async fn unpaused(&self, action: &Action, observed: &Observation) {
         let is_unpaused = observed.cluster.known().is_some_and(|it| !is_paused(it));
         if is_unpaused && matches!(action, Action::Hold { .. }) {
             return self.ports.clock.sleep(URGENT).await;
         }
         let voters = observed.voters.known();
-        // This write may set `OnDelete`, and can take effect long before its response arrives.
+        // Also watch during a write that sets `OnDelete`: it can take effect long before its
+        // response arrives.
         let becomes = matches!(
             action,
             Action::Hold {
@@ -40,9 +44,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let holds = voters.is_some_and(|voters| voters.strategy == UpdateStrategy::OnDelete);
         let endangered = (holds || becomes)
             && observed.cluster.known().is_some_and(is_paused)
-            // For blue/green StatefulSets, the operator itself uses `OnDelete`.
+            // Exclude blue/green runs: the operator itself uses `OnDelete` for their StatefulSets.
             && self.run.kind().replaces_pods()
-            // These actions unpause the operator on purpose.
+            // Exclude the actions that unpause the operator on purpose.
             && !matches!(action, Action::Relinquish | Action::Unpause);
         if !endangered {
             return std::future::pending().await;

@@ -17,7 +17,8 @@ use crate::{
     ports::{BaoNodes, Clock, Execution, VerifyCommand},
 };
 
-/// The command, and its executions in this process.
+/// The `--verify` command, the points at which it has passed in this process, and its current
+/// execution.
 #[derive(Debug)]
 pub(crate) struct Verifier {
     command: Box<dyn VerifyCommand>,
@@ -44,7 +45,8 @@ impl Verifier {
         }
     }
 
-    /// Collects an execution that has finished or timed out. Returns the event if it passed.
+    /// Checks the running execution. Returns an event if it passed, a halt if it failed or timed
+    /// out, and `None` if it is still running or there is none.
     fn collect(&mut self, now: Duration) -> Result<Option<EventKind>, Halt> {
         let Some(mut running) = self.running.take() else {
             return Ok(None);
@@ -93,7 +95,8 @@ impl RunState {
 }
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Returns the decision, or the wait or halt that the command puts before it.
+    /// Returns `decision` unchanged, unless the `--verify` command must run first (a wait) or has
+    /// failed (a halt).
     pub(super) async fn verified(
         &self,
         run_state: &mut RunState,
@@ -143,8 +146,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                     return Decision::Halt(failed(&point, &format!("could not start: {error}")));
                 }
             },
-            // Only a new Raft entry is awaited. The next step requests one again after the command
-            // passes.
+            // If the run waits only for a new Raft entry, report a running command as the blocker
+            // instead. The next step requests another entry after the command passes.
             None if awaits_only_an_entry(&decision) => {}
             None => return decision,
         }

@@ -1,6 +1,6 @@
 //! Adds a deadline, measured by the engine's clock, to the calls of a port. The exceptions are
-//! [`Workloads::changed`], which waits for what may never happen, and
-//! [`BaoNodes::snapshot`], whose port limits each of its parts.
+//! [`Workloads::changed`], which waits for an event that may never come, and
+//! [`BaoNodes::snapshot`], which has its own timeout for each stage of the download.
 
 use std::{path::Path, time::Duration};
 
@@ -47,17 +47,19 @@ use crate::{
 /// start is evident much sooner.
 const JOB: Duration = Duration::from_secs(120);
 
-/// Opening a port-forward and TLS takes about seven round trips through the API server.
+/// The deadline for connecting to a server. Opening a port-forward and TLS takes about seven round
+/// trips through the API server.
 const CONNECT: Duration = Duration::from_secs(10);
 
 /// The deadline for a request that a server handles locally. A 2.6 server hangs for 0.5-0.7 s when
 /// it steps down (`docs/facts/openbao.md` O13), and a stuck server hangs forever.
 const PROBE: Duration = Duration::from_secs(2);
 
-/// A request that the node may have to forward or to sign.
+/// The deadline for a request that the server may have to forward or to sign.
 const NODE: Duration = Duration::from_secs(5);
 
-/// Three requests for each OpenBao namespace, of which there can be hundreds.
+/// The deadline for listing all mounts. It takes three requests for each OpenBao namespace, and
+/// there can be hundreds of namespaces.
 const ALL_NAMESPACES: Duration = Duration::from_secs(120);
 
 /// The port `P` with a deadline on each call.
@@ -65,7 +67,7 @@ const ALL_NAMESPACES: Duration = Duration::from_secs(120);
 pub struct WithDeadlines<'a, P, C> {
     port: &'a P,
     clock: &'a C,
-    /// How long a call may take that sends requests to the API server.
+    /// The deadline for a call that sends requests to the API server.
     api: Duration,
 }
 

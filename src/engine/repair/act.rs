@@ -18,15 +18,15 @@ use crate::{
     },
 };
 
-/// How long a helper pod may take to start or to go.
+/// How long a helper pod may take to start or to be deleted.
 const HELPER_START: Duration = Duration::from_secs(120);
 /// How long copying or uploading gigabytes may take.
 const TRANSFER: Duration = Duration::from_secs(30 * 60);
-/// Initializing a server takes about 8 s, and joining about 5 s.
+/// The timeout for initializing a server (about 8 s) or joining one to the cluster (about 5 s).
 const SLOW_REQUEST: Duration = Duration::from_secs(60);
 
 impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
-    /// Returns the record, if the write has changed it.
+    /// Performs one write of a repair. Returns the new repair record if the write changed it.
     pub(super) async fn act(
         &self,
         act: &Act,
@@ -107,7 +107,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             Ok(None)
         };
         match act {
-            // These guard their own writes, and must not keep the Lease from being released.
+            // Do not guard these as a whole: a cancelled guarded write prevents the release of the
+            // Lease. `Files` guards each of its own writes, and `Save` writes only a local file.
             Act::Files(..) | Act::Save { .. } => write.await,
             _ => self.guarded(lease, write).await,
         }
@@ -134,7 +135,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             .settings
             .request
             .backup_file(&cluster.reference, repair);
-        // Without a leader, the end of the log is not applied, so no snapshot has it.
+        // Require a minimum Raft index only from an active server. Without a leader, the last log
+        // entries are not applied, so no snapshot contains them.
         let node = view
             .observed
             .node(&from.pod.name)
@@ -196,7 +198,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         }
     }
 
-    /// Runs a helper pod, and returns its output. `None` if the claim has no volume.
+    /// Runs a file operation in a helper pod, and returns the pod's output. Returns `None` if the
+    /// claim has no volume.
     pub(super) async fn change_files(
         &self,
         volume: &Volume,
@@ -211,7 +214,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             return Ok(None);
         }
         let failed = |why: String| PortError::Invalid(format!("the helper pod of {server} {why}"));
-        // An earlier helper is left to finish, so that no operation stops halfway.
+        // Remove any earlier helper pod first. If it is running, let it finish, so that no
+        // operation stops halfway.
         let mut began = self.clock.monotonic();
         while let Some(state) = self.api(kube.helper(server)).await? {
             if !matches!(state, HelperState::Running) {

@@ -42,13 +42,13 @@ use crate::{
 const POLL: Duration = Duration::from_millis(500);
 /// The pause after a write that failed.
 const RETRY: Duration = Duration::from_secs(2);
-/// How long the record is written again and again before the repair halts.
+/// How long to retry a failed write of the repair record before the repair halts.
 const RECORD_PATIENCE: Duration = Duration::from_secs(60);
 
 /// Why a repair did not finish.
 #[derive(Debug)]
 pub(crate) enum Failure {
-    /// A condition does not hold.
+    /// A check failed, or a step could not be completed.
     Refused(Refusal),
     Port(PortError),
     Lease(Halt),
@@ -83,12 +83,12 @@ pub(crate) struct Repairer<'a, K, B, C> {
     nodes: &'a B,
     clock: &'a C,
     settings: Settings<'a>,
-    /// The record that the cluster holds.
+    /// The repair record as last read from or written to the cluster.
     stored: RefCell<Option<Repair>>,
-    /// The upgrade that the record interrupts.
+    /// The record of the upgrade that this repair interrupts, if any.
     run: RefCell<Fact<Option<RunRecord>>>,
     root: RefCell<Option<TemporaryRoot>>,
-    /// A write of the record has had no response yet, so `stored` can be outdated.
+    /// The last write of the repair record was not confirmed, so `stored` may be outdated.
     is_unsure: Cell<bool>,
     has_saved: Cell<bool>,
 }
@@ -108,7 +108,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         }
     }
 
-    /// The record that is left in the cluster.
+    /// Returns the record of an unfinished repair, if one remains in the cluster.
     pub(crate) async fn unfinished(&self) -> Option<Repair> {
         if self.is_unsure.get()
             && let Ok(recorded) = self.api(self.kube.recorded()).await
@@ -142,7 +142,8 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         (self.settings.on_event)(event);
     }
 
-    /// Takes the Lease, and performs the plan that the user has confirmed. Returns the last record.
+    /// Takes the Lease, and performs the plan that the user has confirmed. Returns the record of
+    /// the completed repair.
     pub(crate) async fn run(
         &self,
         confirmed: &Repair,
@@ -170,7 +171,8 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             Either::Right((why, _)) => Err(Failure::Stopped(why)),
         };
         lease.release(&kube, self.clock).await;
-        // The last write can succeed without a response.
+        // If every step is done and the record is gone, report success even after an error: the
+        // final write may have succeeded although its response was lost.
         let complete = self
             .stored
             .borrow()
@@ -196,7 +198,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         futures::join!(acquire, forward).0
     }
 
-    /// Sends a write only while the Lease is fresh.
+    /// Sends a write only if the Lease is held and was renewed recently.
     async fn guarded<T>(
         &self,
         lease: &Ownership,
@@ -274,7 +276,8 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         Ok(repair)
     }
 
-    /// Works on a step until the record changes.
+    /// Observes, decides and acts until the step completes or changes the repair record. Returns
+    /// the new record, which the caller stores.
     async fn step(
         &self,
         step: &Step,
@@ -311,7 +314,8 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
                 Decision::Fail(refusal) => return Err(refusal.into()),
                 Decision::Wait(why) => (why, Vec::new()),
                 Decision::WaitForKeys(why, advice) => {
-                    // The step gets its whole time again after the keys, up to a limit.
+                    // While waiting for unseal keys, keep extending the deadline so that the step
+                    // has its full timeout afterwards, up to `limit`.
                     let now = self.clock.monotonic();
                     let limit = *key_deadline.get_or_insert(now + unseal::TIMEOUT * 3);
                     deadline = deadline.max(limit.min(now + self.settings.step_timeout));
@@ -327,7 +331,8 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
                         has_succeeded: result.is_ok(),
                         age: Duration::ZERO,
                     };
-                    // Only a definite failure lets a cancellation skip a volume.
+                    // Do not remember a file operation that failed with a transient error. With
+                    // `--skip-unreachable`, a remembered failure skips the step.
                     let may_pass = matches!(act, Act::Files(..))
                         && result.as_ref().is_err_and(PortError::is_transient);
                     memory.last = Some(attempt).filter(|_| !may_pass);
@@ -363,7 +368,8 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         Ok(())
     }
 
-    /// Returns the reason to wait if the write is worth another attempt.
+    /// Handles a failed write. Returns the reason to wait if the step continues, or the failure
+    /// that ends the repair.
     async fn after_error(
         &self,
         act: &Act,
@@ -373,7 +379,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
     ) -> Result<String, Failure> {
         let is_refused = matches!(error, PortError::Invalid(_) | PortError::Forbidden(_));
         let may_retry = match act {
-            // The user can fix the cause, or join the server by hand.
+            // Always retry: meanwhile, the user can fix the cause or join the server manually.
             Act::Join { .. } | Act::Initialize(_) => true,
             Act::Files(..)
                 if self.settings.request.options.skips_unreachable && !error.is_transient() =>
@@ -381,7 +387,8 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
                 self.tell(Event::Warning(format!("this step is skipped: {error}")));
                 true
             }
-            // A transfer is repeated only if the leader has changed.
+            // Repeat a snapshot transfer only after a conflict, which means that the leader
+            // changed.
             Act::Save { .. } | Act::Upload => matches!(error, PortError::Conflict { .. }),
             _ => error.is_transient(),
         };
@@ -389,7 +396,8 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             self.clock.sleep(RETRY).await;
             return Ok(error.to_string());
         }
-        // Until a snapshot is accepted, a restore into running servers has changed nothing.
+        // A restore into running servers changes nothing until the snapshot is accepted. If it
+        // fails before that, remove the record, because there is nothing to resume.
         let is_unchanged = match repair.step() {
             Some(Step::Save) => repair.done == 0,
             Some(Step::Upload) => is_refused && Box::pin(self.still_has_marker(repair, view)).await,

@@ -24,7 +24,7 @@ pub(crate) struct Prepared {
 }
 
 impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
-    /// Makes the plan, and changes nothing.
+    /// Observes the cluster and plans the repair, without changing the cluster.
     pub(crate) async fn prepare(&self) -> Result<Prepared, PortError> {
         let recorded = self.api(self.kube.recorded()).await?;
         self.run.replace(recorded.run);
@@ -45,13 +45,15 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         })
     }
 
-    /// Tries each kind of write as a dry run, so that no missing permission stops the repair halfway.
+    /// Checks the token's permissions and dry-runs each kind of Kubernetes write, so that a missing
+    /// permission does not stop the repair halfway.
     async fn check_access(&self, repair: &Repair, view: &View) -> Result<(), Failure> {
         let needed = token_paths(repair);
         if let Some(leader) = view.leader().filter(|_| !needed.is_empty()) {
             let paths: Vec<&str> = needed.iter().map(|(path, _)| *path).collect();
             let login = self.ports().nodes.login(leader, &paths).await?;
-            // `login` reports a root token, which every other request refuses.
+            // For a root token, `login` succeeds with no capabilities, although every other request
+            // fails. Report the error from reading the members instead.
             if let Some(why) = view
                 .observed
                 .membership
@@ -77,7 +79,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                 .api(self.kube.start_helper(&task, WriteMode::DryRun))
                 .await
             {
-                // A helper pod of an interrupted attempt has the name.
+                // A conflict is harmless: it means that an interrupted attempt left its helper pod.
                 Ok(()) | Err(PortError::Conflict { .. }) => {}
                 Err(error) => return Err(error.into()),
             }
@@ -91,7 +93,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         Ok(())
     }
 
-    /// Plans again under the Lease, and inspects the volumes of a new repair.
+    /// Plans again while holding the Lease, and fails if the plan differs from the confirmed one.
+    /// For a new repair, also inspects the volumes.
     pub(super) async fn begin(
         &self,
         confirmed: &Repair,
@@ -134,7 +137,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             Ok(Some(output)) => output,
             Ok(None) => return Ok(volume.clone()),
             Err(error) => {
-                // Nothing records this pod, so nothing else would delete it.
+                // Delete the helper pod now. The repair has no record yet, so no later run would
+                // clean it up.
                 let _ = self.api(self.kube.delete_helper(&volume.pod)).await;
                 return Err(Refusal::unreachable_volume(volume, &error.to_string()).into());
             }
@@ -143,7 +147,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             || PortError::Other(format!("cannot parse the helper pod's output {output:?}"));
         let usage = parse_usage(&output).ok_or_else(unexpected)?;
         let snapshot = self.settings.request.snapshot.as_ref();
-        // A restore writes the data twice: as a snapshot, and as the database.
+        // Require twice the snapshot's size, in KiB (`>> 9`): a restore writes the data both as a
+        // snapshot and as the database.
         check_room(
             volume,
             &usage,

@@ -1,4 +1,4 @@
-//! One observation for a repair.
+//! Observes the cluster for one repair decision.
 
 use futures::future::join_all;
 
@@ -27,11 +27,13 @@ use crate::{
     },
 };
 
-/// A server that is applying a snapshot does not respond until it has finished.
+/// The timeout for looking up the marker token. A server that is applying a snapshot does not
+/// respond until it has finished.
 const LOOKUP: std::time::Duration = std::time::Duration::from_secs(5);
 
 impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
-    /// Returns the view, and the ID of the cluster whose data is kept.
+    /// Observes the cluster. Returns the view, and the ID of the OpenBao cluster whose data the
+    /// repair keeps, if that is known.
     pub(crate) async fn view(&self, repair: Option<&Repair>) -> (View, Option<String>) {
         let ports = self.ports();
         let mut all = Box::pin(observe(ports, Freshness::Fresh)).await;
@@ -53,7 +55,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         if !foreign.is_empty() {
             observed.membership = Fact::Unknown("the cluster has no leader".to_owned());
         }
-        // Only a leader of the kept cluster gets the token. After a restore, there is no ID to go by.
+        // Send the token only to a leader of the cluster whose data is kept. Without an ID to
+        // identify that cluster, as after a restore, do not read the members.
         let other_list = if id.is_some() {
             Box::pin(self.members(&mut observed, repair)).await
         } else {
@@ -92,8 +95,12 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         (view, id)
     }
 
-    /// Reads the members from a leader that no majority of the pods confirms. Returns a list from
-    /// another source if that fails, as it does if the token is younger than restored data.
+    /// Fills in `observed.membership` from the only server that claims to lead, even if no majority
+    /// confirms it.
+    ///
+    /// If that is not possible, returns a member list from another source. Without a leader, a new
+    /// quorum repair uses the survivor's own list. If the leader's list cannot be read (for
+    /// example, the token is newer than the restored data), a join step uses the leader's log.
     async fn members(
         &self,
         observed: &mut Observation,
