@@ -44,13 +44,13 @@ pub enum ArchiveError {
     /// The archive has an entry that a snapshot never contains.
     #[error("the archive contains the unexpected entry {0:?}")]
     Unexpected(String),
-    /// A member appears twice.
+    /// The archive contains the same file twice.
     #[error("the archive contains {0} twice")]
     Repeated(Member),
-    /// A member is missing.
+    /// A required file is missing from the archive.
     #[error("the archive does not contain {0}")]
     Missing(Member),
-    /// A member exceeds the size limit.
+    /// A file in the archive exceeds the size limit.
     #[error("{} is too large ({size} bytes)", member.map_or("an extended header", Member::name))]
     TooLong {
         /// The member, or `None` for a tar extended header.
@@ -221,7 +221,8 @@ fn read_meta(meta: &Content) -> Result<Meta, ArchiveError> {
     parse(&meta.text).map_err(ArchiveError::Meta)
 }
 
-/// The digests of `SHA256SUMS`, whose two lines come in any order.
+/// Parses the two lines of `SHA256SUMS`, in any order. Returns `None` unless it lists exactly
+/// `meta.json` and `state.bin`.
 fn listed(sums: &[u8]) -> Option<[(Member, &str); 2]> {
     let mut lines = std::str::from_utf8(sums)
         .ok()?

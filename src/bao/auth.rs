@@ -24,7 +24,7 @@ use crate::{
 
 /// A user-supplied token is renewed when its remaining TTL is below this.
 const RENEWAL_MARGIN: Duration = Duration::from_secs(600);
-/// The lifetime that such a renewal asks for.
+/// The TTL, in seconds, to request when renewing a user-supplied token whose original TTL is short.
 const EXTENSION_S: u64 = 3600;
 /// How long to wait before another login if a new token is denied the same request as the old one.
 const BETWEEN_LOGINS: Duration = Duration::from_secs(60);
@@ -51,7 +51,8 @@ pub enum TokenSource<J> {
         /// The token's source for messages, such as `--token-file`.
         source: String,
     },
-    /// Like `Given`, and the file is read again when the token is denied.
+    /// The user supplied the token in a file. It is treated like `Given`, but the file is read
+    /// again when the token is denied.
     File {
         /// The token that the file held at the start.
         token: SecretString,
@@ -67,7 +68,7 @@ pub enum TokenSource<J> {
     Jwt {
         /// The JWT's source.
         jwt: J,
-        /// The auth method's mount, `jwt-operator`.
+        /// The auth method's mount path, such as `jwt-operator`.
         mount: String,
         /// The role to log in with.
         role: String,
@@ -94,7 +95,8 @@ pub(super) struct Session {
     lease: Option<Lease>,
 }
 
-/// The token of a login that could not be revoked. Not `Debug`.
+/// A login token that could not be revoked. Does not implement `Debug`, to keep the token out of
+/// logs.
 pub(crate) struct UnrevokedToken(Rc<Session>);
 
 /// Requests that commit a Raft entry and change no data, cheapest first
@@ -241,8 +243,8 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         (!token.expose_secret().is_empty()).then_some(token)
     }
 
-    /// The token to use now; logs in when there is none, or when two thirds of
-    /// its lease have passed.
+    /// Returns the token to use now. Obtains one first if there is none or it is due for renewal,
+    /// which for a login is after two thirds of its TTL.
     pub(super) async fn session<T: Transport>(
         &self,
         caller: &Caller<T>,
@@ -270,9 +272,9 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         }
     }
 
-    /// Whether a denied token is no longer valid, in which case it is forgotten.
-    /// A valid token that was denied lacks a capability, and another login would
-    /// not change that.
+    /// Returns true, and forgets the token, if a denied token is no longer valid or the token file
+    /// now holds another one. A valid token that was denied lacks a capability, and another login
+    /// would not change that.
     pub(super) async fn is_gone<T: Transport>(
         &self,
         caller: &Caller<T>,
@@ -377,7 +379,7 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
                 tracing::warn!("using the token from {source} instead of the login");
                 Ok(session)
             }
-            // The login may work on the next attempt, and its error is the one to fix.
+            // Return the login's error, which is the one to fix, and try the login again next time.
             Err(NoToken { error: spare, .. }) => {
                 tracing::info!("the spare token does not work either: {spare}");
                 self.choice.set(Choice::Open);
@@ -435,7 +437,8 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         let lookup = Call::read("auth/token/lookup-self").forwarded();
         let answer = caller.send(pod, lookup, Some(&token)).await?;
         if answer.status() == StatusCode::FORBIDDEN {
-            // A root token can always look itself up, so this is not one.
+            // Accept a valid token that may not look itself up. It cannot be a root token, which
+            // always may.
             if is_valid(caller, pod, &token).await? {
                 return Ok(Session::new(token, &[], 0));
             }
@@ -446,7 +449,8 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         let found: LookupBody = data(&answer)?;
         let is_short = |seconds: u64| (1..=RENEWAL_MARGIN.as_secs()).contains(&seconds);
         let mut session = Session {
-            // A renewal without an increment resets the TTL to the original one.
+            // Request a longer TTL if the original one is short, because a renewal without an
+            // increment only resets the TTL to the original.
             increment: is_short(found.creation_ttl).then_some(EXTENSION_S),
             ..Session::new(token, &found.policies, found.ttl)
         };
@@ -475,7 +479,8 @@ async fn is_valid<T: Transport>(
     pod: &Pod,
     token: &SecretString,
 ) -> Result<bool, PortError> {
-    // OpenBao would answer the request as one without a token.
+    // Reject an empty token here: OpenBao would treat the request as one without a token, which
+    // succeeds on this path.
     if token.expose_secret().is_empty() {
         return Ok(false);
     }

@@ -74,7 +74,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         while let Some(namespace) = namespaces.pop() {
             match self.read_namespace(leader, &namespace, &mut found).await {
                 Ok(children) => namespaces.extend(children),
-                // A sealed or locked namespace refuses every request.
+                // A sealed or locked namespace refuses every request, so record it as unavailable
+                // and continue.
                 Err(error @ (PortError::Invalid(_) | PortError::Other(_)))
                     if !namespace.is_empty() =>
                 {
@@ -128,8 +129,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         Ok(children.map(path).collect())
     }
 
-    /// Adds the namespaces with their own seal that the token may see. An error leaves those that
-    /// were found before it.
+    /// Adds to `found` each namespace that has its own seal and that the token can see. After an
+    /// error, `found` keeps the namespaces added so far.
     pub(crate) async fn find_namespace_seals(
         &self,
         leader: &Pod,
@@ -139,7 +140,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         while let Some(parent) = parents.pop().filter(|_| self.may_have_namespaces()) {
             let path = format!("{}{NAMESPACES}", encoded_path(&parent));
             let list = self.read_patiently(leader, &path).await?;
-            // An empty list is 404, and a locked namespace responds with 503.
+            // Skip a namespace whose children cannot be listed: 404 means that it has none, 403
+            // that the token is denied, and 503 that it is locked.
             let is_locked = list.status() == StatusCode::SERVICE_UNAVAILABLE && !parent.is_empty();
             if is_locked || matches!(list.status(), StatusCode::NOT_FOUND | StatusCode::FORBIDDEN) {
                 self.lacks_namespaces.set(parent.is_empty());
@@ -178,8 +180,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         let response = self.read_patiently(leader, &path).await?;
         match data::<SealBody>(&response) {
             Ok(seal) => Ok(Some(seal.sealed)),
-            // Without that permission, probe a mount: a sealed namespace reports that it is sealed
-            // to any token.
+            // If the token may not read the seal status, probe a mount instead: a sealed namespace
+            // reports that it is sealed to any token.
             Err(PortError::Forbidden(_)) => {
                 let state = self
                     .read_mount(leader, &format!("{parent}{name}/cubbyhole/"))
@@ -192,7 +194,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
     }
 
     async fn read_mount(&self, pod: &Pod, path: &str) -> Result<MountState, PortError> {
-        // The namespaces in the path can be encoded already.
+        // The namespaces in the path may already be percent-encoded, so undo the double encoding.
         let path = format!("{}?help=1", encoded_path(path).replace("%25", "%"));
         let response = self.read_patiently(pod, &path).await?;
         let errors = parse::<Errors>(response.body()).ok();

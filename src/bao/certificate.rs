@@ -79,7 +79,8 @@ fn element(input: &[u8]) -> Option<(u8, &[u8], &[u8])> {
     Some((tag, content, rest))
 }
 
-/// A time in one of the two forms RFC 5280 allows, both ending in `Z`.
+/// Parses a time in either form that RFC 5280 allows: `UTCTime` or `GeneralizedTime`, ending in
+/// `Z`.
 fn time(tag: u8, text: &[u8]) -> Option<Timestamp> {
     let digits = text.strip_suffix(b"Z")?;
     if !digits.iter().all(u8::is_ascii_digit) {

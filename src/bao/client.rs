@@ -76,7 +76,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         self.overwrites.set(true);
     }
 
-    /// Sets the token to use if the login is refused.
+    /// Sets the spare token, which is used if the login is refused before it has ever worked.
     pub fn keep_spare(&mut self, spare: Option<TokenSource<J>>) {
         self.tokens.spare = spare;
     }
@@ -129,7 +129,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         whole(&self.caller.send(pod, call, None).await?)
     }
 
-    /// Adds the unseal progress and the storage type. No gate depends on them.
+    /// Adds the unseal progress and the storage type. A failure is ignored, because no safety check
+    /// depends on them.
     async fn add_seal_status(&self, pod: &Pod, health: &mut Health) {
         if let Ok(seal) = self.seal(pod).await {
             health.keys = seal.keys().filter(|_| health.sealed);
@@ -244,7 +245,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
             self.add_seal_status(pod, health).await;
         }
         let leader = self.leader(pod).await.map(LeaderAnswer::from);
-        // An unsealed server without a Raft index uses a storage backend other than Raft.
+        // An unsealed server without a Raft index does not use Raft storage. Find out which backend
+        // it uses.
         if let (Ok(health), Ok(leader)) = (&mut health, &leader)
             && !health.sealed
             && leader.applied_index.is_none()

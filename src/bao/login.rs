@@ -1,4 +1,4 @@
-//! A login with a JWT, and the cause if it fails.
+//! Logs in with a JWT, and classifies the cause if the login fails.
 
 use http::{Response, StatusCode};
 use hyper::body::Bytes;
@@ -44,7 +44,8 @@ impl From<PortError> for NoToken {
     }
 }
 
-/// Parts of OpenBao's error messages (`docs/facts/openbao.md` O22). The first match applies.
+/// Maps parts of OpenBao's login errors to their causes (`docs/facts/openbao.md` O22). The first
+/// match applies.
 const REFUSALS: &[(&str, Refusal)] = &[
     ("could not be found", Refusal::NoRole),
     ("invalid role name", Refusal::NoRole),

@@ -83,8 +83,9 @@ fn has_other_name(certificate: &ParsedCertificate<'_>, name: &str, mismatch: &Er
     if others.any(|other| verify_server_name(certificate, &other).is_ok()) {
         return true;
     }
-    // rustls never matches a wildcard before a single label, but `bao` does, and chart
-    // installations commonly use `*.SERVICE`. The error lists the certificate's names.
+    // Also accept `*.SERVICE`, which chart installations commonly use. `bao` matches a wildcard
+    // before a single label, but rustls does not, so look for it among the certificate's names in
+    // the error.
     let Error::InvalidCertificate(CertificateError::NotValidForNameContext { presented, .. }) =
         mismatch
     else {

@@ -28,7 +28,8 @@ use crate::{
     },
 };
 
-/// How long baoctl relies on a marker. The requested TTL is one hour longer.
+/// The longest time that baoctl relies on a marker, the wrapping token whose disappearance shows
+/// that a snapshot was applied. It is one hour less than `MARKER_TTL`.
 const MARKER_LIFE: Duration = Duration::from_secs(23 * 3600);
 const MARKER_TTL: &str = "24h";
 /// How much of a snapshot is read at once.
@@ -59,7 +60,8 @@ impl<D: Dial + 'static, J: Jwt, C: Clock> RepairNodes for BaoClient<TlsTransport
             whole::<serde_json::Value>(&self.caller.send(pod, call, None).await?).map(drop)
         };
         match (send(direct).await, advertised) {
-            // The listener that baoctl uses can be on the loopback interface.
+            // Retry with the leader's advertised address: the listener that baoctl uses may be on
+            // the loopback interface, where other servers cannot reach it.
             (Err(error @ PortError::Other(_)), Some(address)) => {
                 let body = json!({ "leader_api_addr": address, "non_voter": !is_voter });
                 send(body).await.map_err(|_| error)
@@ -86,7 +88,7 @@ impl<D: Dial + 'static, J: Jwt, C: Clock> RepairNodes for BaoClient<TlsTransport
         if response.status() != StatusCode::OK {
             return Err(refusal(response.status(), response.body()));
         }
-        // A parser's error could quote the keys.
+        // Discard the parser's error, because it could quote the keys.
         let made: Initialized = serde_json::from_slice(response.body())
             .map_err(|_| PortError::Other("cannot parse the response of sys/init".to_owned()))?;
         for key in made.keys.into_iter().flatten().filter(|_| is_shamir) {

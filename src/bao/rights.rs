@@ -30,8 +30,8 @@ struct CapabilitiesRequest<'a> {
 }
 
 impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
-    /// Asks OpenBao for the token's capabilities. If the token may not ask, tries each path that
-    /// can be tried without effect.
+    /// Asks OpenBao for the token's capabilities. If the token may not use `sys/capabilities-self`,
+    /// tests each path that has a request without side effects.
     pub(super) async fn capabilities(
         &self,
         leader: &Pod,
@@ -52,13 +52,15 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         if session.reads_configuration.get().is_none() && session.has_policy("default") {
             (_, session) = self.listed_capabilities(leader, &[CONFIGURATION]).await?;
         }
-        // If it is still unknown, the first request finds out.
+        // If it is still unknown, assume that the token may read it. A denied request corrects
+        // this.
         let reads = session.reads_configuration.get().unwrap_or(true);
         session.reads_configuration.set(Some(reads));
         Ok(reads)
     }
 
-    /// `None` if the token may not use `sys/capabilities-self`.
+    /// Reads the capabilities from `sys/capabilities-self`. They are `None` if the token may not
+    /// use that path.
     async fn listed_capabilities(
         &self,
         leader: &Pod,
@@ -94,11 +96,13 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             let (call, capability, if_allowed) = if [AUTOPILOT, CONFIGURATION].contains(&path) {
                 (Call::read(path), "read", StatusCode::OK)
             } else if Change::ALL.iter().any(|change| change.path() == path) {
-                // OpenBao checks the policy, and then rejects a change that names no server (O22).
+                // Send an empty change. OpenBao checks the policy first, so 400 (no server named)
+                // means that the path is allowed (O22).
                 let call = Call::put(path).with(&serde_json::json!({}))?;
                 (call, "update", StatusCode::BAD_REQUEST)
             } else {
-                // A step-down would take effect, and a snapshot holds the leader's state lock.
+                // Skip the other paths: a step-down would take effect, and a snapshot holds the
+                // leader's state lock.
                 continue;
             };
             let answer = self.caller.send(leader, call, Some(&session.token)).await?;

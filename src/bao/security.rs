@@ -36,7 +36,7 @@ impl From<Trust> for Security {
     }
 }
 
-/// A client certificate with its key. Not `Debug`.
+/// A client certificate with its key. Does not implement `Debug`, to keep the key out of logs.
 pub struct Identity {
     chain: Vec<CertificateDer<'static>>,
     key: PrivateKeyDer<'static>,
@@ -76,7 +76,7 @@ impl Identity {
         Ok(Self { chain, key })
     }
 
-    /// `None` if the key does not match the certificate.
+    /// Converts the identity for rustls. Returns `None` if the key does not match the certificate.
     pub(crate) fn into_certified_key(self) -> Option<Arc<CertifiedKey>> {
         let key = CertifiedKey::from_der(self.chain, self.key, &ring::default_provider());
         key.ok().map(Arc::new)

@@ -11,11 +11,12 @@ use crate::model::{repair::Contents, version::Version};
 /// How much of each entry is examined. The entries of interest are shorter.
 const HEAD: usize = 512;
 
-/// Takes the file in pieces of any size, and keeps only the start of the current entry.
+/// Scans `state.bin` in chunks of any size, and buffers only the start of the current entry.
 #[derive(Default)]
 pub(super) struct StateScan {
     head: Vec<u8>,
-    /// The bytes of the current entry that are still to come. While zero, `head` holds a length.
+    /// The number of bytes left in the current entry. While it is zero, `head` collects the next
+    /// entry's length prefix.
     left: u64,
     contents: Contents,
 }
@@ -65,7 +66,8 @@ fn examine(entry: &[u8], contents: &mut Contents) -> Option<()> {
     Some(())
 }
 
-/// The bytes of the field with this number, and what follows it.
+/// If the input starts with the length-delimited protobuf field `number`, returns its bytes and the
+/// remaining input.
 fn field(input: &[u8], number: u8) -> Option<(&[u8], &[u8])> {
     let (length, rest) = varint(input.strip_prefix(&[number << 3 | 2])?)?;
     rest.split_at_checked(length.try_into().ok()?)

@@ -63,9 +63,8 @@ impl ServerNames {
     }
 }
 
-/// The transport over port-forwards or sockets. It keeps one connection for
-/// each incarnation of a pod, follows no redirect, and verifies every server that
-/// has TLS.
+/// The transport over port-forwards or sockets. It keeps one connection for each pod (by name and
+/// UID), follows no redirects, and verifies every server that uses TLS.
 pub struct TlsTransport<D, C> {
     dial: Rc<D>,
     clock: C,
@@ -106,7 +105,8 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         })
     }
 
-    /// Takes the scheme from each pod, for an upgrade that turns TLS on or off.
+    /// If `allowed`, connects without TLS to the pods that have it disabled. This is needed for an
+    /// upgrade that turns TLS on or off.
     #[must_use]
     pub fn with_plain_pods(mut self, allowed: bool) -> Self {
         self.allows_plain_pods = allowed;
@@ -269,7 +269,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         }
     }
 
-    /// Sends a request whose body of `size` bytes comes in pieces.
+    /// Sends a request with a streamed body of `size` bytes, and reads the whole response.
     pub(super) async fn upload(
         &self,
         pod: &Pod,
@@ -290,7 +290,8 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
                 && sender.send(piece.map(Frame::data)).await.is_ok()
             {}
         };
-        // A server that refuses the request responds without reading the body.
+        // Stop sending as soon as a response arrives: a server that refuses the request does not
+        // read the body.
         let response = match select(pin!(connection.sender.send_request(request)), pin!(feed)).await
         {
             Either::Left((response, _)) => response,
@@ -300,7 +301,8 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
             .await
     }
 
-    /// How another server can reach and verify this one.
+    /// Returns the address, TLS name and certificate that another server needs to connect to this
+    /// pod.
     pub(super) async fn route_to(&self, pod: &Pod) -> Result<PeerRoute, PortError> {
         let connection = self.any(pod).await?;
         let certificate = connection.certificates.first().cloned();
@@ -552,7 +554,8 @@ async fn handshake<D: Dial>(
                     "the CA in {source} has changed; trusting both the new and the previous CA"
                 );
             }
-            // Another connection may have added the CA since this handshake began.
+            // Retry if the trusted CAs changed since this handshake began, whether here or through
+            // another connection.
             if !Arc::ptr_eq(&config, &connector.config()) {
                 let stream = dial.dial(&pod).await?;
                 match connect(connector.config(), stream).await {
@@ -571,7 +574,8 @@ async fn handshake<D: Dial>(
     over_tls(stream).await
 }
 
-/// The name is checked after the chain, so a wrong name means that the CA is right.
+/// Whether the handshake failed on a certificate that another CA could verify. A wrong name does
+/// not count: names are checked after the chain, so the CA was correct.
 fn another_ca_may_help(error: &io::Error) -> bool {
     use CertificateError::{NotValidForName, NotValidForNameContext};
     matches!(refused(error), Some(rustls::Error::InvalidCertificate(why))
@@ -634,7 +638,7 @@ fn no_tls(error: &io::Error) -> PortError {
             ));
             PortError::Other(format!("{seen}{way}"))
         }
-        // The server sends the same alert for each of these causes.
+        // List all possible causes, because the server sends the same alert for each.
         Some(rustls::Error::AlertReceived(AlertDescription::HandshakeFailure)) => {
             PortError::Other(format!(
                 "{}: baoctl does not support post-quantum key exchange (add X25519 to the \

@@ -31,8 +31,9 @@ pub(crate) const HEALTH_PATH: &str = "/v1/sys/health";
 pub(crate) enum Purpose {
     /// It only displays the cluster. The token is sent only to a server that proves its identity.
     Display,
-    /// It changes the cluster, or checks a change. The token is sent unless the evidence is
-    /// against it, because the servers behind an ingress have no way to prove their identity.
+    /// It changes the cluster, or checks a change. The token is sent unless there is evidence that
+    /// it belongs to another cluster, because the servers behind an ingress cannot prove their
+    /// identity.
     Change,
 }
 
@@ -61,7 +62,7 @@ pub(crate) struct Home {
 
 /// How the messages refer to a token.
 pub(crate) struct TokenOrigin {
-    /// Such as `VAULT_TOKEN`.
+    /// The token's source, such as `VAULT_TOKEN`.
     pub(crate) source: String,
     /// How to give the same token explicitly, such as `set BAO_TOKEN`.
     pub(crate) explicit_form: String,
@@ -136,7 +137,8 @@ impl TokenScope {
         token.is_some_and(|it| it.as_bytes() == self.token.expose_secret().as_bytes())
     }
 
-    /// Compares the cluster IDs until that succeeds once. `health` reads the server's health.
+    /// Compares the server's cluster ID, read by `health`, with the one at `BAO_ADDR`. Fails if
+    /// they differ. Any other result is cached.
     pub(super) async fn check_cluster_id<B: AsRef<[u8]>>(
         &self,
         health: impl Future<Output = Result<B, PortError>>,
@@ -195,7 +197,8 @@ impl TokenScope {
         let id_match = self.id_match.get().ok_or("the cluster ID is unchecked")?;
         let is_verified = match (&self.home.certificate, id_match) {
             (None, _) => false,
-            // The CA is that of an ingress. The user has passed --allow-plain-http.
+            // Plain HTTP (the user passed --allow-plain-http) with a matching ID: the configured CA
+            // belongs to an ingress, so treat the server as unverified instead of rejecting it.
             (Some(_), IdMatch::Same) if chain.is_empty() => false,
             (Some(required), _) => required.verify(chain).map(|()| true)?,
         };

@@ -15,7 +15,8 @@ use crate::input::normalize_pem;
 #[derive(Debug, Clone)]
 pub struct Trust {
     pub(super) roots: RootCertStore,
-    /// A server that presents one of these needs no issuer.
+    /// The certificates in the CA bundle. A server that presents one of these directly is trusted
+    /// without chain verification.
     pub(super) certificates: Vec<CertificateDer<'static>>,
     /// A name that is accepted in addition to a pod's own.
     pub(super) other_name: Option<ServerName<'static>>,
@@ -23,9 +24,9 @@ pub struct Trust {
 
 /// Reads the CA again from the source that provided it at the start.
 pub(crate) struct CaReader {
-    /// Such as `--ca-cert`.
+    /// The CA's source for messages, such as `--ca-cert`.
     pub(crate) source: String,
-    /// Limits its own rate, and returns its last result in between.
+    /// Reads the CA. It is rate limited, and returns its previous result if called again too soon.
     pub(crate) read: Box<dyn Fn() -> LocalBoxFuture<'static, Result<Trust, String>>>,
 }
 
@@ -122,7 +123,7 @@ impl Trust {
         self.certificates.len() > before
     }
 
-    /// Also accepts a certificate for this name, if it is a valid one.
+    /// Also accepts server certificates for this name. An invalid name is ignored.
     pub(crate) fn accept_name(&mut self, name: &str) {
         self.other_name = ServerName::try_from(name.to_owned()).ok();
     }

@@ -124,7 +124,8 @@ pub(super) struct SealBody {
 impl SealBody {
     /// Returns the progress of a manual (Shamir) unseal, or `None` with auto-unseal.
     pub(super) fn keys(&self) -> Option<UnsealKeys> {
-        // Up to 2.3, a server with auto-unseal also reports the type `shamir`.
+        // Check `recovery_seal` too: up to 2.3, a server with auto-unseal also reports the type
+        // `shamir`.
         (self.kind == SHAMIR && !self.recovery_seal).then_some(UnsealKeys {
             given: self.progress,
             needed: self.t,
@@ -134,7 +135,8 @@ impl SealBody {
 
 impl From<SealBody> for SealStatus {
     fn from(body: SealBody) -> Self {
-        // With auto-unseal, `shamir` can only be the type of the recovery keys.
+        // With auto-unseal, `shamir` is the type of the recovery keys, so leave the seal type
+        // unknown.
         let is_recovery = body.recovery_seal && body.kind == SHAMIR;
         Self {
             seal: present(Some(body.kind)).filter(|_| !is_recovery),
@@ -146,7 +148,8 @@ impl From<SealBody> for SealStatus {
 /// `sys/leader` (O14).
 #[derive(Deserialize)]
 pub(super) struct LeaderBody {
-    /// Unused. OpenBao always sends it, so requiring it rejects any other JSON as a response.
+    /// Never read. OpenBao always sends this field, so requiring it rejects JSON from any other
+    /// source.
     #[serde(rename = "ha_enabled")]
     _ha_enabled: bool,
     #[serde(default)]
@@ -164,7 +167,7 @@ impl From<LeaderBody> for LeaderAnswer {
             is_self: body.is_self,
             leader_address: present(body.leader_address),
             leader_cluster_address: present(body.leader_cluster_address),
-            // On standbys, 2.4 and 2.5 report Go's zero time (the year 1).
+            // Ignore Go's zero time (the year 1), which 2.4 and 2.5 report on standbys.
             active_time: body
                 .active_time
                 .and_then(|time| time.parse::<Timestamp>().ok())
