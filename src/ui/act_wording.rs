@@ -127,7 +127,8 @@ pub(super) fn done(action: &Action, verbose: bool) -> Option<String> {
     })
 }
 
-/// The action as an imperative; it names partitions and `OnDelete` only if `verbose`.
+/// Describes the action in the imperative, such as `replace prod-1`. Partitions and `OnDelete` are
+/// mentioned only if `verbose` is set.
 pub(super) fn label(action: &Action, verbose: bool) -> String {
     match action {
         _ if verbose => action.to_string(),

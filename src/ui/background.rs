@@ -16,7 +16,7 @@ const WAITING: usize = 4096;
 
 /// A renderer that passes events to the rendering thread.
 pub struct Background {
-    /// `None` after `close`.
+    /// The queue to the rendering thread. `close` drops it, which tells the thread to finish.
     parts: Option<SyncSender<Part>>,
     result: SyncSender<Document>,
 }

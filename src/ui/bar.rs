@@ -32,7 +32,7 @@ impl Bar {
     }
 }
 
-/// Shows the bytes of a transfer. Dropping it clears the line.
+/// A progress bar for the bytes of an upload or download. Dropping it clears the line.
 #[derive(Debug)]
 pub(crate) struct Transfer(ProgressBar);
 

@@ -7,7 +7,7 @@ use super::{
 
 /// Returns a summary line, followed by a line for each invariant if `wordy` is set.
 pub fn lines(invariants: &[Invariant], wordy: bool) -> Vec<String> {
-    // Recordings from release 001a41e have no list.
+    // The list is empty in recordings from release 001a41e, which did not store these results.
     if invariants.is_empty() {
         return vec!["this recording has no results for individual invariants".to_owned()];
     }

@@ -49,7 +49,7 @@ pub fn targets(out: &mut dyn Write, look: Look, list: &TargetList) -> io::Result
     Ok(())
 }
 
-/// Writes one fact on each line, and omits the empty ones.
+/// Writes baoctl's version, build details and tested versions, omitting those that are empty.
 ///
 /// # Errors
 /// When the output cannot be written to.

@@ -156,7 +156,7 @@ impl Screen {
         self.quiet().renderer().close(result)
     }
 
-    /// Like [`Self::present`], with the fields that the public documents lack.
+    /// Like [`Self::present`], but also shows the extra fields of the `SupplementedDocument`.
     pub(crate) fn present_supplemented(self, result: &SupplementedDocument<'_>) -> io::Result<()> {
         let mut out = io::stdout().lock();
         match self.format {
@@ -190,7 +190,7 @@ impl Screen {
         }
     }
 
-    /// Like [`Self::announce`], for something that needs no attention.
+    /// Like [`Self::announce`], but dimmed, for information that needs no action.
     pub(crate) fn note(self, text: &str) -> io::Result<()> {
         match self.progress() {
             Some(_) => writeln!(io::stderr(), "{}", self.err.paint(Tone::Faint, text)),
@@ -251,7 +251,7 @@ impl Renderer for Streamed {
     }
 }
 
-/// Progress on stderr, one result at the end.
+/// Writes progress to stderr, and a single result when the command ends.
 struct Presented {
     progress: Option<Plain<io::Stderr>>,
     screen: Screen,

@@ -15,12 +15,12 @@ pub(super) struct Steps<'a> {
 }
 
 impl<'a> Steps<'a> {
-    /// `text` is used only if there are no `steps`.
+    /// Collects `steps`, or the lines of `text` if there are no structured steps.
     pub(super) fn of(steps: &'a [NextStep], text: impl IntoIterator<Item = &'a String>) -> Self {
         Self::default().and(steps, text)
     }
 
-    /// Appends more steps, with the same fallback to `text`.
+    /// Appends `steps`, or the lines of `text` if `steps` is empty.
     pub(super) fn and(
         mut self,
         steps: &'a [NextStep],

@@ -42,7 +42,7 @@ pub fn success(out: &mut dyn Write, look: Look, result: &Document) -> io::Result
     }
 }
 
-/// Like [`success`], with the fields that the public documents lack.
+/// Like [`success`], but also prints the extra fields of the `SupplementedDocument`.
 pub(crate) fn supplemented(
     out: &mut dyn Write,
     look: Look,
@@ -108,7 +108,8 @@ pub fn failure(out: &mut dyn Write, look: Look, result: &Document) -> io::Result
         .section(out, look, title)
 }
 
-/// The sections of [`failure`], for a cluster of a fleet.
+/// Collects the evidence, cluster state and progress that [`failure`] would print, for one cluster
+/// of a fleet.
 pub(crate) fn member_failure(cluster: ClusterId, run: &UpgradeResult) -> MemberFailure {
     MemberFailure {
         cluster,
@@ -124,7 +125,7 @@ fn cluster_state(health: &ClusterHealth) -> Vec<String> {
     risk.into_iter().chain(health.lines()).collect()
 }
 
-/// An error with its hints.
+/// Prints an error, followed by its hints.
 ///
 /// # Errors
 /// When the output cannot be written to.

@@ -98,8 +98,8 @@ impl<W: Write> Plain<W> {
         let mut lines = Vec::new();
         let look = self.look;
         match &event.event {
-            // The wait is over, so drop its held-back line. After a preflight, that wait belonged
-            // to an earlier process.
+            // The wait is over, so drop its held-back line. A preflight means that a new process
+            // has started, so any pending wait belonged to the previous one.
             EventKind::ActionStarted { .. }
             | EventKind::PreflightDone { .. }
             | EventKind::PodDone { .. } => self.wait = None,
@@ -172,7 +172,8 @@ impl<W: Write> Plain<W> {
     }
 }
 
-/// Writes each command that ends a wait on its own line, without wrapping.
+/// For each wait that the user can end with a command, writes that command on its own line, without
+/// wrapping.
 fn write_remedies(out: &mut dyn Write, look: Look, blockers: &[Blocker]) -> io::Result<()> {
     for (description, command) in blockers.iter().filter_map(Blocker::remedy) {
         let description = format!("{description}:");

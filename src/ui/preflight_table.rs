@@ -16,7 +16,7 @@ use super::{
     wording::count,
 };
 
-/// The whole report, grouped by category.
+/// Writes the findings, grouped by category, and a summary line.
 ///
 /// # Errors
 /// When the output cannot be written to.
@@ -102,7 +102,8 @@ pub fn without_repetition(result: &Document) -> Option<Document> {
     Some(Document::UpgradeResult(run))
 }
 
-/// `31 passed, 1 warning, 2 failed`; kinds that did not occur are left out.
+/// Counts the findings by verdict, such as `31 passed, 1 warning, 2 failed`. Zero counts are
+/// omitted, except for passed checks.
 #[must_use]
 pub fn summary(findings: &[Finding]) -> String {
     let number = |verdict| {

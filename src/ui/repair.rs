@@ -16,7 +16,7 @@ use super::{
 };
 use crate::model::repair::{Event, Report};
 
-/// Writes what each server has, the steps and the warnings.
+/// Writes a table of the servers' states, then the planned steps and the warnings.
 pub(crate) fn plan(
     out: &mut dyn Write,
     look: Look,
@@ -60,11 +60,11 @@ fn warning(out: &mut dyn Write, look: Look, text: &str) -> io::Result<()> {
     )
 }
 
-/// Prints events on standard error.
+/// Prints a repair's progress events on stderr.
 pub(crate) struct Progress {
     screen: Screen,
     bar: RefCell<Option<Transfer>>,
-    /// The reasons to wait that the current step has shown.
+    /// The wait reasons already printed for the current step, so that each is printed once.
     shown: RefCell<Vec<String>>,
 }
 
@@ -104,11 +104,12 @@ impl Progress {
                     )
                 )
             }
-            // A wait for people is shown even without progress, because it would never end.
+            // Show a wait that has advice even if progress is off, because it does not end until
+            // the user acts.
             Event::Waiting { why, advice }
                 if self.screen.shows_progress() || !advice.is_empty() =>
             {
-                // Raft indexes in a reason change with every pass.
+                // Compare reasons without their Raft indexes, which change on every poll.
                 let gist = why.split(" index ").next().unwrap_or(why).to_owned();
                 if shown.contains(&gist) {
                     return Ok(());
@@ -122,7 +123,8 @@ impl Progress {
     }
 }
 
-/// Shows the result. With `has_plan`, people also get the plan, which they have not seen yet.
+/// Shows the result of a repair. Set `has_plan` if the plan has not been shown yet, so that
+/// human-readable output includes it.
 pub(crate) fn present(
     screen: Screen,
     document: &Document,

@@ -24,12 +24,12 @@ pub struct Report {
     failures: Vec<MemberFailure>,
 }
 
-/// One check, one pod, or the command itself.
+/// A test case: one check, one pod, one cluster of a fleet, or the command itself.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Case {
-    /// The check's category, `pods`, or `baoctl`.
+    /// The test suite: the check's category, `pods`, `wave NAME` in a fleet, or `baoctl`.
     pub suite: String,
-    /// The check's id, the pod's name, or what the command does.
+    /// The check's id, the pod's or cluster's name, or the kind of command, such as `upgrade`.
     pub name: String,
     /// The outcome.
     pub end: End,
@@ -63,7 +63,7 @@ impl End {
 }
 
 impl Report {
-    /// The report of a fleet command.
+    /// Creates the report of a fleet command, with the details of the clusters that failed.
     pub(crate) fn of_fleet(failures: &[MemberFailure]) -> Self {
         Self {
             failures: failures.to_vec(),

@@ -1,12 +1,13 @@
-//! The messages about a run that depend on its platform.
+//! The messages about a run that differ between operator and Helm chart clusters.
 
 use crate::model::record::RunRecord;
 
 pub(crate) struct RunText {
     pub(crate) begun: &'static str,
-    /// Appended to the message of a stop.
+    /// Appended to the message for a run that stopped at a requested stage.
     pub(crate) after_stop: &'static str,
-    /// Follows the statement that progress is stored.
+    /// Appended to the message for a run that stopped at a safe point, after "Progress is stored in
+    /// the cluster".
     pub(crate) after_safe_stop: &'static str,
     pub(crate) after_forced_exit: &'static str,
     /// The text of the `paused` row in `status` if the run needs the operator paused and it is not.

@@ -68,7 +68,7 @@ impl StatusLine {
         self.bar.set_message(lines.join("\n  "));
     }
 
-    /// Shows a text with the time that is left, until the line is dropped.
+    /// Shows `text` with a countdown of the seconds that remain of `length`.
     pub(crate) fn count_down(&self, text: &str, length: Duration) {
         let left = move |state: &ProgressState, out: &mut dyn std::fmt::Write| {
             let _ = write!(out, "{}", length.saturating_sub(state.elapsed()).as_secs());

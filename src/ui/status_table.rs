@@ -17,7 +17,7 @@ use super::{
     wording::{moment, way},
 };
 
-/// The state in a few labelled lines, then a table of the pods.
+/// Writes the cluster's state as labelled lines, then a table of the pods and the next steps.
 ///
 /// # Errors
 /// When the output cannot be written to.

@@ -127,7 +127,8 @@ fn next(document: &Document) -> Vec<String> {
     }
 }
 
-/// Each description, with its command on the next line; `text` if the steps are not structured.
+/// Returns each step's description, with its command on the next line. Falls back to `text` if
+/// there are no structured steps.
 fn step_lines(steps: &[NextStep], text: &[String]) -> Vec<String> {
     if steps.is_empty() {
         return text.to_vec();

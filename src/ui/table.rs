@@ -53,8 +53,9 @@ pub fn write<const N: usize>(
     Ok(())
 }
 
-/// Like [`write()`]. If the rows do not fit even without the spare columns, the values of column
-/// `group` become headings. A context name can be longer than the rest of its row.
+/// Like [`write()`], but if the rows do not fit even without the spare columns, prints the values
+/// of column `group` as headings instead. This is for context names, which can be longer than the
+/// rest of the row.
 pub(super) fn write_grouped<const N: usize>(
     out: &mut dyn Write,
     look: Look,

@@ -17,13 +17,14 @@ pub struct Watched {
     screen: Screen,
     /// The area that is redrawn in place, on a terminal.
     line: Option<StatusLine>,
-    /// Whether each change is written.
+    /// Whether each changed status is appended to stdout, rather than only the final one.
     writes_changes: bool,
     stream: Ndjson<io::Stdout>,
     last: Option<Summary>,
 }
 
-/// What has to change for a status to be written again.
+/// The status without its counters, and each problem's id and pods. A status is written again only
+/// if this changes.
 type Summary = (Document, Vec<(ProblemId, Vec<PodName>)>);
 
 impl Watched {

@@ -287,7 +287,7 @@ pub fn way(from: &Version, to: &Version, look: Look) -> String {
     }
 }
 
-/// `1 pod`, `2 pods`.
+/// Formats a number with a singular or plural noun, such as `1 pod` or `2 pods`.
 #[must_use]
 pub fn count(number: u64, noun: &str) -> String {
     let plural = if number == 1 { "" } else { "s" };
@@ -323,7 +323,7 @@ pub fn bytes(size: u64) -> String {
     )
 }
 
-/// Day and time to the second, in UTC.
+/// Formats a timestamp as a UTC date and time, to the second.
 #[must_use]
 pub fn moment(at: Timestamp) -> String {
     at.strftime("%Y-%m-%d %H:%M:%SZ").to_string()

@@ -36,7 +36,7 @@ pub struct FleetReport {
     pub peak_rss_kib: Option<u64>,
 }
 
-/// Adds the fleet's fields of `SupplementedDocument` to the schema of the report.
+/// Adds `credentials` and `failures`, which `SupplementedDocument` writes, to the report's schema.
 #[cfg(test)]
 fn with_supplement(schema: &mut schemars::Schema) {
     let description = "The credentials that the file names, with the clusters that receive each.";
@@ -49,7 +49,7 @@ fn with_supplement(schema: &mut schemars::Schema) {
     super::add_to_schema::<Vec<MemberFailure>>(schema, "failures", description);
 }
 
-/// What a single run or `status` would show about a cluster, beyond its message and next steps.
+/// The evidence, state and progress of a cluster that failed, stopped or is unhealthy.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
@@ -113,7 +113,7 @@ impl FleetReport {
         }
     }
 
-    /// How many clusters are in each state.
+    /// Returns the number of clusters in each state as text, such as `1 failed, 3 upgraded`.
     pub(crate) fn summary(&self) -> String {
         use MemberState::{Blocked, Failed, Pending, Stopped, Unhealthy, UpToDate, Upgraded};
         let states = [

@@ -77,8 +77,8 @@ pub enum Document {
     FleetReport(Box<FleetReport>),
 }
 
-/// A document as it is written. Add new output fields here: the document types are public, so
-/// they cannot gain fields.
+/// A document plus the extra fields that are serialized with it. Add new output fields here,
+/// because adding a field to a public document type would break the API.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct SupplementedDocument<'a> {
@@ -207,7 +207,7 @@ pub struct UpgradePlan {
     /// The command that runs the plan.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next: Vec<String>,
-    /// The same commands as steps, with descriptions.
+    /// The suggested next steps, each with a description and any command to run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next_steps: Vec<NextStep>,
 }

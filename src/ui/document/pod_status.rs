@@ -49,7 +49,8 @@ pub enum PodRole {
     Standby,
     /// A permanent non-voter.
     ReadReplica,
-    /// A blue or green server that is not a voter.
+    /// A server that is not a voter in the Raft configuration, such as a green server before
+    /// promotion.
     NonVoter,
     /// The only server, without Raft.
     Standalone,
@@ -86,7 +87,7 @@ fn colour(observed: &Observation, workload: &Workload) -> Option<Colour> {
     }
 }
 
-/// The pods, voters first.
+/// Returns the status of each pod, voters first.
 pub(super) fn pods(observed: &Observation) -> Vec<PodStatus> {
     let committed = observed
         .nodes

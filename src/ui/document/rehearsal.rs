@@ -28,8 +28,8 @@ pub struct Rehearsal {
     pub lost: u64,
     /// The longest time without an acknowledged write, in milliseconds.
     pub longest_gap_ms: u64,
-    /// Whether the operator was unpaused while baoctl was not running and could not prevent pod
-    /// replacements. The pods that the operator then replaced are not checked.
+    /// Whether the operator was unpaused while baoctl was down and could not prevent pod
+    /// replacements, in which case those replacements are not checked.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub exposed: bool,
     /// The planned faults.
@@ -109,7 +109,8 @@ pub struct RehearsalReport {
     pub scenario: String,
     /// The number of rehearsals requested.
     pub planned: u64,
-    /// The number of rehearsals completed. It is lower if the series was stopped early.
+    /// The number of rehearsals completed, which is less than `planned` if the series stopped
+    /// early.
     pub runs: u64,
     /// The number of rehearsals for each exit code.
     #[serde(deserialize_with = "counts_by_exit_code")]
@@ -154,7 +155,8 @@ pub struct RehearsalReport {
     pub seconds: f64,
 }
 
-/// JSON keys are strings, and serde does not convert them to numbers inside a tagged enum.
+/// Deserializes a map whose keys are exit codes. JSON keys are strings, and serde does not convert
+/// them to numbers inside a tagged enum.
 fn counts_by_exit_code<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<u8, u64>, D::Error> {
@@ -188,7 +190,7 @@ const fn is_zero(count: &u64) -> bool {
 pub struct CrashTally {
     /// The number of writes in a run without a crash.
     pub writes: u64,
-    /// The number of crash points. Each write has three: before the request, before the response
+    /// The number of crash points, three for each write: before the request, before the response
     /// and after the response.
     pub points: u64,
     /// The number of crashes that led to the same final state as a run without a crash.
@@ -286,7 +288,7 @@ impl RehearsalReport {
     }
 }
 
-/// One invariant.
+/// A safety rule that the simulator checks, with its result.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]

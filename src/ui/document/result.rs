@@ -103,7 +103,7 @@ pub struct UpgradeResult {
     /// The suggested commands to run next.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next: Vec<String>,
-    /// The same commands as steps, with descriptions.
+    /// The suggested next steps, each with a description and any command to run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next_steps: Vec<NextStep>,
     /// The number of requests that baoctl sent.

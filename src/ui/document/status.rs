@@ -86,7 +86,7 @@ pub struct UpgradeStatus {
     pub storage: Option<String>,
     /// The Degraded condition, if its status is True.
     pub degraded: Option<Condition>,
-    /// Leader and quorum.
+    /// The cluster's leader and quorum.
     #[serde(
         flatten,
         serialize_with = "health_fields::serialize",
@@ -99,7 +99,7 @@ pub struct UpgradeStatus {
     pub health: Option<ClusterHealth>,
     /// The pods, voters first.
     pub pods: Vec<PodStatus>,
-    /// What could not be observed.
+    /// The information that could not be read, each item with the reason.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unknown: Vec<String>,
     /// The problems that prevent an unfinished or declared upgrade from finishing.
@@ -108,7 +108,7 @@ pub struct UpgradeStatus {
     /// The suggested commands to run next, if something is unfinished.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next: Vec<String>,
-    /// The same commands as steps, with descriptions.
+    /// The suggested next steps, each with a description and any command to run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next_steps: Vec<NextStep>,
 }
@@ -145,7 +145,8 @@ pub struct TemplateStatus {
     /// Whether Kubernetes replaces outdated pods automatically, because the update strategy is not
     /// `OnDelete`.
     pub rolls_by_itself: bool,
-    /// The running version, if the template's is older.
+    /// The version that the pods run, present only if the template has an older version and a
+    /// restart would downgrade them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub downgrades_from: Option<Version>,
     /// The pods that match the template, but started before their configuration changed.
@@ -302,7 +303,8 @@ impl UpgradeStatus {
         }
     }
 
-    /// Removes what applies only to Raft.
+    /// Marks the cluster as using a storage type other than Raft, and removes the leader and
+    /// quorum.
     pub(crate) fn without_raft(&mut self, storage: &str) {
         self.storage = Some(storage.to_owned());
         self.health = None;
@@ -317,7 +319,7 @@ impl UpgradeStatus {
         self.unknown.push(why);
     }
 
-    /// Fails a status that has pods, none of which responded.
+    /// Fails the status as unreachable if the cluster has pods and none of their servers responded.
     pub(crate) fn require_a_response(&mut self) {
         let is_silent = |pod: &PodStatus| pod.version.is_none();
         if self.exit_code == ExitCode::Ok

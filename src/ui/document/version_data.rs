@@ -15,7 +15,7 @@ pub(crate) struct VersionDataUse {
     /// The file that was passed with `--version-data`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) file: Option<String>,
-    /// The listed versions that are newer than the data.
+    /// The versions of the listed clusters that the version data does not cover.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) unknown_versions: Vec<String>,
 }
@@ -44,7 +44,7 @@ impl VersionDataUse {
     }
 }
 
-/// Adds the field of `SupplementedDocument` to the schema of a document.
+/// Adds `versionData`, which `SupplementedDocument` writes, to the schema of a document.
 #[cfg(test)]
 pub(super) fn add_to_schema(schema: &mut schemars::Schema) {
     let description = "The date and origin of the facts about OpenBao releases.";

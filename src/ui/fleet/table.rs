@@ -1,4 +1,4 @@
-//! A row for each cluster of a fleet, then its problems.
+//! Prints a fleet's result: a table with a row for each cluster, followed by the problems.
 
 use std::io::{self, Write};
 
@@ -17,7 +17,7 @@ use crate::{
     },
 };
 
-/// The most clusters that are named for one problem. The table and JSON have all of them.
+/// The maximum number of clusters to name under one problem. The table and JSON list all clusters.
 const NAMED: usize = 5;
 
 /// One problem, and the clusters that have it.
@@ -27,7 +27,7 @@ struct Problem<'a> {
     /// The next steps for the first of the clusters.
     steps: &'a [NextStep],
     clusters: Vec<&'a MemberReport>,
-    /// Another of the clusters has different steps.
+    /// Whether any other cluster in `clusters` has next steps that differ from `steps`.
     steps_differ: bool,
     failure: Option<&'a MemberFailure>,
 }
@@ -113,8 +113,8 @@ fn write_credential(out: &mut dyn Write, look: Look, used: &CredentialUse) -> io
     })
 }
 
-/// Identical problems become one, unless a cluster has evidence of its own. Failures come before
-/// warnings.
+/// Groups the clusters by problem text, with failures before warnings. A cluster that has its own
+/// failure details is not grouped, so that those details are shown.
 fn problems<'a>(report: &'a FleetReport, failures: &'a [MemberFailure]) -> Vec<Problem<'a>> {
     let mut problems: Vec<Problem<'_>> = Vec::new();
     for member in &report.clusters {

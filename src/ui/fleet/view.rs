@@ -28,7 +28,7 @@ pub(crate) struct FleetView {
     screen: Screen,
     stream: Option<Ndjson<io::Stdout>>,
     status: Option<StatusLine>,
-    /// The status line shows a countdown instead of the rows.
+    /// Whether a wave is soaking. The status line then shows a countdown instead of the rows.
     is_soaking: bool,
     running: BTreeMap<ClusterId, Row>,
 }
@@ -108,7 +108,7 @@ impl FleetView {
         self.screen.present_supplemented(result)
     }
 
-    /// Updates the rows, and returns the line that stays in the scrollback.
+    /// Updates the rows from an event, and returns the permanent line to print for it, if any.
     fn take(&mut self, event: &FleetEventKind) -> Option<(Tone, String)> {
         Some(match event {
             FleetEventKind::WaveStarted { wave, clusters } => (

@@ -14,7 +14,8 @@ use super::{LiveView, NoReturn};
 
 /// The minimum number of rows for the pod table, however short the terminal is.
 const FEWEST: usize = 3;
-/// The maximum number of lines for each cluster summary, and for the current wait.
+/// The maximum number of wrapped lines, as (the heading and the cluster line each, the current
+/// wait).
 const MOST: (usize, usize) = (2, 3);
 /// On a terminal with fewer rows than this, text is truncated to one line instead of wrapped.
 const LOW: usize = 12;
@@ -146,7 +147,7 @@ impl LiveView {
     }
 }
 
-/// Minutes and seconds.
+/// Formats a duration as `M:SS`.
 fn clock(seconds: u64) -> String {
     format!("{}:{:02}", seconds / 60, seconds % 60)
 }

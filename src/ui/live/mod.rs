@@ -148,7 +148,7 @@ impl LiveView {
         if self.phase.is_some() {
             self.pods.retain(is_known);
         }
-        // Add the pods that the plan omits because they were already upgraded.
+        // Add the pods that are not in the plan, such as those that were already upgraded.
         for (pod, _) in &health.versions {
             if !self.pods.contains(pod) {
                 self.pods.push(pod.clone());
