@@ -4,7 +4,8 @@ use std::path::PathBuf;
 
 use clap::{ArgMatches, Args, ValueEnum, parser::ValueSource};
 
-/// The auth mount that the operator uses, and the JWT audience that it requires.
+/// The defaults of `--auth-mount` and `--jwt-audience`: the operator's auth mount, and the audience
+/// that it requires.
 const MOUNT: &str = "jwt-operator";
 const AUDIENCE: &str = "openbao-internal";
 
@@ -120,15 +121,17 @@ pub struct AccessArgs {
         hide_env_values = true
     )]
     pub connect: ConnectChoice,
-    /// Ignore the environment and the token of `bao login`, which belong to one cluster.
+    /// Whether to ignore the environment and the token of `bao login`. Fleets set this, because
+    /// those credentials are meant for one cluster only.
     #[arg(skip)]
     pub flags_only: bool,
-    /// Which of the flags that have a default were given.
+    /// Whether the user set `--auth-mount` and `--jwt-audience` explicitly.
     #[arg(skip)]
     pub given: Given,
 }
 
-/// Which of the flags that have a default were given, on the command line or in a variable.
+/// Records whether `--auth-mount` and `--jwt-audience` were set, on the command line or in the
+/// environment. Their values alone do not show this, because both have defaults.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Given {
     pub(crate) auth_mount: bool,
@@ -183,7 +186,7 @@ impl AccessArgs {
             .collect()
     }
 
-    /// The given flags that describe a login.
+    /// Returns the names of the login flags that the user set.
     pub(crate) fn login_flags(&self) -> impl Iterator<Item = &'static str> + use<> {
         given([
             ("--auth-mount", self.given.auth_mount),
@@ -194,7 +197,7 @@ impl AccessArgs {
         ])
     }
 
-    /// The given flags that describe a connection to the servers.
+    /// Returns the names of the login, token, TLS and connection flags that the user set.
     pub(crate) fn server_flags(&self) -> impl Iterator<Item = &'static str> + use<> {
         self.login_flags().chain(given([
             ("--token-file", self.token_file.is_some()),
@@ -234,7 +237,7 @@ impl Default for AccessArgs {
     }
 }
 
-/// `--connect`.
+/// The value of `--connect`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub enum ConnectChoice {
     /// Connect directly if baoctl runs in a pod; otherwise use port forwarding

@@ -21,7 +21,8 @@ pub struct BlueGreenArgs {
     /// Name of the OpenBaoCluster
     pub cluster: Option<String>,
     /// Target version. Defaults to spec.version
-    // The field's type is released API, so `DECLARED` stands for an omitted flag.
+    // Making this field an `Option` would break the public API, so the placeholder version
+    // `DECLARED` means that the flag was omitted.
     #[arg(long, value_name = "VERSION", default_value = DECLARED_WORD, hide_default_value = true, value_parser = target)]
     pub to: Version,
     /// Target image
@@ -107,7 +108,7 @@ pub struct WayBackArgs {
     pub change: ChangeArgs,
 }
 
-/// `--until`.
+/// The value of `--until`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum UntilArg {
     /// The green servers are in sync as non-voters

@@ -23,7 +23,7 @@ pub struct ChangeArgs {
     pub run: RunArgs,
     #[command(flatten)]
     pub(crate) supplement: ChangeSupplement,
-    /// Waivers.
+    /// The flags that waive safety rules.
     #[command(flatten)]
     pub waivers: WaiverArgs,
     /// The flags for getting past the operator's admission lock.
@@ -37,7 +37,7 @@ pub struct ChangeArgs {
     pub reports: ReportArgs,
 }
 
-/// The flags that are not part of the public API.
+/// Additional flags of `ChangeArgs`, grouped here to keep them out of the public API.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct ChangeSupplement {
     #[command(flatten)]
@@ -104,7 +104,8 @@ pub(crate) fn parse_image(text: &str) -> Result<String, String> {
     }
 }
 
-/// A shorter timeout could evict a leader whose step-down is proceeding normally.
+/// Parses `--step-down-timeout`, with a minimum of 15 s. A shorter timeout could evict a leader
+/// whose step-down is proceeding normally.
 fn step_down_timeout(text: &str) -> Result<Duration, String> {
     let timeout = duration::parse(text)?;
     if timeout < Duration::from_secs(15) {
@@ -240,7 +241,7 @@ impl FromStr for OperatorAccount {
     }
 }
 
-/// `--order`.
+/// The value of `--order`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub enum OrderArg {
     /// Use the order with the fewest leader changes
@@ -262,7 +263,7 @@ impl From<OrderArg> for OrderChoice {
     }
 }
 
-/// `--step-down-via`.
+/// The value of `--step-down-via`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub enum StepDownArg {
     /// Send the request directly to the leader

@@ -13,7 +13,7 @@ use super::{
 };
 use crate::model::version::Version;
 
-/// The subcommands.
+/// The subcommands of `baoctl fleet`.
 #[derive(Debug, Clone, Subcommand)]
 pub enum FleetCommand {
     /// Run preflight on every cluster of a fleet file, without changing any
@@ -58,7 +58,7 @@ pub struct FleetUpgradeArgs {
     pub(crate) timeout: Option<Duration>,
 }
 
-/// The reports of a fleet command.
+/// The flags that select a fleet command's report files.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct FleetReportArgs {
     /// Write a JUnit XML report with a test case for each cluster

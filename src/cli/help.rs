@@ -81,8 +81,9 @@ pub(super) fn shorten(command: clap::Command) -> clap::Command {
         .mut_subcommands(shorten)
 }
 
-/// Prints the text after the flags through the template, which clap does not wrap. A command that is
-/// broken over two lines would lose its last flags, such as `--dry-run`, when it is pasted.
+/// Moves the text after the flags into the help template, which clap does not wrap, and wraps all
+/// of it except the example commands. A command that is broken over two lines would lose its last
+/// flags, such as `--dry-run`, when it is pasted.
 pub(super) fn keep_commands_whole(
     command: clap::Command,
     is_long: bool,
@@ -112,7 +113,7 @@ pub(super) fn keep_commands_whole(
     ))
 }
 
-/// The heading and the first three examples, for a `-h` that has no room for all of them.
+/// Returns the heading and the first three examples, to keep `-h` short.
 pub(super) fn first_examples(examples: &str) -> String {
     examples.lines().take(4).collect::<Vec<_>>().join("\n")
 }
@@ -234,7 +235,7 @@ Examples:
   baoctl completions zsh > \"${fpath[1]}/_baoctl\"
   baoctl completions fish > ~/.config/fish/completions/baoctl.fish";
 
-/// Examples, then the exit codes.
+/// Appends the table of exit codes to the examples.
 pub(super) fn with_exit_codes(examples: &str) -> String {
     let mut text = format!("{examples}\n\nExit codes (the same in every output format):");
     for code in ExitCode::ALL {

@@ -4,7 +4,7 @@ use clap::ValueEnum;
 
 use crate::model::{platform::ApiGroup, rights::ClusterKind};
 
-/// `--kind`.
+/// The value of `--kind`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum KindArg {
     /// An OpenBaoCluster managed by the operator

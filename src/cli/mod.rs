@@ -90,7 +90,8 @@ pub struct Cli {
     pub command: Command,
 }
 
-/// The flags that the public types cannot hold.
+/// Parsed flags that are kept outside `Cli`, because adding fields to its public types would break
+/// the API.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct CliSupplement {
     pub(crate) status: StatusSupplement,
@@ -124,7 +125,7 @@ impl Cli {
         }
     }
 
-    /// Like `of`, but includes the commands and flags that the public types lack.
+    /// Like `of`, but also returns the recovery commands and the flags in `CliSupplement`.
     pub(crate) fn supplemented(arguments: &[OsString]) -> Result<Parsed, clap::Error> {
         let is_empty = |name: &OsStr| env::var_os(name).is_some_and(|set| set.is_empty());
         let mut command = help::shorten(without_variables(Self::command(), is_empty));
@@ -281,7 +282,7 @@ pub enum Command {
     Version,
 }
 
-/// `baoctl pause`.
+/// Flags of `baoctl pause`.
 #[derive(Debug, Clone, Args)]
 pub struct PauseArgs {
     /// Name of the OpenBaoCluster
@@ -297,7 +298,7 @@ pub struct PauseArgs {
     pub timeout: Option<Duration>,
 }
 
-/// `baoctl completions`.
+/// Arguments of `baoctl completions`.
 #[derive(Debug, Clone, Args)]
 pub struct CompletionsArgs {
     /// Shell to generate the script for

@@ -70,7 +70,7 @@ pub struct OutputArgs {
     pub log_file: Option<PathBuf>,
 }
 
-/// `--output`.
+/// The value of `--output`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub enum Format {
     /// Human-readable text
@@ -172,7 +172,7 @@ impl Format {
     }
 }
 
-/// `--color`.
+/// The value of `--color`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub enum ColorChoice {
     /// Use color if the terminal supports it
@@ -184,7 +184,7 @@ pub enum ColorChoice {
     Never,
 }
 
-/// `--progress`.
+/// The value of `--progress`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub enum ProgressChoice {
     /// Show a live view on a terminal; otherwise print plain lines

@@ -52,7 +52,7 @@ pub struct PreflightArgs {
     /// Lowest verdict that fails the command
     #[arg(long, value_enum, value_name = "VERDICT", default_value_t)]
     pub fail_on: FailOn,
-    /// Waivers.
+    /// The flags that waive safety rules.
     #[command(flatten)]
     pub waivers: WaiverArgs,
     /// The flags for getting past the operator's admission lock.
@@ -66,7 +66,7 @@ pub struct PreflightArgs {
     pub reports: ReportArgs,
 }
 
-/// `--strategy`.
+/// The value of `--strategy`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum StrategyArg {
     /// Replace the pods one at a time
@@ -76,7 +76,7 @@ pub enum StrategyArg {
     BlueGreen,
 }
 
-/// `--fail-on`.
+/// The value of `--fail-on`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub enum FailOn {
     /// Also fail on a warning

@@ -56,7 +56,8 @@ pub struct RbacArgs {
     pub openbao_policy: bool,
 }
 
-/// The additional values of `--for`. [`PurposeArg`] is public, so it cannot gain variants.
+/// The values of `--for` that name recovery commands, as (value, purpose, help text). They are not
+/// in [`PurposeArg`], because adding variants would break the public API.
 const RECOVERY: [(&str, RecoveryPurpose, &str); 3] = [
     (
         "snapshot",
@@ -94,7 +95,7 @@ pub(super) fn recovery_purpose(matches: &ArgMatches) -> Option<RecoveryPurpose> 
         .map(|(_, purpose, _)| *purpose)
 }
 
-/// `--for`.
+/// The value of `--for`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub enum PurposeArg {
     /// `baoctl status`

@@ -1,4 +1,5 @@
-//! The commands that the public [`super::Command`] cannot gain.
+//! The recovery commands: `snapshot`, `restore` and `repair`. They are not in [`super::Command`],
+//! because adding variants would break the public API.
 
 use std::{
     path::{Path, PathBuf},
@@ -19,7 +20,7 @@ use crate::model::{
     repair::{Goal, Method, Options, SealKey},
 };
 
-/// The counterpart of [`super::Cli`] for these commands.
+/// A parsed command line for a recovery command, the counterpart of [`super::Cli`].
 #[derive(Debug, Clone)]
 pub(crate) struct RecoveryCli {
     pub(crate) target: TargetArgs,
@@ -136,7 +137,8 @@ pub(crate) enum RepairCommand {
     },
 }
 
-/// `[CLUSTER] VALUE`. The help would show the cluster as required and the value as optional.
+/// The positional arguments `[CLUSTER] VALUE`, where VALUE is a file or a pod. They are hidden,
+/// because clap's help would show the cluster as required and the value as optional.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct Operands {
     #[arg(index = 1, required = true, hide = true, value_name = "FILE")]
@@ -150,7 +152,8 @@ impl Operands {
         self.value.as_deref().unwrap_or(Path::new(""))
     }
 
-    /// clap can skip an optional first value only if no flag is between the values.
+    /// If only one argument was given, moves it from `cluster` to `value`, and then returns
+    /// `cluster`. clap can skip an optional first argument only if no flag is between the two.
     fn settle(&mut self) -> &mut Option<String> {
         if self.value.is_none() {
             self.value = self.cluster.take().map(PathBuf::from);
@@ -193,7 +196,7 @@ pub(crate) struct RestoreArgs {
     arguments: RepairArgs,
 }
 
-/// The flags of every repair.
+/// The flags shared by `restore` and the `repair` subcommands.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct RepairArgs {
     /// Check the cluster and show the plan, without changing anything
@@ -237,20 +240,22 @@ pub(crate) struct ConfigArg {
     allow_unread_config: bool,
 }
 
-/// What a repair command asks for.
+/// What the user requested with `repair` or `restore`.
 pub(crate) enum Wish<'a> {
     Goal(Goal),
-    /// The goal needs the digest of the file.
+    /// A restore. It becomes a `Goal` only after the file is read, because the goal includes the
+    /// file's digest.
     Restore {
         file: &'a Path,
         method: Method,
         seal: SealKey,
     },
-    /// Only to see what each server has.
+    /// `repair quorum` without `--survivor`, which only shows the state of each server.
     Survivors,
 }
 
-/// A command by what it does.
+/// The work that a recovery command requests. `restore` and all `repair` subcommands map to
+/// `Repair`.
 pub(crate) enum Task<'a> {
     Save(&'a SaveArgs),
     Verify(&'a Path),
@@ -376,7 +381,7 @@ impl RecoveryCommand {
 }
 
 impl RecoveryCli {
-    /// `None` if the command line has another command.
+    /// Builds the recovery command from `matches`, or returns `None` for any other command.
     pub(super) fn of(matches: &ArgMatches) -> Result<Option<Self>, clap::Error> {
         if !matches
             .subcommand_name()

@@ -186,7 +186,7 @@ pub struct RehearseArgs {
     pub coloured: Option<ColouredArgs>,
 }
 
-/// `--speed`.
+/// The value of `--speed`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Speed {
     /// This multiple of real time.
@@ -210,7 +210,7 @@ impl FromStr for Speed {
     }
 }
 
-/// `--crashes`.
+/// The value of `--crashes`: the writes at which to kill baoctl.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Writes {
     /// Crash at each write that a run without faults makes.
@@ -234,7 +234,7 @@ impl FromStr for Writes {
     }
 }
 
-/// `--faults`.
+/// The value of `--faults`: the random faults to inject.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub enum Chance {
     /// No random faults.

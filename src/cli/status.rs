@@ -62,7 +62,8 @@ impl StatusArgs {
     }
 }
 
-/// Add new flags here: [`StatusArgs`] is public, so it cannot gain fields.
+/// Additional flags of `baoctl status`. Add new flags here, because adding a field to
+/// [`StatusArgs`] would break the public API.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct StatusSupplement {
     pub(crate) check: bool,

@@ -1,4 +1,4 @@
-//! `--version-data`.
+//! The `--version-data` flag, which names a file with newer facts about OpenBao releases.
 
 use std::path::{Path, PathBuf};
 
@@ -8,8 +8,8 @@ use super::{Command, fleet::FleetCommand, rehearse::RehearseCommand};
 
 const ID: &str = "version_data";
 
-/// The `--version-data` flag. Commands whose public argument types cannot gain a field add it with
-/// `flag` instead of flattening this type.
+/// The `--version-data` flag. `preflight` and `status` add it with `flag` instead of flattening
+/// this type, because a new field in their argument types would break the public API.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct VersionDataArgs {
     pub(crate) file: Option<PathBuf>,
