@@ -21,15 +21,17 @@ pub(crate) struct Limit(usize);
 
 impl Limit {
     pub(crate) const TOKEN: Self = Self(1);
-    /// The bundle of all public certificate authorities has about 200 KiB.
+    /// Leaves ample room for the bundle of all public certificate authorities, which is about 200
+    /// KiB.
     pub(crate) const PEM: Self = Self(4);
     pub(crate) const KUBECONFIG: Self = Self(16);
     /// The output of a login plugin, or a response from an identity provider.
     pub(crate) const LOGIN_RESPONSE: Self = Self(1);
-    /// etcd stores at most 1.5 MiB per object, and a pod usually has 10 KiB.
+    /// One response from the API server, which can be a list. etcd stores at most 1.5 MiB per
+    /// object, and a pod is usually 10 KiB.
     pub(crate) const API_RESPONSE: Self = Self(64);
     pub(crate) const SCENARIO: Self = Self(1);
-    /// Kubernetes allows no larger ConfigMap, which is where the Jobs of a fleet read it.
+    /// A fleet file. Fleet Jobs read it from a ConfigMap, which Kubernetes limits to 1 MiB.
     pub(crate) const FLEET: Self = Self(1);
     pub(crate) const VERSION_DATA: Self = Self(1);
     pub(crate) const RECORDING: Self = Self(32);
