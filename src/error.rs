@@ -56,7 +56,8 @@ impl Error {
         self
     }
 
-    /// A copy, with the causes folded into the message.
+    /// Returns a copy of the error. The source cannot be cloned, so the causes are appended to the
+    /// message instead.
     pub(crate) fn repeated(&self) -> Self {
         Self::new(self.code, self.body().message).steps(self.hints.clone())
     }

@@ -12,8 +12,9 @@ use crate::model::ci_commands::escape_text;
 /// requests at debug level.
 const ALL: &str = "info,baoctl=debug";
 
-/// Escapes log lines, which can quote errors from the cluster. The subscriber writes each line in
-/// one call.
+/// Writes log lines to stderr with CI logging commands escaped, because a line can quote errors
+/// from the cluster. The subscriber writes each line in one call, so a command is never split
+/// across writes.
 struct EscapedStderr;
 
 impl io::Write for EscapedStderr {
