@@ -190,7 +190,8 @@ impl<C: Clock + 'static> Kube<C> {
             .await
     }
 
-    /// A token of an existing ServiceAccount, by default for the API server's audience.
+    /// Requests a token for an existing ServiceAccount. If `audience` is `None`, the token is for
+    /// the API server.
     pub(crate) async fn account_token(
         &self,
         account: &str,

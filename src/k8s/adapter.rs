@@ -51,7 +51,7 @@ pub struct Access {
     pub maintenance_override: bool,
 }
 
-/// One `OpenBaoCluster` and its workloads on a Kubernetes cluster.
+/// The Kubernetes adapter for one OpenBao cluster, which the operator or the Helm chart manages.
 ///
 /// Implements [`crate::ports::Workloads`], [`crate::ports::Colours`],
 /// [`crate::ports::Checkpoints`] and [`crate::ports::Leases`]. Reads go to the API server until
@@ -68,8 +68,8 @@ pub struct Kube<C> {
     pub(super) may_create_account: Cell<bool>,
     pub(super) operator: OnceCell<OperatorAccount>,
     views: RefCell<VecDeque<Rc<DynamicObject>>>,
-    /// The object that was read last, and its parsed form. Most observations find the same object
-    /// again.
+    /// The OpenBaoCluster that was parsed last, with the result. Most observations find the same
+    /// object again, and need not parse it.
     read: RefCell<Option<(Rc<DynamicObject>, Cluster)>>,
     pub(super) workloads: WorkloadCache,
     schema: OnceCell<Schema>,
@@ -139,7 +139,7 @@ impl<C: Clock + 'static> Kube<C> {
     ///
     /// # Errors
     ///
-    /// No failure is known.
+    /// None is expected, because baoctl builds the stand-in itself.
     pub fn go_by_name(&self) -> Result<Cluster, PortError> {
         let cluster = by_name::cluster(&self.reference, self.operator_profile())?;
         Ok(self.by_name.get_or_init(|| cluster).clone())
@@ -225,11 +225,12 @@ impl<C: Clock + 'static> Kube<C> {
         });
     }
 
-    /// Returns the generation of the schema that the API server serves. The result is cached.
+    /// Returns which optional fields the served OpenBaoCluster schema has. The result is cached.
     ///
     /// # Errors
     ///
-    /// A request fails. A forbidden request is not an error: the next source is tried.
+    /// A request fails. If reading the CRD is forbidden, the OpenAPI document is used instead, and
+    /// then a guess from the object.
     pub async fn schema(&self) -> Result<Schema, PortError> {
         if let Some(schema) = self.schema.get() {
             return Ok(*schema);
@@ -328,7 +329,7 @@ impl<C: Clock + 'static> Kube<C> {
         read.as_ref().map(|(_, cluster)| cluster.clone())
     }
 
-    /// The policy of the OpenBaoCluster that was read last.
+    /// The `spec.imageVerification.failurePolicy` of the OpenBaoCluster that was parsed last.
     pub(crate) fn image_failure_policy(&self) -> ImageFailurePolicy {
         let read = self.read.borrow();
         let object = read.as_ref().map(|(object, _)| &**object);

@@ -31,7 +31,8 @@ pub async fn clusters(client: &Client, namespace: &str) -> Result<Vec<String>, P
     clusters_in(client, namespace, None).await
 }
 
-/// Like `clusters`, for one API group or for all. Each name appears once.
+/// Returns the names of the OpenBaoClusters in one API group, or in all if `group` is `None`. Each
+/// name appears once.
 pub(crate) async fn clusters_in(
     client: &Client,
     namespace: &str,
@@ -100,7 +101,8 @@ pub async fn all_clusters(client: &Client) -> Result<Vec<(ClusterRef, Fact<Clust
     Ok(found)
 }
 
-/// Fails if any served group cannot be listed, because the result would look complete.
+/// Calls `found` for each OpenBaoCluster. Fails if any served group cannot be listed, because a
+/// partial result would look complete.
 async fn list(
     client: &Client,
     namespace: Option<&str>,

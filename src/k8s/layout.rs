@@ -32,7 +32,7 @@ pub(super) struct Layout {
     pub(super) job_selector: String,
     /// If set, only the Jobs of this CronJob count (`docs/facts/chart.md` H7).
     pub(super) snapshot_cron_job: Option<String>,
-    /// The label selector of the operator's own pods.
+    /// The label selector of the operator's own pods. `None` for a chart cluster.
     pub(super) operator_selector: Option<&'static str>,
     pub(super) config: Generated,
 }
@@ -60,7 +60,8 @@ impl Layout {
             store: RunStore::Lease,
             resource: ApiResource::erase::<StatefulSet>(&()),
             selector: chart.selector.clone(),
-            // The StatefulSet has fewer labels than its pods.
+            // Select the StatefulSet by name, because it lacks some of the labels in the pods'
+            // selector.
             statefulsets: watcher::Config::default().fields(&format!("metadata.name={name}")),
             job_selector: String::new(),
             snapshot_cron_job: Some(format!("{name}-snapshot")),

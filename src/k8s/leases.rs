@@ -19,7 +19,7 @@ use crate::{
 fn read(stored: &Stored) -> Result<Lease, PortError> {
     let spec = stored.spec.as_ref();
     Ok(Lease {
-        // Other clients release a Lease by setting an empty holder.
+        // Treat an empty holder as none, because other clients release a Lease that way.
         holder: spec
             .and_then(|spec| spec.holder_identity.as_deref())
             .filter(|holder| !holder.is_empty())
@@ -82,7 +82,7 @@ impl<C: Clock + 'static> Leases for Kube<C> {
         let (name, what) = (self.lease_name(), self.lease_what());
         let spec = LeaseSpec {
             holder_identity: holder.map(str::to_owned),
-            // The API server requires at least 1.
+            // The API server requires a duration of at least 1 s.
             lease_duration_seconds: Some(
                 i32::try_from(duration.as_secs().max(1)).unwrap_or(i32::MAX),
             ),
@@ -108,7 +108,8 @@ impl<C: Clock + 'static> Leases for Kube<C> {
             }
             None => wire::create(&self.own, &what, &self.leases_path(), &body, mode).await?,
         };
-        // A dry run of a creation stores nothing, so its response has no resourceVersion.
+        // A dry run of a creation returns no resourceVersion. Add an empty one, because `read`
+        // requires it.
         let mut stored = stored;
         if mode == WriteMode::DryRun {
             stored

@@ -25,10 +25,11 @@ use crate::{
     ports::PortError,
 };
 
-/// A parsed OpenBaoCluster takes about 100 KB, most of it for `managedFields`.
+/// The number of objects per page. A parsed OpenBaoCluster takes about 100 KB, most of it for
+/// `managedFields`.
 const PAGE: u32 = 100;
 
-/// Which clusters to list. `None` means all.
+/// Which clusters to list. A field that is `None` matches every cluster.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct ClusterFilter<'a> {
     pub(crate) namespace: Option<&'a str>,

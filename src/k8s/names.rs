@@ -111,5 +111,5 @@ pub(super) fn core_path(namespace: &str, plural: &str, name: &str) -> String {
     format!("/api/v1/namespaces/{namespace}/{plural}/{name}")
 }
 
-/// The UID of a cluster whose OpenBaoCluster could not be read.
+/// The placeholder UID of a cluster whose OpenBaoCluster could not be read.
 pub(crate) const NO_UID: &str = "unknown";

@@ -108,7 +108,8 @@ fn sanitized_record(mut record: RunRecord) -> RunRecord {
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Reads the supplement of the cluster's unfinished run.
+    /// Loads the extra fields that are stored with the unfinished run's record: the snapshot's
+    /// version, the earlier claims and the last halt.
     pub(crate) async fn load_supplement(&self, cluster: &Cluster) -> Result<(), PortError> {
         let annotations = match self.layout().store {
             RunStore::Resource => self.object_of(cluster).await?.annotations().clone(),
@@ -170,7 +171,7 @@ fn keep_unknown_fields(record: &RunRecord, stored: &str, value: &mut Value) -> O
     let mut stored: Value = serde_json::from_str(stored).ok()?;
     let known = RunRecord::deserialize(&stored).ok();
     let known = known.filter(|known| known.id == record.id)?;
-    // What was recorded about one snapshot does not describe its replacement.
+    // If the snapshot has changed, drop the stored fields about the old one.
     if known.snapshot != record.snapshot {
         stored.as_object_mut()?.remove("snapshot");
     }
@@ -178,7 +179,8 @@ fn keep_unknown_fields(record: &RunRecord, stored: &str, value: &mut Value) -> O
     Some(())
 }
 
-/// Copies each field of `stored` that did not survive parsing into `known`.
+/// Copies to `record` the fields that baoctl does not know: those that are in `stored` but not in
+/// its parsed form, `known`.
 fn copy_unknown(stored: &Value, known: &Value, record: &mut Value) {
     let (Value::Object(stored), Value::Object(record)) = (stored, record) else {
         return;
@@ -189,7 +191,7 @@ fn copy_unknown(stored: &Value, known: &Value, record: &mut Value) {
             (None, None) => {
                 record.insert(name.clone(), value.clone());
             }
-            // This write sets or clears a known field.
+            // This write sets or clears the field, so do not copy the stored value.
             _ => {}
         }
     }

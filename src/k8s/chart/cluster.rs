@@ -58,7 +58,8 @@ impl<C: Clock + 'static> Kube<C> {
         Ok(cluster)
     }
 
-    /// Takes the scheme from the configured listeners, which override the container's port names.
+    /// Sets whether the cluster uses TLS from its configured listeners, if they are known. They
+    /// override the guess from the container's port names.
     pub(crate) fn correct_scheme(&self, cluster: &mut Cluster) {
         if let (Some(endpoints), Some(chart)) = (self.endpoints.get(), &mut cluster.chart) {
             let is_plain = endpoints.next.is_plain;
@@ -184,7 +185,7 @@ pub(crate) fn chart(set: &StatefulSet) -> Option<Chart> {
 /// The tool that manages the pod template and would overwrite a change to it.
 fn owner(set: &StatefulSet) -> Option<TemplateOwner> {
     type Called = fn(String) -> TemplateOwner;
-    // The value that Argo CD writes in these keys is not a name, so it is ignored.
+    // Argo CD's values in these keys are not plain names, so only their presence is used.
     let argo_cd = |_| TemplateOwner::ArgoCd;
     let marks: [(&str, Called); 5] = [
         ("argocd.argoproj.io/tracking-id", argo_cd),

@@ -18,7 +18,7 @@ use crate::{
     ports::{Clock, Freshness, PortError, WriteMode},
 };
 
-/// The annotations of the lease.
+/// The annotations of the Lease.
 pub(crate) type Notes = BTreeMap<String, String>;
 
 impl<C: Clock + 'static> Kube<C> {
@@ -46,8 +46,8 @@ impl<C: Clock + 'static> Kube<C> {
         wire::get(&self.own, &what, &path).await
     }
 
-    /// Changes the annotations of the Lease as it was just read, so that no concurrent write is
-    /// lost. A run may change its record only while it holds the Lease.
+    /// Reads the Lease, changes its annotations, and writes it back. A concurrent write causes a
+    /// conflict and is not lost. A run may change its record only while it holds the Lease.
     pub(in crate::k8s) async fn write_to_lease(
         &self,
         cluster: &Cluster,

@@ -25,12 +25,13 @@ const SERVICE_ACCOUNT: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 /// A configuration, and where it came from.
 pub(super) struct Found {
     pub(super) config: Config,
-    /// The context of the kubeconfig; `None` for the pod's own configuration.
+    /// The kubeconfig context, or `None` for the in-cluster configuration.
     pub(super) context: Option<String>,
     pub(super) origin: UserOrigin,
 }
 
-/// Where the user is defined, so that refreshed tokens can be stored there.
+/// The kubeconfig user's name and the files that may define it, so that refreshed OIDC tokens can
+/// be written back.
 #[derive(Default)]
 pub(super) struct UserOrigin {
     pub(super) name: String,
@@ -50,7 +51,8 @@ fn context_names(kubeconfig: &Kubeconfig) -> Vec<String> {
 
 /// Finds the configuration in the same places as kubectl, in the same order.
 pub(super) fn find(target: &Target) -> Result<Found, ConnectError> {
-    // If the user named a kubeconfig or a context, the pod's cluster may be the wrong one.
+    // If the user named a kubeconfig or a context, never fall back to the in-cluster configuration,
+    // which may be for another cluster.
     let is_named = target.kubeconfig.is_some()
         || target.context.is_some()
         || !kubeconfig::listed_files().is_empty();
@@ -86,8 +88,8 @@ fn from_kubeconfig(target: &Target) -> Result<Found, ConnectError> {
     select(&merged, context).map_err(ConnectError::Configuration)
 }
 
-/// Builds the configuration for a context. kube's own loader reads files without a size limit, and
-/// misreads `NO_PROXY`.
+/// Builds the configuration for a context. kube's own loader is not used, because it reads files
+/// without a size limit and misreads `NO_PROXY`.
 fn select(Merged { kubeconfig, files }: &Merged, name: &str) -> Result<Found, String> {
     let context = kubeconfig.contexts.iter().find(|it| it.name == name);
     let context = context.and_then(|named| named.context.clone());
@@ -150,7 +152,7 @@ fn with_cluster_info(
     authority: Option<Vec<u8>>,
 ) -> Result<AuthInfo, String> {
     if let Some(exec) = user.exec.as_mut().filter(|exec| exec.provide_cluster_info) {
-        // The file has been read already, and may be a pipe.
+        // Keep kube from reading the CA file again: it has been read already, and may be a pipe.
         let without_authority = Cluster {
             certificate_authority: None,
             certificate_authority_data: None,

@@ -21,13 +21,13 @@ use super::{
 /// The API server and the identity that the command line selects.
 #[derive(Debug, Clone, Default)]
 pub struct Target {
-    /// `--kubeconfig`; `$KUBECONFIG` or the file in the home directory otherwise.
+    /// The path given with `--kubeconfig`. If `None`, `$KUBECONFIG` or `~/.kube/config` is used.
     pub kubeconfig: Option<PathBuf>,
-    /// `--context`.
+    /// The kubeconfig context given with `--context`, if any.
     pub context: Option<String>,
-    /// `--as`.
+    /// The user to impersonate (`--as`), if any.
     pub user: Option<String>,
-    /// `--as-group`.
+    /// The groups to impersonate (`--as-group`).
     pub groups: Vec<String>,
 }
 
@@ -162,7 +162,8 @@ impl Connection {
         self.build(&config)
     }
 
-    /// The namespace of the context.
+    /// The namespace to use if the user specifies none: that of the kubeconfig context, or of
+    /// baoctl's pod.
     #[must_use]
     pub fn default_namespace(&self) -> &str {
         &self.config.default_namespace

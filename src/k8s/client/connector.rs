@@ -49,7 +49,7 @@ pub(super) struct Connector {
 impl Connector {
     pub(super) fn new(config: &Config) -> Result<Self, String> {
         let mut config = config.clone();
-        // Otherwise kube runs the login plugin to look for a certificate.
+        // Clear the user, or kube would run the login plugin to look for a client certificate.
         config.auth_info = AuthInfo::default();
         let server_name = config.tls_server_name.clone().map(ServerName::try_from);
         let server_name = server_name.transpose();
@@ -62,7 +62,8 @@ impl Connector {
 
     pub(super) fn pool(&self, identity: Option<Arc<CertifiedKey>>) -> Pool {
         let mut tls = self.tls.clone();
-        // A resumed session would keep the previous certificate.
+        // Start with an empty TLS session cache, because a resumed session would keep the previous
+        // client certificate.
         tls.resumption = Resumption::default();
         if let Some(identity) = identity {
             tls.client_auth_cert_resolver = Arc::new(SingleCertAndKey::from(identity));

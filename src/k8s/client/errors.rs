@@ -45,7 +45,7 @@ pub(crate) fn one_line(text: &str, longest: usize) -> String {
     out
 }
 
-/// Maps an error of a call about `what` (`statefulset prod`).
+/// Converts a kube error to a `PortError`. `what` names the object, such as `statefulset prod`.
 pub(crate) fn port_error(what: &str, error: kube::Error) -> PortError {
     if let kube::Error::Service(cause) = &error
         && let Some(overdue) = cause.downcast_ref::<Overdue>()

@@ -104,7 +104,8 @@ struct Forwarded<S> {
     inner: S,
     forwarder: Portforwarder,
     port: u16,
-    /// The kubelet's message, which arrives on a separate channel before the stream closes.
+    /// The kubelet's error message, if any. It arrives on a separate channel before the stream
+    /// closes.
     error: Option<BoxFuture<'static, Option<String>>>,
 }
 

@@ -4,7 +4,8 @@ use std::error::Error;
 
 use kube::client::AuthError;
 
-/// Returns a safe message for such an error, or `None` if the error's own message is safe.
+/// Returns a safe replacement for the message of an error that can contain credentials, or `None`
+/// if the error's own message is safe.
 ///
 /// The error of a login plugin contains its environment, arguments and output.
 pub(crate) fn told(error: &(dyn Error + 'static)) -> Option<String> {

@@ -29,8 +29,8 @@ pub(super) struct Sender {
     pub(super) retry_after: RetryAfter,
 }
 
-/// Builds the client. kube's own client cannot renew credentials after a 401, and cannot set
-/// `TCP_NODELAY`.
+/// Builds a client with baoctl's own HTTP stack, because kube's cannot renew credentials after a
+/// 401 or set `TCP_NODELAY`.
 pub(super) fn client(
     config: &Config,
     counts: &RequestCounts,
@@ -46,8 +46,9 @@ pub(super) fn client(
 }
 
 impl Sender {
-    /// Sends a request, honouring `Retry-After`. Only reads wait and are retried: the engine must
-    /// decide on a delayed write again (`docs/facts/kubernetes.md` K19).
+    /// Sends a request, honouring `Retry-After`. Only reads wait and are retried. A write fails
+    /// instead, so that the engine checks again whether it is still safe
+    /// (`docs/facts/kubernetes.md` K19).
     async fn send(self: Arc<Self>, request: Request<Body>) -> Outcome {
         let (head, body) = request.into_parts();
         let body = body.collect_bytes().await?;
@@ -77,8 +78,8 @@ impl Sender {
         }
     }
 
-    /// The server has not acted on a request that it rejects with 401, so it is safe to repeat
-    /// even a write with new credentials.
+    /// Sends a request, and repeats it once with renewed credentials after a 401. That is safe even
+    /// for a write, because the server has not acted on the rejected request.
     async fn send_authenticated(&self, head: &Parts, body: &Bytes) -> Outcome {
         let login = self.login(None).await?;
         let response = self.send_once(&login, head, body).await?;
@@ -92,7 +93,8 @@ impl Sender {
         self.send_once(&renewed, head, body).await
     }
 
-    /// The login continues in the background if this request stops waiting for it.
+    /// Waits for credentials, up to the request deadline. After a timeout, the login continues in
+    /// the background.
     async fn login(&self, rejected: Option<&Arc<Login>>) -> Result<Arc<Login>, LoginError> {
         let limit = self.deadline.limit();
         let login = timeout(limit, self.session.login(rejected)).await;

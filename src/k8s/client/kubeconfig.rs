@@ -58,13 +58,15 @@ pub(super) fn load(flag: Option<&Path>) -> Result<Merged, String> {
     })
 }
 
-/// Reads one file. kube's own reader has no size limit.
+/// Reads and parses one kubeconfig file. kube's own reader is not used, because it has no size
+/// limit.
 pub(super) fn read(file: &Path) -> Result<Kubeconfig, String> {
     let text = input::read_text(file, Limit::KUBECONFIG);
     let text = text.map_err(|error| unreadable(file, &error))?;
     let mut kubeconfig =
         kubeconfig_text::parse(&text).map_err(|error| format!("{}: {error}", file.display()))?;
-    // kubectl writes an empty value, which must not hide the value in a later file.
+    // Treat the empty `current-context` that kubectl writes as unset, so that it does not hide the
+    // value in a later file.
     kubeconfig.current_context.take_if(|name| name.is_empty());
     resolve_paths(&mut kubeconfig, file.parent().unwrap_or(Path::new("")));
     Ok(kubeconfig)
@@ -74,7 +76,7 @@ pub(super) fn unreadable(file: &Path, error: &io::Error) -> String {
     format!("cannot read {}: {error}", file.display())
 }
 
-/// Paths in a kubeconfig are relative to its directory. An empty path is the same as none.
+/// Resolves the paths in a kubeconfig against its directory. An empty path counts as unset.
 fn resolve_paths(kubeconfig: &mut Kubeconfig, directory: &Path) {
     let resolve = |path: &mut Option<String>| {
         let given = path.take().filter(|path| !path.is_empty());

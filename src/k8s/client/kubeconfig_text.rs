@@ -7,7 +7,7 @@ use kube::config::Kubeconfig;
 use serde_json::{Map, Value, json};
 use serde_yaml::{DuplicateKeyPolicy, NonFiniteFloatPolicy, Options};
 
-/// What kube expects of a value.
+/// The type that kube's parser expects for a kubeconfig value.
 enum Shape {
     Text,
     Flag,
@@ -18,7 +18,7 @@ enum Shape {
     List(&'static Shape),
     /// An object with arbitrary keys.
     Map(&'static Shape),
-    /// Fields that are not listed are optional text.
+    /// An object with these fields. Any other field is treated as optional text.
     Fields(&'static [(&'static str, Shape)]),
     /// A field that kube requires and kubectl does not.
     Required(&'static Shape),
@@ -64,7 +64,7 @@ const FILE: Shape = Fields(&[
     EXTENSIONS,
 ]);
 
-/// An error never quotes a value, because it can be a credential.
+/// Parses a kubeconfig. An error never quotes a value, because it can be a credential.
 pub(super) fn parse(text: &str) -> Result<Kubeconfig, String> {
     let mut reader = text.as_bytes();
     let mut documents = serde_yaml::read_with_options(&mut reader, options());
@@ -83,7 +83,7 @@ pub(super) fn parse(text: &str) -> Result<Kubeconfig, String> {
 fn options() -> Options {
     let mut options = Options::default();
     options.duplicate_keys = DuplicateKeyPolicy::LastWins;
-    // The field decides whether a value such as `no` or `007` is text.
+    // Keep values such as `no` or `007` as text. `conform` converts them if the field is a boolean.
     options.strict_booleans = true;
     options.leading_zero_numbers_as_strings = true;
     options.underscored_numbers_as_strings = true;

@@ -32,7 +32,7 @@ fn variable(name: &str) -> Option<String> {
     values.find(|value| !value.is_empty())
 }
 
-/// The error does not quote the value, which can contain a password.
+/// Parses a proxy URL. An error does not quote the value, which can contain a password.
 fn parse(source: &str, proxy: &str) -> Result<Uri, String> {
     let (scheme, rest) = proxy.split_once("://").unwrap_or(("http", proxy));
     let scheme = scheme.to_ascii_lowercase();

@@ -85,8 +85,8 @@ where
 
     fn call(&mut self, request: Request<B>) -> Self::Future {
         let RequestDeadline { limit, sleep } = &self.deadline;
-        // The caller of a port-forward has its own deadline, which also covers the handshakes that
-        // follow.
+        // Set no deadline on a connection upgrade, such as a port-forward. The caller has its own,
+        // which also covers the handshakes that follow.
         let opens_a_stream = request.headers().contains_key(UPGRADE);
         let (limit, passed) = (*limit, (!opens_a_stream).then(|| sleep(*limit)));
         let is_long = is_long(&request);

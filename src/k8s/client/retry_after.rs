@@ -12,8 +12,8 @@ use hyper::body::Bytes;
 use serde_json::json;
 use tokio::time::Instant;
 
-/// API Priority and Fairness asks for at most 32 s. A gateway that asks for an hour must not keep
-/// a run from noticing that the server is back.
+/// The longest `Retry-After` that is honoured. API Priority and Fairness asks for at most 32 s. A
+/// gateway that asks for an hour must not keep a run from noticing that the server is back.
 const MAX_SECONDS: u64 = 32;
 
 type Delays = HashMap<(Method, String), (Instant, StatusCode)>;
@@ -38,7 +38,8 @@ impl RetryAfter {
         }
         let seconds = response.headers().get(RETRY_AFTER)?.to_str().ok()?;
         let delay = Duration::from_secs(seconds.parse::<u64>().ok()?.clamp(1, MAX_SECONDS));
-        // For an eviction, 429 reports the disruption budget, which the engine observes itself.
+        // Do not hold back later evictions. Their 429 reports the disruption budget, which the
+        // engine observes itself.
         if !request.uri.path().ends_with("/eviction") {
             let until = Instant::now() + delay;
             self.delays().insert(key(request), (until, status));

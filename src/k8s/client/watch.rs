@@ -32,8 +32,9 @@ use super::watch_cache::LocalCopy;
 /// Pause before a broken watch lists again.
 const RESTART_PAUSE: Duration = Duration::from_secs(1);
 
-/// The pause after a 403, which may be temporary: an API server that has just started returns 403
-/// to every user outside system:masters until it has filled its RBAC caches.
+/// The pause before a watch restarts after a 403. The 403 may be temporary: an API server that has
+/// just started returns it to every user outside system:masters until it has filled its RBAC
+/// caches.
 const FORBIDDEN_PAUSE: Duration = Duration::from_secs(5);
 
 /// A reader has caught up after this many consecutive polls without an event.
@@ -122,7 +123,7 @@ pub(crate) struct Kinds {
     pub(crate) pods: Watch<Pod>,
     /// Disruption budgets of the namespace.
     pub(crate) budgets: Watch<PodDisruptionBudget>,
-    /// The operator's Jobs for the cluster.
+    /// The operator's Jobs for the cluster. For a chart cluster, all Jobs in the namespace.
     pub(crate) jobs: Watch<Job>,
 }
 

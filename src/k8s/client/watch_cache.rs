@@ -63,8 +63,8 @@ impl<K: ResourceExt> LocalCopy<K> {
             }
             Event::InitDone => {
                 self.objects = std::mem::take(&mut self.incoming);
-                // The watch's listing requested the most recent state after `listed` was read, so
-                // it is at least as new.
+                // Discard baoctl's own list result if the watch began its listing later, because
+                // that listing is at least as new.
                 if self.listed_before {
                     self.listed = None;
                 }

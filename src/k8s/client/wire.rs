@@ -205,7 +205,7 @@ pub(crate) async fn secret_text(
 }
 
 /// Parses a resourceVersion as a number. The API defines it as opaque, but in practice it is an
-/// etcd revision. If it is not a number, versions are not compared.
+/// etcd revision. Returns `None` if it is not a number, and so cannot be compared.
 pub(crate) fn revision(version: Option<&str>) -> Option<u64> {
     version?.parse().ok()
 }

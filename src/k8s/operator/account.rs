@@ -40,7 +40,8 @@ fn is_the_lock(name: &str) -> bool {
     name.contains("lock-managed-resource") || name.contains("lock-controller-statefulset")
 }
 
-/// Later policies build the user name from two variables, each a CEL string literal.
+/// Reads the account from the policy of a newer operator, which has the namespace and the name in
+/// two variables, each a CEL string literal.
 fn account_in_variables(spec: &Value) -> Option<OperatorAccount> {
     let literal = |name: &str| {
         let mut variables = spec["variables"].as_array()?.iter();

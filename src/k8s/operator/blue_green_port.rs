@@ -278,7 +278,8 @@ impl<C: Clock + 'static> Colours for Kube<C> {
         replicas: u32,
         mode: WriteMode,
     ) -> Result<(), PortError> {
-        // The admission lock does not cover the scale subresource.
+        // Use the user's own identity, because the admission lock does not cover the scale
+        // subresource.
         let path = statefulset_path(&self.reference.namespace, &workload.name) + "/scale";
         let body = json!({
             "metadata": { "resourceVersion": workload.resource_version.0 },
@@ -325,7 +326,8 @@ impl<C: Clock + 'static> Colours for Kube<C> {
         };
         let own = wire::delete(&self.own, &object.what, &object.path, &volume.uid, mode);
         match own.await {
-            // Since operator 0.4, the admission lock also covers claims.
+            // Since operator 0.4, the admission lock also covers claims, so retry as a restricted
+            // write.
             Err(PortError::Denied { .. }) => self.delete_locked(&object, &volume.uid, mode).await,
             ended => ended,
         }

@@ -1,4 +1,4 @@
-//! Finds the claims with green's name that existed before an upgrade.
+//! Finds PersistentVolumeClaims that have green's names but existed before the upgrade began.
 //!
 //! Names depend only on the version, image and replica count. The claims that an earlier upgrade
 //! kept therefore look like green's when the spec returns to those values.
@@ -52,7 +52,7 @@ impl<C: Clock + 'static> Kube<C> {
         let acquired = acquired.filter(|_| lock["operation"] == "Upgrade");
         let run = cluster.run.known().and_then(Option::as_ref);
         let green = self.created(&colours.green).await?;
-        // A StatefulSet or a lock that is older than blue is left over from the previous upgrade.
+        // Ignore times before blue was created: they are left over from the previous upgrade.
         let blue = self.created(&colours.blue).await?;
         let evidence = [acquired, run.map(|run| run.started_at), green].into_iter();
         Ok(evidence.flatten().filter(|at| Some(*at) > blue).min())

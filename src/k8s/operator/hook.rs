@@ -74,7 +74,7 @@ impl<C: Clock + 'static> Kube<C> {
 
     /// Collects the warning events and logs of the Job and its pods. Read errors are ignored.
     pub(crate) async fn gather_hook_evidence(&self, job: &HookJob) -> PodEvidence {
-        // If admission rejects the pod, only the Job has events.
+        // Include the Job's own events, which are the only ones if admission rejects the pod.
         let mut events = self.warnings_about(&job.uid).await;
         let mut log = Vec::new();
         let params = ListParams::default().labels(&format!("{CONTROLLER_UID}={}", job.uid));
@@ -120,7 +120,7 @@ fn parse(job: &Job, name: String) -> Result<HookJob, PortError> {
     })
 }
 
-/// The Job controller's reason and message.
+/// Why the Job failed: the reason and message of its `Failed` condition.
 fn why(job: &Job) -> String {
     let mut conditions = job
         .status
@@ -134,7 +134,7 @@ fn why(job: &Job) -> String {
     clean(&words.join(": "))
 }
 
-/// The container of the Job.
+/// The name of the hook's container.
 const CONTAINER: &str = "validation";
 
 /// Builds the Job as the operator would (`docs/facts/operator.md` P36). Only the Job has labels:

@@ -60,7 +60,8 @@ pub(crate) fn job(cluster: &Cluster, leader: &PodName, image: &str, maintenance:
                     "restartPolicy": "Never",
                     "serviceAccountName": names::upgrade_account(reference),
                     "automountServiceAccountToken": false,
-                    // A tenant namespace enforces the restricted standard (P9).
+                    // Required by the restricted Pod Security Standard, which a tenant namespace
+                    // enforces (P9).
                     "securityContext": {
                         "runAsNonRoot": true,
                         "runAsUser": 1000,

@@ -17,7 +17,8 @@ use crate::{
     ports::{Clock, PortError},
 };
 
-/// The migration tool sets this on the copy in the new group.
+/// The annotation that the migration tool sets on the copy of an OpenBaoCluster in the new API
+/// group.
 const MIGRATED_FROM: &str = "migration.kubebao.org/source-uid";
 
 /// The result of looking up the OpenBaoCluster in one served API group.
@@ -28,8 +29,8 @@ enum Lookup {
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Chooses the cluster's API group and discovers its operator, once. `wanted` is
-    /// `--api-group`.
+    /// Chooses the cluster's API group and discovers its operator. Later calls do nothing. `wanted`
+    /// is the value of `--api-group`.
     pub(crate) async fn discover_operator(
         &self,
         wanted: Option<ApiGroup>,
@@ -61,7 +62,8 @@ impl<C: Clock + 'static> Kube<C> {
         let selector = names::selector(&self.reference);
         let mut sets = match self.list::<StatefulSet>("statefulsets", &selector).await {
             Ok((sets, _)) => sets,
-            // The released Roles for `pause` cannot list them.
+            // Continue without the StatefulSets, because the Roles that earlier releases printed
+            // for `pause` cannot list them.
             Err(PortError::Forbidden(_)) => Vec::new(),
             Err(error) => return Err(error),
         };
@@ -85,7 +87,7 @@ impl<C: Clock + 'static> Kube<C> {
         lookups.into_iter().collect()
     }
 
-    /// The discovered profile. Without discovery, the object is the only evidence.
+    /// Returns the discovered profile, or derives one from `object` if discovery has not run.
     pub(crate) fn profile_of(&self, object: &DynamicObject) -> OperatorProfile {
         let discovered = self.profile.get().copied();
         discovered.unwrap_or_else(|| of_object(object))

@@ -24,7 +24,7 @@ pub(crate) fn parse(
 ) -> Result<PublicService, PortError> {
     let wrong = |what: &str| PortError::Other(format!("the public Service has no valid {what}"));
     let name = service.name_any();
-    // The name is used in URLs.
+    // Validate the name, because it is used in URLs.
     if !is_name(&name) {
         return Err(wrong("name"));
     }

@@ -17,7 +17,7 @@ use crate::{
     ports::{Clock, PortError, WriteMode},
 };
 
-/// How often to try removing baoctl's field ownership. A concurrent write fails an attempt.
+/// How many times to try removing baoctl's field ownership. A concurrent write fails an attempt.
 const TRIES: u32 = 5;
 
 impl<C: Clock + 'static> Kube<C> {
@@ -80,6 +80,7 @@ impl<C: Clock + 'static> Kube<C> {
         };
         let mut stored = match self.patch_json(&patch, mode).await {
             // A failed `test` in a JSON patch returns 422, like a malformed patch, rather than 409.
+            // Report a conflict if the object has changed.
             Err(error @ PortError::Invalid(_)) => {
                 let now = self.read_object().await?;
                 return Err(if version_of(&now) == cluster.resource_version.0 {
@@ -90,8 +91,8 @@ impl<C: Clock + 'static> Kube<C> {
             }
             stored => stored?,
         };
-        // Restoring `spec.paused` makes baoctl its owner again. The operator is running by now,
-        // and can write at any time.
+        // Restoring `spec.paused` made baoctl its owner again, so remove that ownership too. Retry
+        // on a conflict, because the unpaused operator can write at any time.
         for _ in 0..TRIES {
             let patch = ownership::strip_only(&*stored).filter(|_| mode == WriteMode::Real);
             let Some(patch) = patch else { return Ok(()) };

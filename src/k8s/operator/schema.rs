@@ -11,13 +11,13 @@ use crate::{k8s::client::wire, model::platform::OperatorProfile, ports::PortErro
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub struct Schema {
-    /// `status.upgrade.failure`.
+    /// Whether the schema has `status.upgrade.failure`.
     pub failure: bool,
-    /// `status.upgrade.lastErrorReason` with its message and time.
+    /// Whether the schema has `status.upgrade.lastErrorReason`, with its message and time.
     pub last_error: bool,
-    /// `status.observedGeneration`.
+    /// Whether the schema has `status.observedGeneration`.
     pub observed_generation: bool,
-    /// `spec.upgrade.executorImage`, the older name of `image`.
+    /// Whether the schema has `spec.upgrade.executorImage`, the older name of `image`.
     pub executor_image: bool,
 }
 

@@ -51,7 +51,7 @@ impl Plane {
         }
     }
 
-    /// The fields that baoctl writes in full, regardless of their owner.
+    /// The fields that baoctl always includes in this plane, whichever manager owns them.
     const fn written(self) -> &'static [&'static str] {
         match self {
             Self::AdminOps => &["upgrade", "blueGreen", "adminOps"],

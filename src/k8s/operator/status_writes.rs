@@ -14,24 +14,24 @@ use crate::{
     ports::{Clock, PortError, WriteMode},
 };
 
-/// How many times to try writing the second plane. The paused operator reacts to each of baoctl's
-/// status writes with one write, about 30 ms later (`docs/facts/operator.md` P19), so the second
-/// attempt usually has no conflict.
+/// How many times to try writing the phase and conditions. The paused operator reacts to each of
+/// baoctl's status writes with one write, about 30 ms later (`docs/facts/operator.md` P19), so the
+/// second attempt usually has no conflict.
 const TRIES: usize = 3;
 
-/// The result of writing the second plane, after the first has been stored.
+/// The result of writing the phase and conditions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Told {
-    /// The second plane was stored.
+    /// The phase and conditions were stored.
     Stored,
     /// Every attempt conflicted with another write.
     Overtaken,
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Updates the phase and conditions after the first plane has been stored. Retries after a
-    /// concurrent write by the operator, but returns a conflict if that write changed a field that
-    /// the run depends on.
+    /// Updates the phase and conditions, after the caller has stored the upgrade's progress or
+    /// failure. Retries after a concurrent write by the operator, but returns a conflict if that
+    /// write changed a field that the run depends on.
     pub(crate) async fn add(
         &self,
         mut object: Rc<DynamicObject>,
@@ -74,7 +74,7 @@ impl<C: Clock + 'static> Kube<C> {
         if let Some(nulls) = status::removals(&wanted, &Value::Object(plane.read(&object))) {
             object = self.remove(&object, &nulls, mode).await?;
             if mode == WriteMode::DryRun {
-                // Nothing was removed, so the apply cannot be tried.
+                // A dry run did not remove the fields, so the apply cannot be tested.
                 return Ok(object);
             }
         }
@@ -92,7 +92,7 @@ impl<C: Clock + 'static> Kube<C> {
         let mut stored: DynamicObject =
             wire::patch(&self.own, &self.what(), &path, kind, &body, mode).await?;
         if mode == WriteMode::DryRun {
-            // Nothing was stored: the next plane is tried on the same version.
+            // A dry run stores nothing, so keep the old resourceVersion for the next write.
             let version = &object.metadata.resource_version;
             stored.metadata.resource_version.clone_from(version);
             return Ok(Rc::new(stored));
@@ -100,7 +100,7 @@ impl<C: Clock + 'static> Kube<C> {
         Ok(self.saw(stored))
     }
 
-    /// Removes what is left of an upgrade, if anything is.
+    /// Removes the status fields in the merge patch `nulls`. Does nothing if it is `None`.
     pub(crate) async fn clear(
         &self,
         object: &Rc<DynamicObject>,

@@ -33,13 +33,15 @@ impl<C: Clock + 'static> Kube<C> {
         }
         let all = format!("/api/v1/namespaces/{namespace}/serviceaccounts");
         let mut made = wire::create::<Value>(&self.own, &what, &all, &body, WriteMode::Real).await;
-        // Since operator 0.4, the admission lock also covers ServiceAccounts.
+        // Since operator 0.4, the admission lock also covers ServiceAccounts, so retry a denied
+        // creation as a restricted write.
         if matches!(made, Err(PortError::Denied { .. })) {
             self.mark_owner(&mut body);
             if self.maintenance_override {
                 body["metadata"]["annotations"] = json!({ MAINTENANCE: "true" });
             }
-            // The run deletes this account later, so the maintenance annotation stays on it.
+            // Mark the account as baoctl's, so that the run deletes it later. It keeps the
+            // maintenance annotation until then.
             if self.maintenance_override && marks {
                 body["metadata"]["annotations"][MAINTENANCE_OURS] = json!("true");
             }
@@ -64,7 +66,8 @@ impl<C: Clock + 'static> Kube<C> {
         labels["openbao.org/service-account-role"] = json!("upgrade");
         let owners = self.last_read().into_iter().map(|cluster| {
             let mut owner = names::owner(&cluster);
-            // Blocking the owner's deletion requires permission on the OpenBaoCluster's finalizers.
+            // Do not block the owner's deletion, which would require permission on the
+            // OpenBaoCluster's finalizers.
             owner["blockOwnerDeletion"] = json!(false);
             owner
         });

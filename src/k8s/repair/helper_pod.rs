@@ -1,4 +1,4 @@
-//! The pod that changes the files on a server's volume. It works if the server cannot start.
+//! The helper pod, which changes the files on a server's volume even if the server cannot start.
 
 use k8s_openapi::api::core::v1::{Pod, PodSpec};
 use serde_json::{Value, json};
@@ -10,18 +10,21 @@ use crate::{
 };
 
 const SCRIPT: &str = include_str!("files.sh");
-/// Names the server whose volume the pod mounts.
+/// The label of a helper pod. Its value is the name of the server whose volume the pod mounts.
 pub(super) const LABEL: &str = "baoctl.openbao.org/helper";
 const HELPER: &str = "helper";
-/// The user of the official image, which names it only as text.
+/// The UID of the official image's user, which the image specifies only by name. It is used if the
+/// server has no non-root `runAsUser`.
 const DEFAULT_USER: i64 = 100;
 
-/// A server has at most one helper, so one that a killed process left cannot run later.
+/// The name of a server's helper pod. It is fixed, so that a helper left by a killed baoctl process
+/// must be deleted before another starts, and cannot run later.
 pub(super) fn name(server: &PodName) -> String {
     format!("baoctl-{server}")
 }
 
-/// `server` is the spec of the server's pod if that exists, and otherwise `template`.
+/// Builds the helper pod. `template` is the StatefulSet's pod spec. `server` is the spec of the
+/// server's pod, or also the template if that pod does not exist.
 pub(super) fn manifest(task: &HelperTask<'_>, server: &PodSpec, template: &PodSpec) -> Value {
     let container = |spec: &PodSpec| {
         let mut all = spec.containers.iter();
@@ -62,7 +65,8 @@ pub(super) fn manifest(task: &HelperTask<'_>, server: &PodSpec, template: &PodSp
         },
         "spec": {
             "restartPolicy": "Never",
-            // A ReadWriteOnce volume can be shared only on one node.
+            // Run on the server's node, because only pods on one node can share a ReadWriteOnce
+            // volume.
             "nodeName": server.node_name,
             "nodeSelector": template.node_selector,
             "tolerations": server.tolerations,
@@ -77,14 +81,14 @@ pub(super) fn manifest(task: &HelperTask<'_>, server: &PodSpec, template: &PodSp
                 "fsGroup": shared.fs_group,
                 "fsGroupChangePolicy": "OnRootMismatch",
                 "supplementalGroups": shared.supplemental_groups,
-                // Other SELinux labels would lock the server out of its files.
+                // Use the server's SELinux labels. Other labels would lock it out of its files.
                 "seLinuxOptions": own.se_linux_options.or(shared.se_linux_options),
                 "seccompProfile": { "type": "RuntimeDefault" },
             },
             "containers": [{
                 "name": HELPER,
                 "image": task.image.map(str::to_owned).or(image),
-                // The kubelet expands $(NAME), and reads $$ as $.
+                // Escape each `$`, because the kubelet expands `$(NAME)` and reads `$$` as `$`.
                 "command": command.map(|word| word.replace('$', "$$")),
                 "terminationMessagePolicy": "FallbackToLogsOnError",
                 "resources": {

@@ -1,4 +1,4 @@
-//! The port `RepairKube`.
+//! Implements the `RepairKube` port, which provides the Kubernetes operations of a repair.
 
 mod helper_pod;
 mod record;
@@ -28,7 +28,8 @@ use crate::{
     },
 };
 
-/// The key that holds the hidden `initialize` stanzas. No server loads it.
+/// The ConfigMap key that holds the `initialize` stanzas while a repair hides them. No server loads
+/// this key.
 const HIDDEN: &str = "config.hcl.baoctl-hidden";
 
 impl<C: Clock + 'static> Kube<C> {
@@ -48,7 +49,8 @@ impl<C: Clock + 'static> Kube<C> {
         LockedObject {
             what: format!("{kind} {name}"),
             path: core_path(&self.reference.namespace, &format!("{kind}s"), &name),
-            // An annotation that a killed process left is removed by the next write.
+            // Ignore a maintenance annotation that a killed baoctl process left, so that the next
+            // write sets it again and then removes it.
             open: has(MAINTENANCE) && !has(MAINTENANCE_OURS),
             version: object.meta().resource_version.as_deref(),
         }
@@ -63,7 +65,8 @@ impl<C: Clock + 'static> Kube<C> {
         self.core_object("configmap", &name).await
     }
 
-    /// Moves the text of one key of that ConfigMap to another, unless it is empty.
+    /// Moves the text of key `from` to key `to` in the self-init ConfigMap, unless the text is
+    /// empty. `rest` is the new value of `from`; null removes the key.
     async fn move_self_init(&self, from: &str, to: &str, rest: Value) -> Result<(), PortError> {
         let Some(map) = self.self_init().await? else {
             return Ok(());
@@ -177,7 +180,8 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
         let Some(found) = found.filter(|it| it.uid().as_ref() == Some(&pod.uid)) else {
             return Ok(());
         };
-        // Only the operator's pods are under the lock, but the annotation does no harm.
+        // Use the restricted deletion on both platforms. Only the operator's pods are under the
+        // admission lock, but the maintenance annotation does not harm the chart's.
         match self
             .delete_locked(&self.locked("pod", &found), &pod.uid, mode)
             .await

@@ -1,4 +1,5 @@
-//! Stores a repair in the run annotation, so that every release refuses to upgrade meanwhile.
+//! Stores a repair in the run annotation, so that every baoctl release refuses to upgrade during
+//! the repair.
 
 use kube::ResourceExt as _;
 use serde::{Deserialize, Serialize};
@@ -18,12 +19,12 @@ use crate::{
     },
 };
 
-/// The content of the annotation, in any format.
+/// The content of the run annotation: a repair, an upgrade's record, both or neither.
 #[derive(Serialize, Deserialize)]
 struct Envelope {
     v: u32,
     repair: Option<Repair>,
-    /// The text of the upgrade's record, which is put back unchanged.
+    /// The text of the upgrade's record, if any. It is restored unchanged after the repair.
     run: Option<String>,
 }
 
@@ -51,7 +52,8 @@ impl Envelope {
         }
     }
 
-    /// The text after a write; `None` removes the annotation.
+    /// Returns the annotation's text after `write`, or `None` to remove the annotation. Fails if
+    /// another process has changed the stored repair.
     fn after(
         self,
         previous: Option<&Repair>,
@@ -61,7 +63,8 @@ impl Envelope {
             RecordWrite::Store(repair) => Some(repair),
             RecordWrite::Finish | RecordWrite::FinishWithRun => None,
         };
-        // It is `next` if the response to an earlier attempt was lost.
+        // The stored repair must be `previous`, or already `next` if an earlier attempt succeeded
+        // but its response was lost.
         if ![previous, next].contains(&self.repair.as_ref()) {
             let why = "another process changed the record of the repair";
             return Err(PortError::Invalid(why.to_owned()));

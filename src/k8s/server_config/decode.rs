@@ -3,7 +3,7 @@
 //! In the result:
 //!
 //! - A key or label whose case OpenBao ignores is in lower case. Others are unchanged.
-//! - Of a repeated attribute, the last value remains. Repeated blocks and lists form one list.
+//! If an attribute is repeated, the last value wins. Repeated blocks and lists form one list.
 //! - A block such as `listener` is nested under its effective labels, even if the file specifies
 //!   them as attributes or omits them.
 
@@ -87,7 +87,8 @@ fn for_each_block(node: Node, labels: &mut Vec<String>, visit: &mut impl FnMut(&
     }
 }
 
-/// The type of a backend is its first label, or else the name of the block.
+/// Returns a backend block's type and its settings. The type is the first label, or else the name
+/// of the block.
 fn backend(block: &str, labels: &[String], items: Items) -> (Vec<String>, Body) {
     let kind = labels.first().map_or(block, String::as_str).to_lowercase();
     let mut body = body(items, Case::Exact);
@@ -177,7 +178,8 @@ fn nested_case(key: &str) -> Case {
     }
 }
 
-/// Go compares keys with Unicode case folding, in which the long s equals `s`.
+/// Converts a key to lower case. Also maps the long s (U+017F) to `s`, as Go's Unicode case folding
+/// does.
 fn fold_case(key: &str) -> String {
     key.to_lowercase().replace('\u{17f}', "s")
 }

@@ -49,7 +49,8 @@ const SEAL_SETTINGS: &[(&str, Kind)] = &[
     ("slot", Kind::Location),
 ];
 
-/// The variables that override those settings. Most also have a `BAO_` or `VAULT_` prefix.
+/// The environment variables that override seal settings. Each row has the seal type, the variable
+/// and the setting. Most variables also take a `BAO_` or `VAULT_` prefix.
 #[rustfmt::skip] // One row a line.
 const SEAL_VARIABLES: &[(&str, &str, &str)] = &[
     ("static", "STATIC_SEAL_CURRENT_KEY_ID", "current_key_id"),
@@ -74,7 +75,7 @@ const SEAL_VARIABLES: &[(&str, &str, &str)] = &[
     ("tcloudpublic", "TCLOUDPUBLIC_KMS_KEY_ID", "key_id"),
 ];
 
-/// Applies a file in the way the server merges several files.
+/// Adds one parsed file to `details` and `seal`, in the way that the server merges several files.
 pub(super) fn merge(file: &Body, details: &mut ConfigDetails, seal: &mut SealValues) {
     let listeners = labelled(file, "listener").filter(|(kind, _)| kind.eq_ignore_ascii_case("tcp"));
     details
@@ -184,7 +185,8 @@ impl Origins<'_> {
         })
     }
 
-    /// The objects that provide a file, or else its path.
+    /// Describes where a file comes from: the keys of the ConfigMaps or Secrets that provide it, or
+    /// else its path.
     fn file(&self, path: &str) -> String {
         match volumes::projected(path, self.container, self.volumes) {
             Some((all, within)) => all

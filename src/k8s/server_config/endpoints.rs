@@ -29,7 +29,8 @@ impl<C: Clock + 'static> Kube<C> {
     /// Chooses the port and scheme that this baoctl process uses for each pod.
     ///
     /// # Errors
-    /// If no listener is known. The pod's spec then gives the scheme, with the default port.
+    /// The listener cannot be determined. baoctl then uses the default port, and takes the scheme
+    /// from the pod's spec.
     pub(crate) async fn find_endpoints(
         &self,
         cluster: &Cluster,
@@ -114,7 +115,7 @@ fn has_proxy(pod: &PodSpec) -> bool {
     ports.any(|it| it.container_port == i32::from(DEFAULT_PORT))
 }
 
-/// Warns that the route reaches no listener, and returns the reason.
+/// Warns that no listener is reachable in this `--connect` mode, and returns the warning.
 fn unreachable(route: Route) -> String {
     let why = match route {
         Route::PortForward => {

@@ -16,7 +16,7 @@ const CLUSTER_ADDRESS: &str = "CLUSTER_ADDR";
 /// The server reads each variable with the first of these prefixes that is set.
 const PREFIXES: [&str; 2] = ["BAO_", "VAULT_"];
 
-/// One key of a source, or all of its keys.
+/// A variable's reference to a ConfigMap or Secret: to one key, or to all if `key` is `None`.
 pub(super) struct Reference<'a> {
     pub(super) source: Source,
     pub(super) optional: bool,
@@ -60,7 +60,7 @@ impl Environment {
         all
     }
 
-    /// Replaces each `$(NAME)`.
+    /// Replaces each `$(NAME)` with the value of that variable.
     pub(super) fn expand(&self, text: &str) -> String {
         if !text.contains("$(") {
             return text.to_owned();
@@ -105,8 +105,8 @@ fn whole_source(from: &EnvFromSource) -> Option<Reference<'_>> {
     })
 }
 
-/// The source of a variable that overrides a setting. Other variables usually hold
-/// credentials, which baoctl has no reason to read.
+/// The ConfigMap or Secret key that a variable refers to. Returns `None` unless the variable
+/// overrides a setting: others usually hold credentials, which baoctl has no reason to read.
 fn key_of_source(variable: &EnvVar) -> Option<Reference<'_>> {
     let mut prefixes = PREFIXES.iter();
     let name = prefixes.find_map(|prefix| variable.name.strip_prefix(prefix))?;
@@ -126,8 +126,8 @@ fn key_of_source(variable: &EnvVar) -> Option<Reference<'_>> {
     })
 }
 
-/// A value of the downward API. The next pod is given the current pod's addresses, so that
-/// a new IP address is not reported as a change of configuration.
+/// Resolves a field of the downward API. The replacement pod is assumed to have the current pod's
+/// addresses, so that a new IP address is not reported as a change of configuration.
 fn field_value(path: &str, name: &str, pod: Option<&Pod>) -> String {
     let status = pod.and_then(|pod| pod.status.as_ref());
     let label = || {

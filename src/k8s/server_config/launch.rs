@@ -1,4 +1,4 @@
-//! Combines a pod spec and its sources into a server's effective configuration.
+//! Computes a server's effective configuration from its pod spec, ConfigMaps and Secrets.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,9 +22,10 @@ use crate::{
 
 /// The key of the configuration in the chart's ConfigMap (`docs/facts/chart.md` H4).
 pub(super) const CHART_KEY: &str = "extraconfig-from-values.hcl";
-/// The chart's start script copies that key here, and passes the copy to the server.
+/// The chart's start script copies the configuration to this file, and passes it to the server.
 pub(super) const CHART_COPY: &str = "/tmp/storageconfig.hcl";
-/// The words that the script replaces in the copy with the variable of the same name.
+/// The words that the chart's start script replaces in the copied configuration, each with the
+/// environment variable of the same name.
 const CHART_PLACEHOLDERS: [&str; 6] = [
     "HOST_IP",
     "POD_IP",
@@ -64,13 +65,14 @@ pub(super) struct Launch<'a> {
     pub(super) generated: Generated,
     pub(super) config_map: &'a str,
     pub(super) name: &'a str,
-    /// The current pod of that name.
+    /// The current pod called `name`, if it exists.
     pub(super) pod: Option<&'a Pod>,
     pub(super) container: &'a Container,
     pub(super) volumes: &'a [Volume],
-    /// When the server read its sources; `None` if it reads their current contents.
+    /// When the server read its ConfigMaps and Secrets. If `None`, their current contents apply.
     pub(super) started: Option<Timestamp>,
-    /// The contents of [`CHART_COPY`] in the running container, or why they are unknown.
+    /// The contents of [`CHART_COPY`] in the running container, or why reading it failed. `None` if
+    /// no read was attempted.
     pub(super) copy: Option<&'a Result<String, String>>,
 }
 
@@ -153,7 +155,7 @@ impl Launch<'_> {
             *path = format!("{directory}/{path}");
         }
         config.mounts = volumes::mounts(self.container, self.volumes, &env);
-        // The next pod gets another IP address, so the current one would be misleading.
+        // Show a placeholder for the pod's IP address, because the next pod gets another one.
         if let Some(ip) = env.get("POD_IP") {
             for address in config
                 .api_address
@@ -200,7 +202,8 @@ impl Launch<'_> {
         paths.into_iter().map(str::to_owned).collect()
     }
 
-    /// The data of a source as the server read it; `None` if that is unknown.
+    /// Returns the data of a ConfigMap or Secret as the server read it. If that is unknown, returns
+    /// `None` and records the reason in `found`.
     fn read<'s>(
         &self,
         source: &Source,
@@ -297,7 +300,7 @@ impl Launch<'_> {
     }
 }
 
-/// Whether `-config` with this path within a volume loads a file.
+/// Whether the server loads `file` if `-config` points to `within`. Both are paths within a volume.
 fn is_loaded(file: &str, within: &str) -> bool {
     let (directory, name) = file.rsplit_once('/').unwrap_or(("", file));
     let extension = name.rsplit_once('.').map(|(_, extension)| extension);

@@ -14,8 +14,8 @@ use crate::{
 };
 
 impl<C: Clock + 'static> Kube<C> {
-    /// The certificates to trust, and the Secret and key of each. The first is the listener's own
-    /// certificate, because many Secrets hold no CA.
+    /// Returns the PEM certificates to trust, and the Secret name and key that each came from. The
+    /// first is the listener's own certificate, because many Secrets hold no CA.
     pub(crate) async fn listener_ca(
         &self,
         endpoints: &Endpoints,

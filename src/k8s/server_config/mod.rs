@@ -102,7 +102,8 @@ impl<C: Clock + 'static> Kube<C> {
                 found = Some(Launch { copy, ..*now }.describe(sources));
             }
             let changed = found.iter().flat_map(|found| &found.changed);
-            // A restart cannot apply a source that was deleted.
+            // Report only the sources that still exist, because a restart cannot apply a deleted
+            // one.
             let changed = changed.filter(|source| matches!(sources.get(source), Some(Ok(Some(_)))));
             let changed_since_start = changed.map(ToString::to_string).collect();
             let (running, running_details) = found.map(|it| (it.config, it.details)).unzip();
@@ -153,8 +154,9 @@ fn running<'a>(next: &Launch<'a>, started: Option<Timestamp>) -> Option<Launch<'
     })
 }
 
-/// When a server read its configuration. The pod's creation time is preferred, because it
-/// comes from the same clock as the times of a ConfigMap.
+/// When a server read its configuration, or `None` if it is not running. Unless the container has
+/// restarted, this is the pod's creation time, which comes from the same clock as a ConfigMap's
+/// timestamps.
 fn started(workload: &Workload, name: &PodName) -> Option<Timestamp> {
     let pod = workload.pods.iter().find(|pod| pod.pod.name == *name)?;
     match pod.container {

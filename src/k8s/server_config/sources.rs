@@ -18,7 +18,7 @@ use crate::{
     ports::{Clock, PortError},
 };
 
-/// An object in the cluster's namespace.
+/// A ConfigMap or Secret in the cluster's namespace, by name.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Source {
     ConfigMap(String),
@@ -48,7 +48,7 @@ impl<C: Clock + 'static> Kube<C> {
     pub(super) async fn read_source(&self, source: &Source) -> Result<Option<Contents>, Gap> {
         let what = source.to_string();
         let (Source::ConfigMap(name) | Source::Secret(name)) = source;
-        // The name becomes part of a URL.
+        // Validate the name, because it becomes part of a URL.
         if !is_name(name) {
             return Err(Gap::Unreadable(format!("{what} has an invalid name")));
         }
@@ -69,7 +69,7 @@ impl<C: Clock + 'static> Kube<C> {
             Err(PortError::Forbidden(_)) => {
                 Err(Gap::Inaccessible(format!("you cannot get {what}")))
             }
-            // A decoding error can quote the object.
+            // Omit the error for a Secret, because a decoding error can quote its data.
             Err(_) if matches!(source, Source::Secret(_)) => {
                 Err(Gap::Unreadable(format!("{READING} {what} failed")))
             }

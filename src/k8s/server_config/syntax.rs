@@ -59,7 +59,8 @@ pub(crate) fn parse(text: &str) -> Result<Body, String> {
     hcl::parse(text).map(decode)
 }
 
-/// A block that a file can have only once, under the first of `names` that the file uses.
+/// Returns the label and body of a block, under the first of `names` that the file uses. Fails if
+/// the block is repeated.
 fn only_block<'a>(file: &'a Body, names: &[&str]) -> Result<Option<(&'a str, &'a Body)>, String> {
     let Some(name) = names.iter().find(|name| file.contains_key(**name)) else {
         return Ok(None);
@@ -71,7 +72,7 @@ fn only_block<'a>(file: &'a Body, names: &[&str]) -> Result<Option<(&'a str, &'a
     }
 }
 
-/// A block is an object, or a list of objects if it is repeated.
+/// Iterates over the bodies of a block, which is an object, or a list of objects if it is repeated.
 pub(super) fn bodies(value: &Value) -> impl Iterator<Item = &Body> {
     let values = value
         .as_array()

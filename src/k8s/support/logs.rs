@@ -44,7 +44,8 @@ impl<C: Clock + 'static> Kube<C> {
         let (mut wanted, mut parts) = (Vec::new(), Parts::new());
         for (_, pods) in objects.iter().filter(|(resource, _)| resource == PODS) {
             match pods {
-                // Sidecars, init containers and hooks run the user's code, which can print anything.
+                // Collect only the OpenBao container's log. Sidecars, init containers and hooks run
+                // the user's code, which can print anything.
                 Ok(pods) => wanted.extend(logs_of("servers", pods, |name| name == CONTAINER)),
                 Err(error) => parts.push(("servers".to_owned(), Err(error.clone()))),
             }
@@ -74,7 +75,8 @@ impl<C: Clock + 'static> Kube<C> {
         selector: &str,
         limit: Duration,
     ) -> Result<Vec<Value>, PortError> {
-        // Access to the operator's namespace is more common than access to all namespaces.
+        // Search only the operator's namespace if it is known, because more users can read that
+        // than all namespaces.
         let path = match within(self.clock.as_ref(), limit, find_operator(&self.own)).await {
             Ok(account) => format!("/api/v1/namespaces/{}/pods", account.namespace),
             Err(_) => "/api/v1/pods".to_owned(),
@@ -94,7 +96,7 @@ fn logs_of(directory: &str, pods: &[Value], is_wanted: impl Fn(&str) -> bool) ->
         let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
         let statuses = pod.status.and_then(|status| status.container_statuses);
         for status in statuses.iter().flatten().filter(|it| is_wanted(&it.name)) {
-            // The names become part of a URL and of a path in the archive.
+            // Skip invalid names, because they become part of a URL and of a path in the archive.
             if ![&namespace, &name, &status.name]
                 .iter()
                 .all(|it| is_name(it))

@@ -20,12 +20,13 @@ use crate::{
 /// The results of the reads, each under the name of its file.
 pub(crate) type Parts<T> = Vec<(String, Result<T, PortError>)>;
 
-/// What the API server provided. Every text must still pass through `redactor`.
+/// The objects and logs for a support bundle. Every text must still pass through `redactor`.
 pub(crate) struct Collection {
     /// Objects by kind, without the fields that can hold credentials.
     pub(crate) objects: Parts<Vec<Value>>,
     pub(crate) logs: Parts<String>,
-    /// Knows the credentials that were removed from the objects.
+    /// Holds the credentials that were removed from the objects, to remove them from other texts
+    /// too.
     pub(crate) redactor: Redactor,
 }
 

@@ -15,7 +15,7 @@ use crate::{
 
 pub(super) const PODS: &str = "pods";
 pub(super) const STATEFULSETS: &str = "statefulsets";
-/// The kinds that are found by the cluster's labels: API path and resource.
+/// The kinds that are listed by the cluster's labels. Each row has the API path and the resource.
 const LABELLED: [(&str, &str); 5] = [
     ("apis/apps/v1", STATEFULSETS),
     ("api/v1", PODS),
@@ -23,7 +23,8 @@ const LABELLED: [(&str, &str); 5] = [
     ("api/v1", "persistentvolumeclaims"),
     ("apis/batch/v1", "jobs"),
 ];
-/// The kinds that can affect the servers without having their labels.
+/// The kinds that are listed for the whole namespace, because they can affect the servers without
+/// having the cluster's labels.
 const WHOLE_NAMESPACE: [(&str, &str); 4] = [
     ("api/v1", "services"),
     ("apis/discovery.k8s.io/v1", "endpointslices"),
@@ -38,7 +39,7 @@ impl<C: Clock + 'static> Kube<C> {
         limit: Duration,
     ) -> Parts<Vec<Value>> {
         let namespace = &self.reference.namespace;
-        // The chart sets the `component` label only on the pods.
+        // Drop `component=server` from the selector, because the chart sets it only on the pods.
         let selector = self.selector();
         let labels = selector.split(',').filter(|it| *it != "component=server");
         let selector = labels.collect::<Vec<_>>().join(",");
@@ -59,7 +60,8 @@ impl<C: Clock + 'static> Kube<C> {
         reads.push(("leases", self.lease_path()));
         let reads = reads.iter().map(|(resource, path)| async move {
             let mut found = self.objects_at(resource, path, limit).await;
-            // The Role from `baoctl rbac` can get this ConfigMap, but cannot list any.
+            // If listing fails, get the servers' ConfigMap by name. The Role from `baoctl rbac`
+            // allows only that.
             if *resource == "configmaps" && found.is_err() {
                 let path = names::core_path(namespace, resource, &cluster.config_map());
                 found = self.objects_at(resource, &path, limit).await.or(found);

@@ -56,7 +56,8 @@ const SAFE_SETTINGS: &[&str] = &[
     "version",
 ];
 
-/// The domains of annotations that Kubernetes, Helm, the operator and baoctl generate.
+/// Annotations in these domains are kept, because Kubernetes, Helm, the operator or baoctl
+/// generates them.
 const SAFE_ANNOTATIONS: &[&str] = &[
     "baoctl.openbao.org",
     "meta.helm.sh",
@@ -139,7 +140,8 @@ fn settings(key: &str, value: &mut Value, redactor: &mut Redactor) {
     }
 }
 
-/// Replaces every string and number, and keeps the structure.
+/// Redacts every string and number, and keeps the structure. Values of sensitive keys are added to
+/// `redactor`.
 fn erase(key: &str, value: &mut Value, redactor: &mut Redactor) {
     if let Some(text) = value
         .as_str()

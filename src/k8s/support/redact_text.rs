@@ -9,17 +9,20 @@ use crate::model::{
     sanitize::is_hostile,
 };
 
-/// A shorter value would also match ordinary words and numbers.
+/// The minimum length of a credential that is searched for in texts. A shorter value would also
+/// match ordinary words and numbers.
 const SHORTEST_TRACKED: usize = 8;
 
-/// Replaces known credentials, and text that has the form of one. Not `Debug`.
+/// Redacts known credentials, and text that has the form of one. Not `Debug`, because it holds
+/// credentials.
 #[derive(Default)]
 pub(crate) struct Redactor {
     known: BTreeSet<String>,
 }
 
 impl Redactor {
-    /// Remembers a credential, because a server can quote its settings in an error.
+    /// Adds a credential to redact from all texts, because a server can quote its settings in an
+    /// error.
     pub(super) fn track(&mut self, value: &str) {
         if value.trim().len() >= SHORTEST_TRACKED {
             self.known.insert(value.trim().to_owned());

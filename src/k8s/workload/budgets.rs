@@ -34,7 +34,8 @@ pub(crate) fn strictest(
 fn parse(budget: &PodDisruptionBudget, replicas: u32) -> DisruptionBudget {
     let status = budget.status.clone().unwrap_or_default();
     let is_current = status.observed_generation >= budget.metadata.generation;
-    // With an integer minAvailable, expectedPods counts only the pods that exist now.
+    // Count at least `replicas` pods: with an integer minAvailable, expectedPods counts only the
+    // pods that exist now.
     let pods = i64::from(status.expected_pods).max(replicas.into());
     DisruptionBudget {
         name: clean(&budget.name_any()),

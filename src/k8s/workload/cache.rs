@@ -12,8 +12,8 @@ use crate::{model::workload::Workload, ports::PortError};
 #[derive(Default)]
 pub(crate) struct WorkloadCache(RefCell<Vec<Entry>>);
 
-/// Entries are matched by pointer, so each keeps its objects alive to prevent reuse of their
-/// addresses.
+/// A parsed StatefulSet and the objects that it came from. Entries are matched by pointer, so each
+/// keeps its objects alive to prevent reuse of their addresses.
 struct Entry {
     set: Rc<StatefulSet>,
     pods: Vec<Rc<Pod>>,

@@ -11,7 +11,8 @@ use crate::{
     ports::{Clock, PortError, within},
 };
 
-/// The size limit of a ConfigMap, a copy of which is the largest output that is read.
+/// The maximum output that is read. The largest output is a copy of a ConfigMap, which Kubernetes
+/// limits to this size.
 const MAX_OUTPUT_BYTES: u64 = 1 << 20;
 const TIMEOUT: Duration = Duration::from_secs(5);
 

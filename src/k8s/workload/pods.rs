@@ -89,8 +89,8 @@ pub(crate) fn parse(
     })
 }
 
-/// Checks the owner reference rather than the labels, because the operator's executor pods have the
-/// same labels (`docs/facts/operator.md` P29).
+/// Whether the StatefulSet owns the pod. Labels are not enough, because the operator's executor
+/// pods have the same labels (`docs/facts/operator.md` P29).
 fn is_owned(pod: &Pod, set_uid: &str) -> bool {
     let mut owners = pod.owner_references().iter();
     owners.any(|owner| owner.uid == set_uid)

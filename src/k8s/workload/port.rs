@@ -234,8 +234,9 @@ impl<C: Clock + 'static> Kube<C> {
         if freshness == Freshness::Watched {
             match self.watches.read(|kinds| kinds.statefulsets.copy.get(name)) {
                 Some(Some(set)) => return Ok(Some(set)),
-                // The watch selects by label and may miss a StatefulSet. The voters' must exist, so
-                // confirm its absence with a request.
+                // Trust the cache's "not found" only for read replicas. The watch may miss a
+                // StatefulSet that lacks the labels, and the voters' must exist, so confirm that
+                // one with a request.
                 Some(None) if pool == Pool::ReadReplicas => return Ok(None),
                 _ => {}
             }

@@ -25,7 +25,7 @@ impl<C: Clock + 'static> Kube<C> {
 fn parse(service: &Stored, slices: &[Rc<EndpointSlice>]) -> Service {
     let name = service.name_any();
     let carries_traffic = |slice: &&Rc<EndpointSlice>| {
-        // A slice has no ports if its pods lack the named target port.
+        // Skip a slice without ports: its pods lack the named target port, so they get no traffic.
         slice.labels().get("kubernetes.io/service-name") == Some(&name)
             && slice.ports.as_ref().is_some_and(|ports| !ports.is_empty())
     };

@@ -82,7 +82,7 @@ pub(crate) fn parse<'a>(
     pods: impl IntoIterator<Item = &'a Pod>,
 ) -> Result<Workload, PortError> {
     let name = set.name_any();
-    // The name is used in URLs.
+    // Validate the name, because it is used in URLs.
     if !is_name(&name) {
         return Err(PortError::Other(
             "the API server returned a statefulset with an invalid name".to_owned(),

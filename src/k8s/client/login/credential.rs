@@ -12,12 +12,13 @@ use crate::input::trim_token;
 /// The DER encoding of the object identifier of the P-521 curve.
 const P521: &[u8] = &[0x06, 0x05, 0x2b, 0x81, 0x04, 0x00, 0x23];
 
-/// Not `Debug`, so that it cannot be logged.
+/// An `Authorization` header, a client certificate, or both. Not `Debug`, so that it cannot be
+/// logged.
 #[derive(Clone, Default)]
 pub(in crate::k8s::client) struct Credential {
     pub(super) authorization: Option<HeaderValue>,
     pub(super) identity: Option<Arc<CertifiedKey>>,
-    /// When to obtain it again.
+    /// When to renew the credential. If `None`, it is used until the server rejects it.
     pub(super) expires: Option<Timestamp>,
 }
 
@@ -52,8 +53,8 @@ pub(super) fn identity(
         .map_err(|_| "the client key is not an unencrypted PEM key")?;
     let signer = ring::sign::any_supported_type(&key).map_err(|_| unsupported(&key))?;
     let identity = CertifiedKey::new(chain, signer);
-    // Any other error means that rustls cannot parse the certificate, as with X.509 v1. Only the
-    // server needs to parse it.
+    // Reject only a definite mismatch. Any other error means that rustls cannot parse the
+    // certificate, as with X.509 v1, and only the server needs to parse it.
     if identity.keys_match() == Err(InconsistentKeys::KeyMismatch.into()) {
         return Err("the client certificate does not match its key".to_owned());
     }

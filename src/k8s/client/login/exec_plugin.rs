@@ -23,7 +23,7 @@ use crate::{
     k8s::client::errors::clean,
 };
 
-/// Long enough to complete a login in a browser.
+/// The plugin's time limit, which is long enough to complete a login in a browser.
 const TIMEOUT: Duration = Duration::from_secs(300);
 /// How long to wait for the plugin's last messages. A process that it started, such as a browser,
 /// can keep the pipe open.
@@ -32,7 +32,7 @@ const EXIT_POLL: Duration = Duration::from_millis(5);
 
 pub(super) struct ExecPlugin {
     config: ExecConfig,
-    /// The plugin may neither prompt nor print.
+    /// If true, the plugin gets no standard input and its standard error is discarded.
     pub(super) is_silent: bool,
 }
 
@@ -114,7 +114,8 @@ impl ExecPlugin {
         if self.is_silent {
             command.stderr(Stdio::null());
         } else if !io::stderr().is_terminal() {
-            // Relayed, so that a process that the plugin leaves behind cannot keep a CI job open.
+            // Relay standard error through a pipe. If the plugin inherited it, a process that the
+            // plugin leaves behind could keep a CI job open.
             command.stderr(Stdio::piped());
         }
         Ok(command)
@@ -154,8 +155,8 @@ async fn output(mut child: Running) -> Result<Vec<u8>, String> {
     Ok(output)
 }
 
-/// Copies to standard error. `io::copy` can hold its lock while it waits, which would block
-/// baoctl's own output.
+/// Copies the pipe to standard error. `io::copy` is not used, because it can hold the lock on
+/// standard error while it waits, which would block baoctl's own output.
 fn relay(pipe: &mut impl io::Read) -> io::Result<()> {
     let mut buffer = [0; 4096];
     loop {
@@ -167,7 +168,7 @@ fn relay(pipe: &mut impl io::Read) -> io::Result<()> {
 }
 
 fn parse(output: &[u8]) -> Result<Credential, String> {
-    // kubectl also accepts YAML.
+    // Parse the output as YAML, which includes JSON, because kubectl accepts both.
     let ExecCredential { status } = serde_yaml::from_slice(output)
         .map_err(|_| "did not print a valid ExecCredential".to_owned())?;
     let present = |field: Option<String>| field.filter(|text| !text.is_empty());

@@ -22,8 +22,8 @@ use self::credential::Credential;
 pub(super) use self::source::Source;
 use super::connector::{Connector, Pool};
 
-/// The minimum time before a failed or ineffective login is repeated. Without it, each request of a
-/// run would start the login plugin.
+/// The minimum time before a login is repeated if it failed, or if its credential was rejected or
+/// already expired. Without it, each request of a run would start the login plugin.
 const COOLDOWN: Duration = Duration::from_secs(5);
 
 /// Why there are no credentials. The text never contains a secret.
@@ -32,7 +32,7 @@ const COOLDOWN: Duration = Duration::from_secs(5);
 pub(crate) struct LoginError(String);
 
 impl LoginError {
-    /// The login has not finished within this time.
+    /// The error for a login that has not finished within `limit`.
     pub(crate) fn still_running(limit: Duration) -> Self {
         let seconds = limit.as_secs_f64();
         Self(format!(
@@ -98,7 +98,8 @@ impl Session {
         })))
     }
 
-    /// Keeps the login plugin away from the terminal. It has an effect only before the first login.
+    /// Prevents the login plugin from prompting or printing. Call it before the first login: it
+    /// does nothing while a login is running.
     pub(super) fn silence(&self) {
         if let Ok(mut state) = self.0.try_lock() {
             state.source.silence();
@@ -138,7 +139,8 @@ impl State {
         let credential = credential.map_err(LoginError);
         self.failure = (credential.as_ref().err()).map(|error| (Instant::now(), error.clone()));
         let credential = credential?;
-        // The server reads a client certificate once per connection.
+        // Reuse the connections only if the client certificate is unchanged, because the server
+        // reads it once per connection.
         let pool = match previous {
             Some(previous) if previous.credential.has_identity_of(&credential) => previous.pool(),
             _ => self.connector.pool(credential.identity.clone()),

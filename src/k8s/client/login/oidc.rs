@@ -1,7 +1,7 @@
 //! Refreshes the ID token of the kubeconfig's `oidc` auth provider.
 //!
-//! kube's implementation ignores the provider's CA and the proxy, and does not store a rotated
-//! refresh token, which would log the user out of kubectl.
+//! kube's implementation is not used: it ignores the provider's CA and the proxy, and does not
+//! store a rotated refresh token, which would log the user out of kubectl.
 
 use std::{collections::HashMap, time::Duration};
 
@@ -43,12 +43,13 @@ impl Oidc {
         Self { settings, store }
     }
 
-    /// A valid ID token, and when to refresh it.
+    /// Returns the ID token and when to refresh it. Refreshes it first if it is missing, about to
+    /// expire or rejected.
     pub(super) async fn token(
         &mut self,
         mut is_rejected: bool,
     ) -> Result<(SecretString, Option<Timestamp>), String> {
-        // kubectl may have used the refresh token in the meantime.
+        // Reload the settings, because kubectl may have used and replaced the refresh token.
         if let Some(settings) = self.store.changed_settings() {
             is_rejected &= settings.get(ID_TOKEN) == self.settings.get(ID_TOKEN);
             self.settings = settings;
@@ -96,7 +97,8 @@ impl Oidc {
         }
     }
 
-    /// Providers expect the client's credentials in a header or in the form, so both are tried.
+    /// Exchanges the refresh token for new tokens. Providers expect the client's credentials either
+    /// in a header or in the form, so both are tried.
     async fn redeem(&self, endpoint: &str, token: &str) -> Result<(StatusCode, Value), String> {
         let id = self.setting("client-id")?;
         let secret = self.setting("client-secret").ok();
@@ -154,14 +156,15 @@ fn form(fields: &[(&str, &str)]) -> String {
     form.extend_pairs(fields).finish()
 }
 
-/// Quotes only the error code: a description can contain the refresh token.
+/// Builds the message for a response that lacks `wanted`. It quotes only the error code, because
+/// the description can contain the refresh token.
 fn refused(wanted: &str, status: StatusCode, response: &Value) -> String {
     let code = response["error"].as_str().map(clean);
     let code = code.map(|code| format!(", {code}")).unwrap_or_default();
     format!("the identity provider did not return {wanted} ({status}{code})")
 }
 
-/// `None` if the token is not a JWT with an expiry time.
+/// The time shortly before the token expires, or `None` if it is not a JWT with an expiry time.
 fn refresh_time(token: &str) -> Option<Timestamp> {
     let claims = token.split('.').nth(1)?.trim_end_matches('=');
     let claims: Value = serde_json::from_slice(&URL_SAFE_NO_PAD.decode(claims).ok()?).ok()?;

@@ -56,7 +56,7 @@ impl Store {
             text = replace_value(&text, key, old, new)
                 .ok_or_else(|| io::Error::other(format!("cannot find {key} in the kubeconfig")))?;
         }
-        // In place, as kubectl does: the file keeps its owner, mode and links.
+        // Overwrite the file in place, as kubectl does, so that it keeps its owner, mode and links.
         fs::write(file, text)?;
         if let Some((_, stored)) = self.find() {
             self.stored = stored;

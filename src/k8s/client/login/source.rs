@@ -36,7 +36,7 @@ enum Method {
     Stored,
     Exec(Box<ExecPlugin>),
     Oidc(Box<Oidc>),
-    /// Another `auth-provider`, which is left to kube.
+    /// An `auth-provider` other than `oidc`. kube obtains the token.
     Provider(Box<Config>),
 }
 
@@ -144,7 +144,8 @@ fn token_file(file: &str) -> Result<HeaderValue, String> {
     }
 }
 
-/// kube exposes a provider's token only as a layer that adds it to requests.
+/// Returns the `Authorization` header of an auth provider. kube exposes it only as a layer that
+/// adds it to requests, so this passes a dummy request through the layer.
 async fn provider_header(config: Config) -> Result<Option<HeaderValue>, String> {
     let layer = tokio::task::spawn_blocking(move || config.auth_layer()).await;
     let layer = layer.map_err(|error| error.to_string())?;

@@ -14,7 +14,7 @@ use super::{
     problem,
 };
 
-/// Text after the outermost object is ignored.
+/// Parses a file. Text after the outermost object is ignored.
 pub(super) fn file(input: &mut &str) -> Parsed<Items> {
     skip_whitespace(input);
     '{'.parse_next(input)?;
@@ -27,8 +27,8 @@ fn skip_token(input: &mut &str, token: &str) -> bool {
     skip(input, token)
 }
 
-/// A closing brace ends an object even in the middle of a member, as does the end of the file.
-/// The dialect treats a null character as the end of the file.
+/// Whether the object ends here: at a closing brace, which is consumed, or at the end of the file.
+/// Either can come in the middle of a member. A null character counts as the end of the file.
 fn ends_object(input: &mut &str) -> bool {
     skip_token(input, "}") || skip(input, "\0") || input.is_empty()
 }
@@ -49,7 +49,7 @@ fn members(input: &mut &str, depth: usize) -> Parsed<Items> {
     Ok(items)
 }
 
-/// `None` if the object has ended.
+/// Parses one key and its value. Returns `None` if the object has ended.
 fn member(input: &mut &str, mut depth: usize) -> Parsed<Option<(String, Node)>> {
     let mut keys = Keys::default();
     while keys.0.is_empty() || !skip_token(input, ":") {
@@ -73,7 +73,8 @@ fn member(input: &mut &str, mut depth: usize) -> Parsed<Option<(String, Node)>> 
     Ok(value.map(|value| keys.with_value(value)))
 }
 
-/// JSON has no syntax for labels. The keys of an object are labels if all its values are objects.
+/// Parses an object. JSON has no syntax for labels, so the keys count as labels if all the values
+/// are objects.
 fn object(input: &mut &str, depth: usize) -> Parsed<Node> {
     let items = members(input, depth)?;
     let is_object = |(_, value): &(_, Node)| matches!(value, Node::Object(_) | Node::Labels(_));
@@ -84,7 +85,8 @@ fn object(input: &mut &str, depth: usize) -> Parsed<Node> {
     }
 }
 
-/// Commas, booleans and opening brackets are ignored. `None` if the enclosing object has ended.
+/// Parses a list. As in HCL 1, commas, booleans and opening brackets in it are ignored. Returns
+/// `None` if a closing brace ends the enclosing object first.
 fn list(input: &mut &str, depth: usize) -> Parsed<Option<Node>> {
     let mut elements = Vec::new();
     loop {
@@ -103,7 +105,7 @@ fn list(input: &mut &str, depth: usize) -> Parsed<Option<Node>> {
     }
 }
 
-/// `null` is the empty string.
+/// Parses a string, number or boolean. `null` is read as the empty string.
 fn scalar(input: &mut &str) -> Parsed<Value> {
     match input.chars().next() {
         Some('"') => string(input, Dialect::Json).map(Value::from),

@@ -43,7 +43,7 @@ pub(super) fn boolean(input: &mut &str) -> Parsed<bool> {
 pub(super) fn string(input: &mut &str, dialect: Dialect) -> Parsed<String> {
     let start = *input;
     '"'.parse_next(input)?;
-    // An escape sequence can be one byte of a character.
+    // Collect bytes, because an escape sequence can be one byte of a multi-byte character.
     let mut bytes = Vec::new();
     let mut braces = 0_usize;
     loop {
@@ -74,7 +74,7 @@ pub(super) fn string(input: &mut &str, dialect: Dialect) -> Parsed<String> {
     }
 }
 
-/// What follows a backslash. Both dialects use the escape sequences of Go.
+/// Parses the escape sequence after a backslash. Both dialects use those of Go.
 fn escape(input: &mut &str) -> Parsed<Vec<u8>> {
     let digits = |count: usize, radix: u32| {
         take(count)
@@ -94,7 +94,7 @@ fn escape(input: &mut &str) -> Parsed<Vec<u8>> {
     .parse_next(input)
 }
 
-/// `<<NAME` or `<<-NAME`, up to a line that contains only the name.
+/// Parses a heredoc: `<<NAME` or `<<-NAME`, up to a line that contains only the name.
 pub(super) fn heredoc(input: &mut &str) -> Parsed<String> {
     let start = *input;
     let name = take_while(1.., |c: char| c.is_alphanumeric() || c == '_');

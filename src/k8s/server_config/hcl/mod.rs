@@ -12,7 +12,8 @@ use winnow::error::ContextError;
 
 /// Limits the parser's recursion. Labels count as levels, and real files have fewer than ten.
 const MAX_DEPTH: usize = 64;
-/// Limits memory use: in JSON, many blocks can share one label, and each gets a copy.
+/// The maximum length of a key or label. It limits memory use: in JSON, many blocks can share one
+/// label, and each gets a copy.
 const MAX_KEY_BYTES: usize = 1024;
 
 /// Keys and their values in the order of the file. A key can be repeated.
@@ -62,7 +63,7 @@ fn problem(why: &'static str) -> Error {
     error
 }
 
-/// The depth of the next level.
+/// Returns `depth + 1`, or fails if that exceeds the nesting limit.
 fn deeper(depth: usize) -> Parsed<usize> {
     if depth >= MAX_DEPTH {
         return Err(problem("too many levels of nesting"));
