@@ -31,7 +31,7 @@ const JITTER: SignedDuration = SignedDuration::from_secs(5);
 pub(crate) struct Unhealthy {
     pub(crate) code: ExitCode,
     pub(crate) why: String,
-    /// What `status` shows about its problems.
+    /// The evidence for the cluster's problems, as `status` prints it.
     pub(crate) evidence: Vec<String>,
     pub(crate) next_steps: Vec<NextStep>,
 }
@@ -47,15 +47,15 @@ impl Unhealthy {
     }
 }
 
-/// A cluster that is healthy on the target.
+/// A cluster that is healthy and runs the target version.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Healthy {
-    /// When it was observed.
+    /// When the cluster was observed.
     pub(crate) at: Timestamp,
-    /// The end of its last disruption. The soak counts from then, so it needs no record of when
-    /// the upgrade ended.
+    /// When the cluster's last disruption ended. The soak counts from this time, so the end of the
+    /// upgrade need not be recorded.
     pub(crate) since: Timestamp,
-    /// What happened then, such as "prod-1 became Ready".
+    /// The event at `since`, such as "prod-1 became Ready".
     pub(crate) event: String,
 }
 
@@ -67,10 +67,10 @@ pub(crate) struct Soak {
     restarts: u32,
 }
 
-/// What an observation means for a soak.
+/// The state of a soak after one observation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct SoakProgress {
-    /// Zero if the cluster has passed.
+    /// The remaining soak time. Zero if the cluster has passed.
     pub(crate) left: Duration,
     /// A disruption since the previous observation has restarted the soak.
     pub(crate) restarted: bool,
@@ -85,7 +85,8 @@ impl Soak {
         }
     }
 
-    /// A cluster passes only if one observation shows a whole soak without a disruption.
+    /// Updates the soak with an observation. The cluster passes once its last disruption is a whole
+    /// soak period ago, and fails if disruptions restart the soak too often.
     pub(crate) fn observe(
         &mut self,
         cluster: &ClusterId,
@@ -120,7 +121,7 @@ pub(crate) fn from_version(observed: &Observation) -> Option<&Version> {
     image_version::of_voters(observed).or_else(oldest)
 }
 
-/// Whether every pod is Ready and runs the target under one leader, and since when.
+/// Checks that every pod is Ready and runs version `to` under one leader, and returns since when.
 pub(crate) fn health(
     observed: &Observation,
     evidence: &Evidence,
@@ -157,13 +158,13 @@ pub(crate) fn health(
     let (since, event) = events.into_iter().fold(leader_event(observed)?, Ord::max);
     Ok(Healthy {
         at: observed.at,
-        // A clock that is ahead leaves the whole soak to come.
+        // If a clock in the cluster is ahead and `since` is in the future, count the soak from now.
         since: since.min(observed.at),
         event,
     })
 }
 
-/// Every voter serves under one leader, and no server has a problem.
+/// Checks that every voter serves under one leader, and that no problem is worse than a warning.
 fn healthy(assessment: &Assessment) -> Result<(), Unhealthy> {
     let health = &assessment.health;
     let problems = assessment.problems.iter();
@@ -194,7 +195,8 @@ fn healthy(assessment: &Assessment) -> Result<(), Unhealthy> {
     Err(unhealthy)
 }
 
-/// When a pod's server last became available. A quick restart may leave the pod Ready.
+/// When and how a pod's server last became available. This also checks the container's start time,
+/// because a quick restart may leave the pod Ready.
 fn pod_event(pod: &Pod, observed: &Observation) -> (Timestamp, String) {
     let name = &pod.pod.name;
     match (pod.ready_since, &pod.container) {

@@ -29,13 +29,13 @@ use crate::{
 /// What `status` reports about an upgrade that no baoctl process is running.
 #[derive(Debug, Default)]
 pub(crate) struct Recovery {
-    /// What keeps it from finishing.
+    /// What keeps the upgrade from finishing.
     pub problems: Vec<String>,
-    /// Commands, the recommended one first.
+    /// The commands that finish or undo the upgrade, the recommended one first.
     pub next: Vec<NextStep>,
 }
 
-/// Empty if no upgrade is unfinished or declared.
+/// Diagnoses the unfinished upgrade. The result is empty if no upgrade is unfinished or declared.
 pub(crate) fn of(cluster: &Cluster, observed: &Observation, assessment: &Assessment) -> Recovery {
     let beginning = Beginning {
         cluster,
@@ -88,8 +88,9 @@ pub(crate) fn of(cluster: &Cluster, observed: &Observation, assessment: &Assessm
     }
 }
 
-/// Under `OnDelete`, nothing keeps a recreated pod on its version. A crash can leave that strategy,
-/// for example while the operator renders the template (`docs/facts/operator.md` P45).
+/// Warns about old pods that would restart on the target version because the strategy is
+/// `OnDelete`. A crash can leave that strategy, for example while the operator renders the template
+/// (`docs/facts/operator.md` P45).
 fn unheld_pods(run: &RunRecord, observed: &Observation) -> Option<String> {
     let voters = observed.voters.known()?;
     let is_exposed = run.kind() == RunKind::Rolling
@@ -202,7 +203,7 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
     )]
     .into_iter();
     match gate.map(|colours| colours.until) {
-        // Whether green has caught up is not checked here. `resume` waits for it.
+        // Also offer `resume`, which waits for green to catch up. That is not checked here.
         Some(Until::Ready) => promote.chain(undo).chain([resume]).collect(),
         Some(Until::Cutover) => promote.chain(undo).collect(),
         _ if run.took_over || missing_green(run, beginning).is_some() => {

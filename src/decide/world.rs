@@ -11,15 +11,14 @@ use crate::model::{
 /// Everything that a decision depends on. Decisions use no client, clock or random numbers.
 #[derive(Debug, Clone, Copy)]
 pub struct World<'a> {
-    /// The run as this process knows it: the stored record when there is one,
-    /// else the one it will store.
+    /// The run record: the stored one if it exists, otherwise the one that this process will store.
     pub run: &'a RunRecord,
     /// Whether this run may take over another holder's lock, or hands the upgrade over to the
     /// operator.
     pub driver_change: DriverChange,
     /// The latest observation.
     pub observed: &'a Observation,
-    /// What the observations before it showed.
+    /// What this process has observed and done so far.
     pub history: &'a History,
     /// How long a new pod may take to become Ready, respond and catch up.
     pub start_timeout: Duration,

@@ -153,7 +153,7 @@
 
 - file: src/decide/safety/gates.rs
   rule: |
-    // The active node defines the index; it cannot trail itself.
+    // Skip the leader: the other servers are measured against its index, so it cannot lag.
   wrong: |
     if bugs::has(Bug::AutopilotForLag)
         && observed.membership.known().is_some_and(|known| {
@@ -162,7 +162,7 @@
     {
         return None;
     }
-    // The active node defines the index; it cannot trail itself.
+    // Skip the leader: the other servers are measured against its index, so it cannot lag.
 
 - file: src/decide/safety/gates.rs
   rule: |
@@ -383,7 +383,7 @@
 
 - file: src/decide/facts/leadership.rs
   rule: |
-    /// The nodes that say of themselves that they are active, agreed or not.
+    /// The pods whose servers report themselves as active, whether or not the others agree.
   wrong: |
     fn labelled<'a>(observed: &'a Observation, workload: &'a Workload) -> Option<Leader<'a>> {
         let shown = observed.cluster.known()?.status.active_leader.as_deref()?;
@@ -392,7 +392,7 @@
         let node = answers(observed, pod)?;
         Some(Leader { pod, node })
     }
-    /// The nodes that say of themselves that they are active, agreed or not.
+    /// The pods whose servers report themselves as active, whether or not the others agree.
 
 - file: src/decide/steps/preparing.rs
   rule: |

@@ -1,4 +1,4 @@
-//! Servers that belong to several clusters, and which of those was there first.
+//! Detects that the servers belong to different clusters, and determines which is the original.
 
 use std::collections::BTreeMap;
 
@@ -17,18 +17,20 @@ use crate::{
 pub(super) struct Split {
     /// The observation without the responses of the foreign servers.
     pub(super) own: Observation,
-    /// The servers of the other clusters.
+    /// The pods whose servers belong to the other clusters.
     pub(super) foreign: Vec<PodName>,
-    /// If false, `own` is only the cluster with the most Raft entries.
+    /// Whether `own` is known to be the original cluster. If false, it was chosen only because it
+    /// has the most Raft entries.
     pub(super) is_certain: bool,
-    /// The servers of `own`.
+    /// The pods whose servers belong to the cluster in `own`.
     members: Vec<PodName>,
     evidence: Vec<String>,
 }
 
 type Groups<'a> = BTreeMap<&'a str, Vec<&'a PodName>>;
 
-/// Returns `None` if at most one cluster ID was reported.
+/// Separates the original cluster's servers from the others. Returns `None` if the servers report
+/// at most one cluster ID.
 pub(super) fn split(observed: &Observation, evidence: &Evidence) -> Option<Split> {
     let groups = cluster_ids::groups(observed);
     if groups.len() < 2 {
@@ -74,13 +76,14 @@ pub(super) fn split(observed: &Observation, evidence: &Evidence) -> Option<Split
     })
 }
 
-/// The observation as if the servers of another cluster did not respond.
+/// A copy of the observation in which the `foreign` pods are not Ready and do not respond.
 pub(crate) fn without(observed: &Observation, foreign: &[PodName]) -> Observation {
     let mut own = observed.clone();
     for pod in foreign {
         own.nodes
             .insert(pod.clone(), NodeView::unknown("another cluster"));
-        // Kubernetes counts them as Ready, which would suggest that only the connection is broken.
+        // Also mark the pod as not Ready. A Ready pod that does not respond would suggest that only
+        // the connection is broken.
         let pods = own.workloads_mut().flat_map(|set| &mut set.pods);
         pods.filter(|it| it.pod.name == *pod)
             .for_each(|it| it.ready = false);
@@ -88,8 +91,9 @@ pub(crate) fn without(observed: &Observation, foreign: &[PodName]) -> Observatio
     own
 }
 
-/// Whether pods have moved from this cluster to each of the others, and none to this one. A
-/// server changes its cluster only by losing its data.
+/// Whether the member lists in the logs show that pods have moved from cluster `id` to each of the
+/// others, and none the other way. That makes `id` the original, because a server changes its
+/// cluster only by losing its data.
 fn lost_members_to_the_others(id: &str, groups: &Groups<'_>, evidence: &Evidence) -> bool {
     let lists = |loggers: &[&PodName], members: &[&PodName]| {
         let logs = loggers

@@ -41,7 +41,8 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     let (mut servers, mut problems) = (Vec::new(), Vec::new());
     for pod in observed.workloads().flat_map(Workload::pod_names) {
         let is_foreign = foreign.contains(&pod);
-        // If no server can be reached, the fault is in the connection.
+        // If no server can be reached, the fault is in the connection, so do not assess the servers
+        // individually.
         let is_assessed = !is_foreign && health.unseen.is_none();
         let problem = is_assessed.then(|| context.problem(&pod)).flatten();
         let node = observed.node(&pod);
@@ -101,7 +102,8 @@ fn role(pod: &PodName, observed: &Observation) -> Role {
     }
 }
 
-/// Adds what only the evidence shows to the summary of leader and quorum.
+/// Updates `health` with the voters that respond but are unusable: they belong to another cluster,
+/// do not replicate, or cannot become leader.
 fn correct(health: &mut ClusterHealth, servers: &[Server], observed: &Observation) {
     for server in servers {
         let pod = &server.pod;

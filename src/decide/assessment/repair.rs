@@ -12,9 +12,10 @@ use crate::{
     },
 };
 
-/// Completes the problems that a repair command solves.
+/// Adds a `baoctl repair` command to each problem that one can solve.
 pub(super) fn add_steps(assessment: &mut Assessment, observed: &Observation) {
-    // A blue/green upgrade creates and removes its own servers, and an unreadable record may be one.
+    // Suggest no command during a blue/green upgrade, which creates and removes its own servers, or
+    // if the run record is unreadable and so may describe such an upgrade.
     let cluster = observed.cluster.known();
     let cluster = cluster.filter(|it| it.run.known().is_some() && !members::are_changing(observed));
     let (whole, cluster) = (assessment.clone(), cluster.map(|it| &it.reference));
@@ -66,7 +67,7 @@ pub(super) fn add_steps(assessment: &mut Assessment, observed: &Observation) {
     }
 }
 
-/// Whether the leader's cluster is known to have everything of value on this server.
+/// Whether the leader's cluster is known to have all the data worth keeping from `pod`.
 pub(crate) fn has_data_of(
     leader: &PodName,
     pod: &PodName,
@@ -74,8 +75,8 @@ pub(crate) fn has_data_of(
     observed: &Observation,
 ) -> bool {
     let index = |pod| observed.node(pod)?.applied_index();
-    // A server that cannot start reports no cluster ID. The others could be a new cluster, which
-    // never listed it.
+    // Accept a server that the leader lists as a member. One that cannot start reports no cluster
+    // ID, so without this check the leader could belong to a new cluster that never had its data.
     let list = observed.membership.known().filter(|list| !list.assumed);
     list.is_some_and(|list| list.peer(pod).is_some())
         || matches!(
@@ -85,7 +86,7 @@ pub(crate) fn has_data_of(
         || index(pod).is_some() && index(pod) <= index(leader)
 }
 
-/// Whether the other voters without any problem include the leader and form a quorum.
+/// Whether the voters other than `pod` that have no problem form a quorum that includes the leader.
 fn has_quorum_without(pod: &PodName, assessment: &Assessment, observed: &Observation) -> bool {
     let is_healthy_voter = |server: &&Server| {
         server.pod != *pod

@@ -1,4 +1,5 @@
-//! The problem of one server. Each has at most one: the cause, and not its symptoms.
+//! Diagnoses a single server. At most one problem is reported for each: the cause, not its
+//! symptoms.
 
 use crate::{
     decide::facts::{
@@ -40,7 +41,8 @@ fn committed(observed: &Observation) -> Option<u64> {
     leader.leader.known()?.committed_index
 }
 
-/// Whether the log of this server could explain a problem.
+/// Whether the server has a symptom that its log could explain: it is crash-looping, auto-unseal
+/// has not unsealed it, or it did not serve a test read.
 pub(crate) fn shows_symptom(pod: &Pod, observed: &Observation, evidence: &Evidence) -> bool {
     let name = &pod.pod.name;
     match observed.node(name).and_then(|node| node.health.known()) {
@@ -109,7 +111,8 @@ impl<'a> Context<'a> {
         self.evidence.logs.get(name).map_or(&[], Vec::as_slice)
     }
 
-    /// The line that names the cause, or else the lines that are most likely to.
+    /// The log lines to show as evidence: the one that names the cause, or else the most likely
+    /// ones.
     fn quoted(self, name: &PodName, cause: Option<Cause<'_>>) -> Vec<String> {
         let lines = server_log::quotable(self.log(name), cause);
         lines
@@ -147,7 +150,8 @@ impl<'a> Context<'a> {
             let cluster = self.observed.cluster.known();
             let command = unseal::command(name, cluster.map(|it| it.reference.namespace.as_str()));
             if members::is_removed(name, self.observed) && !members::are_changing(self.observed) {
-                // A Shamir server that is joining is not listed either until it is unsealed.
+                // The message allows for both cases, because a joining Shamir server is also
+                // missing from the Raft configuration until it is unsealed.
                 let message =
                     format!("{message}; it was removed from Raft, unless it is still joining");
                 let unseal = "To let it join, or to compare its data with the leader's, run this once for each key";
@@ -209,7 +213,8 @@ impl<'a> Context<'a> {
         })
     }
 
-    /// A standby also declines a read if standby reads are off, so only its log proves a problem.
+    /// Diagnoses a server that did not serve a test read. A healthy standby also declines reads if
+    /// standby reads are disabled, so report a problem only if the log shows a cause.
     fn not_serving(self, name: &PodName) -> Option<Problem> {
         let read = self.evidence.reads.get(name)?;
         let is_wanted = |cause: &Cause<'_>| match read {

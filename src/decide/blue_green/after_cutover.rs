@@ -52,13 +52,14 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) 
         if let Some(decision) = super::declared(world, cluster) {
             return decision;
         }
-        // In any phase but idle, an unpaused operator would send clients to green while green is
-        // being removed, regardless of who holds the lock (P32).
+        // Set the status to idle before removing green. In any other phase, an unpaused operator
+        // would send clients to green meanwhile, regardless of who holds the lock (P32).
         if !colours.status.is_idle() {
             return at_rest(world, colours);
         }
     } else if colours.status.phase != Some(BlueGreenPhase::Cleanup) {
-        // Once `Cleanup` is written, a rollback is no longer possible.
+        // Check the incoming side first: once `Cleanup` is written, a rollback is no longer
+        // possible.
         let blockers = sound(world, colours);
         if !blockers.is_empty() {
             return Decision::Wait { blockers };
@@ -108,7 +109,8 @@ fn sound(world: &World<'_>, colours: &Colours<'_>) -> Vec<Blocker> {
 }
 
 fn stopping(set: &Workload) -> Decision {
-    // Kubernetes deletes the pods one at a time, highest ordinal first.
+    // Report the terminating pods or, if there are none, the next one to be deleted. Kubernetes
+    // deletes them one at a time, highest ordinal first.
     let next = set.pods.iter().max_by_key(|pod| pod.ordinal);
     let terminating = set.pods.iter().filter(|pod| pod.terminating);
     let mut going: Vec<_> = terminating.collect();
@@ -128,20 +130,21 @@ fn stopping(set: &Workload) -> Decision {
 /// The final steps, once the status names the incoming revision: record the current version, delete
 /// the remaining outgoing resources, and release the OpenBaoCluster.
 pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) -> Decision {
-    // Before any wait for pods: with the old configuration, an empty server cannot rejoin.
+    // Fix the configuration before waiting for any pod: with the one that green was created with, a
+    // server that has lost its data cannot rejoin.
     if let Some(action) = voter_config(cluster, colours) {
         return Decision::Act(action);
     }
     let version = world.run.target.version.to_string();
     if !at_rest_with(cluster, &version) {
-        // This one observation must show every incoming pod healthy, and no unexpected Raft member
-        // (S8).
+        // Complete the run only if this one observation shows every incoming pod healthy, and no
+        // unexpected Raft member (S8).
         let mut blockers = sound(world, colours);
         blockers.extend(quorum::stranger(world));
         if !blockers.is_empty() {
             return Decision::Wait { blockers };
         }
-        // A server may have been demoted since the phase was written.
+        // Promote any incoming server that was demoted after the phase was written.
         let names = &colours.rising.names;
         if let Some(decision) = member::changed(world, colours, names, MemberChange::Promote) {
             return decision;
@@ -162,11 +165,13 @@ pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) 
         return retention::before_deletion(colours, set)
             .unwrap_or_else(|| delete(ColourPart::StatefulSet));
     }
-    // The operator keeps the ConfigMap of an unrevisioned blue for every revision.
+    // Do not delete the ConfigMap of a blue that has no revision suffix: the operator uses it for
+    // every revision.
     if colours.config(falling).is_some() && falling.revision.controller_revision().is_none() {
         return delete(ColourPart::ConfigMap);
     }
-    // Green's claims would block the next attempt (`docs/facts/openbao.md` O26).
+    // Delete the outgoing claims unless they must be kept. After a rollback, green's claims would
+    // block the next upgrade (`docs/facts/openbao.md` O26).
     let mut volumes = colours.volumes(falling).iter();
     if volumes.any(|volume| !volume.terminating && !retention::is_kept(colours, volume)) {
         return delete(ColourPart::Volumes);
@@ -174,9 +179,9 @@ pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) 
     hook::cleared(world).unwrap_or(Decision::Act(Action::Relinquish))
 }
 
-/// Green was created to join blue's pods as a non-voter. The operator corrects that once it
-/// runs, but it may stay paused or absent. Servers read the file only when their pod starts, and
-/// the pod template does not change, so no pod restarts.
+/// Rewrites the incoming side's configuration for a voter, if it still joins blue's pods as a
+/// non-voter. The operator would correct that, but it may stay paused or absent. No pod restarts:
+/// servers read the file only at startup, and the pod template does not change.
 fn voter_config(cluster: &Cluster, colours: &Colours<'_>) -> Option<Action> {
     let file = colours.config(&colours.rising)?;
     green::voter_config(&file.text, &cluster.reference.name).map(|_| Action::WriteVoterConfig {

@@ -17,7 +17,8 @@ pub(super) fn trouble(world: &World<'_>, colours: &Colours<'_>) -> Vec<Blocker> 
     let mut found = Vec::new();
     for name in &side.names {
         let Some(pod) = side.pods().iter().find(|pod| pod.pod.name == *name) else {
-            // With OrderedReady, a pod is created only after all earlier pods are Ready.
+            // With `OrderedReady`, a pod is created only after all earlier pods are Ready, so
+            // report it as missing only if none of those has a problem.
             let is_next = side.set.is_none_or(|set| !set.ordered_ready) || found.is_empty();
             if is_next {
                 found.push(gates::missing(name, side.set));

@@ -1,8 +1,8 @@
 //! Restores blue's image during a rollback.
 //!
-//! At a cluster's first blue/green upgrade, the operator takes the new image for
-//! `status.blueGreen.blueImage` and renders blue's template from it. Left there, it would upgrade
-//! or break every blue pod that restarts.
+//! During a cluster's first blue/green upgrade, the operator stores the new image in
+//! `status.blueGreen.blueImage` and renders blue's template from it. If the new image stayed in
+//! that template, it would upgrade or break every blue pod that restarts.
 
 use super::colours::Colours;
 use crate::{
@@ -41,7 +41,7 @@ pub(super) fn restored(world: &World<'_>, colours: &Colours<'_>) -> Option<Decis
     Some(next_pod::choose(world, blue, Pool::Voters, &wrong))
 }
 
-/// The write that corrects `blueImage` in a status that is otherwise idle.
+/// During a rollback, writes an idle status with the old image if `blueImage` names another one.
 pub(super) fn published(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
     let image = &world.run.target.image;
     let stored = colours.status.blue_image.as_ref();

@@ -98,7 +98,8 @@ impl<'a> Colours<'a> {
                 });
             }
         };
-        // The Raft configuration alone does not show which voters are about to be demoted.
+        // Also require the autopilot state: the Raft configuration alone does not show which voters
+        // are about to be demoted.
         let Some(autopilot) = &members.autopilot else {
             return Err(Decision::unseen("the autopilot state", "it was not read"));
         };

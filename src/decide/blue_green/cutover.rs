@@ -91,8 +91,8 @@ fn stepped_down(world: &World<'_>, colours: &Colours<'_>) -> Decision {
     if !removed.is_empty() {
         return Decision::Wait { blockers: removed };
     }
-    // During a rollback, a promotion that the upgrade requested may still take effect, and would
-    // let another green server win the election.
+    // During a rollback, wait until any promotion that the upgrade requested has taken effect. A
+    // late promotion would let another green server win the election.
     let seen = member::seen_leading(world);
     if colours.back && seen < member::ASK_AGAIN {
         return Decision::wait(Blocker::LeaderUnsettled {

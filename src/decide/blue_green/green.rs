@@ -21,8 +21,9 @@ pub(super) fn made(
     let green = &colours.rising;
     let revision = green.revision.clone();
     if let Some(set) = green.set {
-        // An operator that was unpaused meanwhile restores the self-init configuration. A pod that
-        // has not started yet would then initialize a new cluster (`docs/facts/openbao.md` O25).
+        // Remove the self-init configuration again if an unpaused operator has restored it.
+        // Otherwise a pod that has not started yet would initialize a new cluster
+        // (`docs/facts/openbao.md` O25).
         let joined = green.names.iter().all(|pod| colours.vote(pod).is_some());
         let replicas = world.run.target.replicas;
         let is_scaled_down = set.replicas < replicas;
@@ -32,10 +33,12 @@ pub(super) fn made(
         return is_scaled_down.then_some(Decision::Act(Action::ScaleUp { revision, replicas }));
     }
     let volumes = colours.volumes(green);
-    // If the StatefulSet of Raft members was deleted, they come back on their own data.
+    // Keep the volumes if any green server is a Raft member: only its StatefulSet was deleted, and
+    // the servers can restart with their data.
     let is_left_over = colours.members_of(green).next().is_none();
     if !volumes.is_empty() && is_left_over {
-        // A server on an old volume looks healthy but is not a Raft member (O26).
+        // Never reuse leftover volumes: a server on one looks healthy but is not a Raft member
+        // (O26). Delete them if this upgrade created them or the user allowed it; otherwise halt.
         let is_kept = |volume: &Volume| colours.kept_claims.contains(&volume.uid);
         let is_own = colours.status.has_deployed(&revision) && !volumes.iter().any(is_kept);
         if !colours.run.delete_leftover_volumes && !is_own {
@@ -70,8 +73,8 @@ pub(super) fn made(
             revision,
             image: world.run.target.image.clone(),
         },
-        // The operator leaves the ConfigMaps of earlier revisions behind (`docs/facts/operator.md`
-        // P31). They configure a voter, so a pod that used one would join with a vote.
+        // Delete a ConfigMap that the operator left behind from an earlier revision
+        // (`docs/facts/operator.md` P31). It configures a voter, so green would join with a vote.
         (Some(_), Some(_)) => Action::DeletePart {
             revision,
             part: ColourPart::ConfigMap,

@@ -37,7 +37,8 @@ pub(super) fn passed(world: &World<'_>, colours: &Colours<'_>) -> Option<Decisio
         }));
     }
     let is_ours = job.is_of(&world.run.id);
-    // The operator reuses a finished Job of this name, so its result may be for another green.
+    // After a takeover, delete the operator's finished Job so that the hook runs again. The
+    // operator reuses a finished Job of this name, so its result may be for an earlier green.
     if !is_ours && world.run.took_over && job.state != HookState::Running {
         return Some(deletion(job));
     }

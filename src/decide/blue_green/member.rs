@@ -65,7 +65,8 @@ pub(super) fn changed(
     if !wanted && may_lose_others(world, colours) {
         return Some(Decision::Wait { blockers: pending });
     }
-    // Count requests of any age, because none takes effect while there is no leader.
+    // Include all earlier requests in the margin check, however old: none takes effect while there
+    // is no leader, so they may still be pending.
     let was_asked = |pod: &PodName| {
         let asked = world.history.members_asked.get(pod);
         asked.is_some_and(|asked| asked.change == change)
@@ -74,7 +75,7 @@ pub(super) fn changed(
         left.iter()
             .filter(|other| **other != pod && was_asked(other))
     };
-    // Demoting a voter that is down costs no margin: it can only lower the quorum.
+    // Do not count the demotion of a voter that is down: it can only lower the quorum.
     let counts = |pod: &PodName| wanted || is_alive(world, pod);
     let changes = asked().chain([&pod]).filter(|pod| counts(pod)).count();
     if !keeps_margin(world, colours, changes, change) {

@@ -57,7 +57,7 @@ pub(super) fn next(
     {
         return decision;
     }
-    // Only the final cleanup remains.
+    // Once the status and the spec both name the target, only the final cleanup remains.
     if phase::is_at_rest(&colours) && is_declared(world.run, cluster) {
         return blue_image::restored(world, &colours)
             .or_else(|| blue_image::published(world, &colours))

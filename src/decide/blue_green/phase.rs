@@ -28,7 +28,8 @@ pub(super) fn entered(world: &World<'_>, colours: &Colours<'_>) -> Option<Decisi
 pub(super) fn write(world: &World<'_>, colours: &Colours<'_>, phase: BlueGreenPhase) -> Decision {
     let status = BlueGreenStatus {
         blue_revision: Some(colours.run.blue.clone()),
-        // A cluster that was never upgraded has no `blueImage` yet.
+        // A cluster that was never upgraded has no `blueImage` yet, so use the run's original
+        // image.
         blue_image: colours
             .status
             .blue_image

@@ -13,19 +13,19 @@ use crate::{
 
 /// Keeps the Service on the leader's side.
 ///
-/// On the other side, clients reach standbys that have lost their connection to the leader
-/// (`docs/facts/operator.md` P39), and writes fail. The new leader's own claim is enough if no
-/// other server claims to lead. In 6 of 11 step-downs on real servers, the others reported it
-/// 14-370 ms later, and the Raft configuration is not read until they do.
+/// If the Service selects the other side, clients reach standbys that have lost their connection to
+/// the leader (`docs/facts/operator.md` P39), and writes fail. So it moves as soon as exactly one
+/// server claims to lead, without waiting for the others to agree. In 6 of 11 step-downs on real
+/// servers, they agreed 14-370 ms later, and the Raft configuration is not read until they do.
 pub(super) fn led(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let (rising, falling) = world.run.rising_and_falling()?;
     let rising = Side::of(world, cluster, rising);
     let falling = Side::of(world, cluster, falling);
     match leadership::sole_claimant(world.observed) {
         Some(leader) if rising.owns(&leader.pod.name) => moved(world, &rising),
-        // The old leader still leads, so move the Service back if it has already moved. Never wait
-        // for that, least of all for unresponsive pods: the incoming standbys forward requests to
-        // this leader.
+        // The outgoing side still leads, so move the Service back if it has already moved. If that
+        // is not possible now, for example because a pod does not respond, do not wait: the
+        // incoming standbys forward requests to this leader.
         Some(leader) if falling.owns(&leader.pod.name) => {
             let open = world.history.pending_step_down().is_some();
             let back = || moved(world, &falling).filter(|next| matches!(next, Decision::Act(_)));

@@ -19,8 +19,8 @@ pub(super) fn moved(world: &World<'_>) -> Option<Decision> {
     }
 }
 
-/// Like `moved`, and then restores the StatefulSet's update strategy to the operator's idle
-/// setting.
+/// Upgrades the read replicas, and then restores their StatefulSet's update strategy to the
+/// operator's idle setting. Returns `None` once both are done.
 pub(super) fn at_rest(world: &World<'_>) -> Option<Decision> {
     moved(world).or_else(|| at_rest::unheld(world, Pool::ReadReplicas))
 }

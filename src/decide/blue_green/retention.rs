@@ -50,7 +50,8 @@ pub(super) fn policy_change(colours: &Colours<'_>) -> Option<Decision> {
     })
 }
 
-/// Returns `None` if deleting the outgoing StatefulSet deletes no claim that must be kept.
+/// The step or wait that must precede deleting the outgoing StatefulSet. Returns `None` if the
+/// deletion would not remove any claim that must be kept.
 pub(super) fn before_deletion(colours: &Colours<'_>, set: &Workload) -> Option<Decision> {
     if !keeps_any(colours) {
         return None;
@@ -68,7 +69,8 @@ pub(super) fn before_deletion(colours: &Colours<'_>, set: &Workload) -> Option<D
             volumes,
         }));
     }
-    // A controller that still works from the old policy can add an owner.
+    // Wait until the controller has observed the new policy. Under the old one, it could still add
+    // an owner reference.
     (!set.is_observed()).then(|| {
         let why = "the StatefulSet controller has not processed the latest spec";
         Decision::unseen(&format!("the owners of the claims of {}", set.name), why)

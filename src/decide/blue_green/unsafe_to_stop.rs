@@ -35,7 +35,8 @@ pub(in crate::decide) fn is_changing_over(run: &RunRecord, observed: &Observatio
         // The Service does not move back while a pod is missing, so do not delay a stop for that.
         return public_service == Some(rising) && takes_clients == run.target.replicas as usize;
     }
-    // Assume the worst for now: the missing state will be readable in a moment.
+    // If the Service or the Raft configuration is unknown, treat the cutover as unfinished. Both
+    // will be readable in a moment.
     let (Some(Some(parts)), Some(members)) =
         (observed.colour_parts.known(), observed.membership.known())
     else {

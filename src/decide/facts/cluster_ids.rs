@@ -20,13 +20,13 @@ pub(crate) fn groups(observed: &Observation) -> BTreeMap<&str, Vec<&PodName>> {
     groups
 }
 
-/// The ID that the unfinished run recorded when it started.
+/// The OpenBao cluster ID that the unfinished run recorded when it started.
 pub(crate) fn recorded(observed: &Observation) -> Option<&str> {
     observed.recorded_run()?.target.cluster_id.as_deref()
 }
 
-/// The agreed leader, if it may receive the token. Among several clusters, only the one that a run
-/// recorded is known to be the one that issued it.
+/// The agreed leader, if it is safe to send it the token. If the servers belong to several
+/// clusters, only the cluster whose ID a run recorded is known to have issued the token.
 pub(crate) fn leader_for_token(observed: &Observation) -> Result<&Pod, String> {
     let leader = leadership::leader(observed).map_err(|blocker| blocker.to_string())?;
     if groups(observed).len() > 1 && of(leader.node) != recorded(observed) {

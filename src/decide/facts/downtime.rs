@@ -21,7 +21,7 @@ pub(crate) fn needs_deletion(run: &RunRecord, observed: &Observation) -> bool {
     never && is_unavoidable(run) && !run.kind().uses_partition()
 }
 
-/// How baoctl removes a voter's pod.
+/// Whether baoctl evicts a voter's pod or deletes it.
 pub(crate) fn removal(run: &RunRecord, observed: &Observation) -> ReleaseBy {
     if is_accepted(run) && needs_deletion(run, observed) {
         ReleaseBy::Deletion

@@ -21,14 +21,16 @@ fn tagged(image: &str) -> Option<Version> {
     tag(image)?.parse().ok()
 }
 
-/// The version that the tag states, without a vendor suffix. `None` if the tag leaves doubt.
+/// The version that the image's tag states, without a vendor suffix. Returns `None` if the tag is
+/// not a reliable indication of the OpenBao version.
 pub(crate) fn by_tag(image: &str, observed: &Observation) -> Option<Version> {
     let version = tagged(image)?;
     let related = reported(observed).filter(|(other, _)| repository(other) == repository(image));
     let related: Vec<(Version, &Version)> = related
         .filter_map(|(other, runs)| Some((tagged(other)?, runs)))
         .collect();
-    // This repository numbers its images independently of OpenBao.
+    // If a running image from this repository reports another release than its tag, the
+    // repository's tags are not OpenBao versions.
     if related
         .iter()
         .any(|(tag, runs)| tag.release() != runs.release())
@@ -38,7 +40,8 @@ pub(crate) fn by_tag(image: &str, observed: &Observation) -> Option<Version> {
     let Some(word) = version.ambiguous_suffix() else {
         return Some(version.without_vendor_suffix());
     };
-    // A running image with the same suffix shows whether it marks a pre-release.
+    // The suffix could be a pre-release or a vendor's label. Decide by what a running image with
+    // the same suffix reports.
     let mut related = related.iter();
     let (tag, runs) = related.find(|(tag, _)| tag.ambiguous_suffix() == Some(word))?;
     Some(if tag == *runs {
@@ -48,8 +51,8 @@ pub(crate) fn by_tag(image: &str, observed: &Observation) -> Option<Version> {
     })
 }
 
-/// The version that the tag states, if that rules out `version`. A vendor's suffix can hide
-/// a pre-release, so such a tag rules out only other release numbers.
+/// Returns the version that the tag states if it contradicts `version`. A tag with a vendor suffix
+/// may omit the pre-release part, so it is also accepted if only the release number matches.
 pub(crate) fn contradiction(
     image: &str,
     version: &Version,
@@ -68,8 +71,8 @@ pub(crate) fn by_server<'a>(image: &str, observed: &'a Observation) -> Option<&'
     reported(observed).find_map(|(other, version)| (is_fixed && other == image).then_some(version))
 }
 
-/// The version that the running servers are at, if the chart's template is older. Any pod
-/// that restarts is then downgraded.
+/// The newest version among the voters, if the chart's template has an older one. Any pod that
+/// restarts is then downgraded.
 pub(crate) fn downgraded_from(observed: &Observation) -> Option<Version> {
     observed.cluster.known()?.chart.as_ref()?;
     let voters = observed.voters.known()?;

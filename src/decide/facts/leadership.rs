@@ -140,7 +140,7 @@ fn being_removed(observed: &Observation) -> Vec<PodName> {
     falling().unwrap_or_default()
 }
 
-/// The nodes that say of themselves that they are active, agreed or not.
+/// The pods whose servers report themselves as active, whether or not the others agree.
 pub fn claimants(observed: &Observation) -> impl Iterator<Item = &Pod> {
     observed
         .candidates_for_leader()

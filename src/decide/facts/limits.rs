@@ -8,8 +8,9 @@ use std::time::Duration;
 /// (`docs/facts/openbao.md` O6: exit after 10.0 s, gap 9.98 s). This adds a margin of 2 s.
 pub const LEADER_SETTLES: Duration = Duration::from_secs(12);
 
-/// The time between the two readings at which a server must be caught up. It is one update interval
-/// of autopilot's state (O29), during which a leader under load commits more than one append.
+/// The minimum time between the two readings at which a server must be caught up. It equals the
+/// update interval of autopilot's state (O29), and is long enough for a leader under load to commit
+/// more than one batch of entries.
 pub const READING_INTERVAL: Duration = Duration::from_secs(2);
 
 /// How long the OpenBaoCluster and the StatefulSets must stay unchanged after the operator
@@ -18,9 +19,9 @@ pub const READING_INTERVAL: Duration = Duration::from_secs(2);
 /// (`docs/facts/operator.md` P19).
 pub const STILL_ACKNOWLEDGED: Duration = Duration::from_secs(1);
 
-/// How long they must stay unchanged if the operator does not acknowledge the pause, because it is
-/// down or stuck. This is twice its shortest requeue interval (5 s, P23), so a whole reconciliation
-/// period has passed without a write.
+/// How long the OpenBaoCluster and the StatefulSets must stay unchanged if the operator does not
+/// acknowledge the pause, because it is down or stuck. This is twice its shortest requeue interval
+/// (5 s, P23), so a whole reconciliation period has passed without a write.
 pub const STILL_UNACKNOWLEDGED: Duration = Duration::from_secs(10);
 
 /// The maximum number of step-downs to make ordinal 0 the leader. The successor cannot be chosen:
@@ -42,7 +43,8 @@ pub const BETWEEN_STEP_DOWNS: Duration = Duration::from_secs(15);
 /// disruption budget for up to two minutes (`docs/facts/kubernetes.md` K20).
 pub const AFTER_CONFLICTING_EVICTION: Duration = Duration::from_secs(120);
 
-/// The delay after any other refused eviction. The budget's controller needs 1-2 s.
+/// The delay before retrying an eviction that was refused for a reason other than a failed
+/// precondition. The disruption budget's controller needs 1-2 s to update it.
 pub const AFTER_REFUSED_EVICTION: Duration = Duration::from_secs(2);
 
 /// How long an accepted step-down may take before it counts as slow. The slowest of 20 measured

@@ -17,8 +17,8 @@ pub(crate) fn are_changing(observed: &Observation) -> bool {
     cluster.is_some_and(|cluster| cluster.colours().is_some())
 }
 
-/// Whether the leader does not list a server that has data. If the list has a member that matches
-/// no pod, that could be this server, so the result is false.
+/// Whether an initialized server is missing from the leader's Raft configuration. Returns false if
+/// any member matches no pod, because that member could be this server.
 pub(crate) fn is_removed(pod: &PodName, observed: &Observation) -> bool {
     let health = observed.node(pod).and_then(|node| node.health.known());
     health.is_some_and(|health| health.initialized)
@@ -33,12 +33,14 @@ pub(crate) fn stale_address<'a>(pod: &PodName, observed: &'a Observation) -> Opt
         let listed = peer.address.rsplit_once(':')?.0.trim_matches(['[', ']']);
         let current = observed.pod(peer.pod.as_ref()?)?.ip.as_ref()?;
         let (listed, current): (IpAddr, IpAddr) = (listed.parse().ok()?, current.parse().ok()?);
-        // A dual-stack pod can advertise its other address.
+        // Compare only addresses of the same IP family: a dual-stack pod can advertise its other
+        // address.
         (listed.is_ipv4() == current.is_ipv4()).then_some(listed == current)
     };
     let list = observed.membership.known()?;
     let peer = list.peer(pod)?;
-    // Otherwise the addresses may belong to Services, which stay valid.
+    // Require that some member is listed at its current pod IP. Otherwise the addresses may be
+    // Service IPs, which stay valid.
     let lists_pod_ips = list.peers.iter().any(|it| has_pod_ip(it) == Some(true));
     (lists_pod_ips && has_pod_ip(peer) == Some(false)).then_some(peer.address.as_str())
 }
@@ -75,13 +77,14 @@ pub(crate) fn is_permanent_non_voter(pod: &PodName, observed: &Observation) -> b
     listed.is_some_and(|(peer, autopilot)| !peer.voter && autopilot.non_voters.contains(&peer.id))
 }
 
-/// Whether the cluster does not need this server's vote to tolerate a restart.
+/// Whether the server is a permanent non-voter in a cluster that has at least three voters, and so
+/// tolerates a restart without it.
 pub(crate) fn is_spare(pod: &PodName, observed: &Observation) -> bool {
     let list = observed.membership.known();
     is_permanent_non_voter(pod, observed) && list.is_some_and(|it| it.voters().count() >= 3)
 }
 
-/// Promotes a server by its Raft ID, which can differ from the name of its pod.
+/// The command that promotes a server. It uses the Raft ID, which can differ from the pod's name.
 pub(crate) fn promotion(pod: &PodName, members: Option<&Membership>) -> NextStep {
     let peer = members.and_then(|members| members.peer(pod));
     let id = peer.map_or(pod.as_str(), |peer| &peer.id);
@@ -94,7 +97,7 @@ pub(crate) fn promotion(pod: &PodName, members: Option<&Membership>) -> NextStep
     )
 }
 
-/// Removes a server from Raft.
+/// The command that removes a server from Raft.
 pub(crate) fn removal(id: &str) -> Command {
     let command = Command::new("bao", "operator raft remove-peer");
     command.args(id.starts_with('-').then_some("--")).arg(id)

@@ -23,9 +23,9 @@ pub enum Class {
     Unschedulable,
     /// A volume cannot be attached or mounted.
     Volume,
-    /// Its network cannot be set up.
+    /// The pod's network cannot be set up.
     Network,
-    /// Its node has stopped reporting to Kubernetes.
+    /// The pod's node has stopped reporting to Kubernetes.
     NodeLost,
 }
 
@@ -34,10 +34,10 @@ impl Class {
     #[must_use]
     pub const fn timeout(self) -> Duration {
         match self {
-            // Long enough for one slow registry answer, or for two restarts
-            // with their back-off of 10 s.
+            // Long enough for one slow registry response, or for two restarts with their back-off
+            // of 10 s.
             Self::Image | Self::CrashLoop | Self::Config => Duration::from_secs(30),
-            // A cluster autoscaler needs minutes for a node.
+            // A cluster autoscaler needs minutes to add a node.
             Self::Unschedulable | Self::Network => Duration::from_secs(300),
             // A rebooting node is back within this time. After 340 s Kubernetes deletes the node's
             // pods, which then remain Terminating.

@@ -21,8 +21,8 @@ pub fn not_ready(pod: &Pod) -> Blocker {
     }
 }
 
-/// Whether a sidecar or a readiness gate keeps the pod from being Ready although the OpenBao
-/// container is ready. That may resolve, but does not depend on OpenBao.
+/// Returns `Sidecar` or `ReadinessGate` if one of those keeps the pod from being Ready although the
+/// OpenBao container is ready. That may resolve, but does not depend on OpenBao.
 fn beside(pod: &Pod) -> Option<&'static str> {
     if !pod.container_ready {
         None

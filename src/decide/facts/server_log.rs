@@ -42,7 +42,8 @@ pub fn cause(log: &[String]) -> Option<Cause<'_>> {
     causes(log).next()
 }
 
-/// The newest cause that can explain a halt of this kind.
+/// The newest cause in the log that can explain a halt with this reason. A queued step-down
+/// explains only a step-down halt.
 pub(crate) fn cause_of(reason: HaltReason, log: &[String]) -> Option<Cause<'_>> {
     let is_step_down = matches!(
         reason,
@@ -59,23 +60,25 @@ pub(crate) fn is_error(line: &str) -> bool {
 fn level(line: &str) -> Option<&str> {
     let line = line.strip_prefix(PREVIOUS).unwrap_or(line);
     if line.starts_with('{') {
-        // Long lines are truncated, so they cannot be parsed as JSON.
+        // Search the text instead of parsing it as JSON, because long lines are truncated.
         return line.split_once("\"@level\":\"")?.1.split('"').next();
     }
     let mut words = line.split_whitespace().take(2);
     words.find_map(|word| word.strip_prefix('[')?.strip_suffix(']'))
 }
 
-/// Whether a line can report a failure. Fatal errors have no level.
+/// Whether a line can report a server failure: it has level ERROR or WARN, or is plain text without
+/// a level, as fatal errors are.
 fn can_be_a_failure(line: &str) -> bool {
     match level(line) {
         Some(level) => is_error(line) || level.eq_ignore_ascii_case("warn"),
-        // An audit device that writes to stdout logs the errors of clients' requests.
+        // Skip JSON without a level: it comes from an audit device that writes to stdout, and its
+        // errors are those of client requests.
         None => !line.starts_with('{'),
     }
 }
 
-/// The causes, newest first.
+/// The causes of failure that a log shows, newest first.
 pub(crate) fn causes(log: &[String]) -> impl Iterator<Item = Cause<'_>> {
     let started = log.iter().rposition(|line| line.contains(STARTED));
     let lines = log.iter().enumerate().rev();
@@ -97,7 +100,7 @@ pub(crate) fn causes(log: &[String]) -> impl Iterator<Item = Cause<'_>> {
     })
 }
 
-/// An error with which a server exits before it has started.
+/// Describes the error in this line, if it is one that makes a server exit during startup.
 fn startup_error(line: &str) -> Option<&'static str> {
     let says = |text: &str| line.contains(text);
     let any = |texts: &[&str]| texts.iter().any(|text| line.contains(text));
@@ -158,7 +161,7 @@ fn startup_error(line: &str) -> Option<&'static str> {
     })
 }
 
-/// The first line of a Go panic or fatal signal.
+/// Whether this is the first line of a Go panic or fatal signal.
 fn is_crash(line: &str) -> bool {
     let line = line.strip_prefix(PREVIOUS).unwrap_or(line).trim_start();
     let starts = ["panic: ", "fatal error: ", "unexpected fault address"];
@@ -174,7 +177,7 @@ fn crashed_in_database(trace: &[String]) -> bool {
     let mut frames = lines
         .skip_while(|line| !line.starts_with("goroutine "))
         .skip(1);
-    // Each call is followed by its source path. The runtime's own calls come first.
+    // Find the first call outside the Go runtime. Skip the source path that follows each call.
     let is_call = |line: &&str| line.ends_with(')') && !line.starts_with(['/', '\t']);
     let is_runtime = |line: &str| line.starts_with("runtime") || line.starts_with("panic(");
     let first = frames.find(|line| is_call(line) && !is_runtime(line));
@@ -191,7 +194,8 @@ pub(crate) fn quotable<'a>(log: &'a [String], cause: Option<Cause<'a>>) -> Vec<&
     const LAST_LINES: usize = 3;
     let lines = || log.iter().map(String::as_str);
     if let Some(cause) = cause {
-        // The error before a failed setup says what failed. The teardown logs a few lines between.
+        // After a failed setup, also quote the preceding error, which names what failed. A few
+        // teardown lines separate the two.
         let before = lines().rev().skip_while(|line| *line != cause.line).skip(1);
         let detail = before.take(10).find(|line| is_error(line));
         let detail = detail.filter(|it| is_setup_failure(&cause) && !it.contains("storage.raft"));

@@ -1,4 +1,4 @@
-//! Recognizes servers that do not use Raft, to which none of the rules apply.
+//! Detects servers that do not use Raft storage. baoctl's safety rules do not apply to them.
 
 use crate::model::observation::Observation;
 

@@ -1,4 +1,5 @@
-//! Rules about versions. The facts are in `model::version_data`; a run uses the built-in ones.
+//! Rules about OpenBao versions. The data is in `model::version_data`; a run uses the built-in
+//! copy.
 
 use crate::model::{
     blue_green_run::Until, record::RunRecord, version::Version, version_data::VersionData,

@@ -7,7 +7,7 @@ use crate::{
     model::workload::Pod,
 };
 
-/// The failure class and start time of each failing pod, by UID.
+/// For each failing pod, by UID: the failure class and when that failure began.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Broken(BTreeMap<String, (Class, Duration)>);
 

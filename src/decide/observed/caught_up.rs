@@ -16,9 +16,9 @@ pub struct Reading {
 }
 
 impl Reading {
-    /// A reading counts if the server has applied an index that the leader had committed *earlier*.
-    /// A follower learns the commit index only with the next append, so under load it may always
-    /// trail by one (`docs/facts/openbao.md` O19).
+    /// Records a reading of the server's applied index. It counts if the server has applied an
+    /// index that the leader had committed *earlier*. A follower learns the commit index only with
+    /// the next append, so under load it may always trail by one (`docs/facts/openbao.md` O19).
     ///
     /// The first reading requires an entry committed after the server started. Equal indexes prove
     /// nothing: after a restart, the leader may dial the old pod's address for 10 s, while the new
@@ -37,7 +37,8 @@ impl Reading {
                 self.mark = committed.or(self.mark);
             }
         } else if since > READING_INTERVAL * 5 {
-            // It had caught up and has fallen behind since.
+            // The server has stayed behind for five intervals, so its earlier readings no longer
+            // count.
             self.count = 0;
         }
     }

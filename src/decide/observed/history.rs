@@ -42,7 +42,7 @@ pub use super::{
 /// What this process has observed and done so far.
 #[derive(Debug, Clone, Default)]
 pub struct History {
-    /// The agreed leader.
+    /// The most recent agreed leader, and since when it has led.
     pub leader: Option<LeaderSince>,
     /// The most recent leader, and when it was last observed as leader.
     pub last_led: Option<(PodName, Duration)>,
@@ -65,7 +65,7 @@ pub struct History {
     pub still_since: Duration,
     /// The current blockers, each with the time at which its wait began.
     pub waits: Vec<(Blocker, Duration)>,
-    /// Step-downs this process asked for, oldest first.
+    /// The step-downs that this process requested, oldest first.
     pub step_downs: Vec<StepDown>,
     /// The evidence needed to evict a leader whose step-down hangs.
     pub step_down_watch: StepDownWatch,
@@ -88,23 +88,24 @@ pub struct History {
     /// The stored run record as the command first read it, or `None` if the caller did not provide
     /// it.
     pub record_before: Option<Fact<Option<RunRecord>>>,
-    /// The operator was seen to have stopped since this process began.
+    /// Whether this process has seen that the operator stopped working after the pause.
     pub operator_quiet: bool,
-    /// This process has seen its own record with `spec.paused=true`.
+    /// Whether this process has stored its run record and, if the run requires it, paused the
+    /// operator.
     pub begun: bool,
-    /// Pools whose template this process has set.
+    /// The pools whose pod template this process has set to the target image.
     pub image_set: Vec<Pool>,
     /// The progress last published, as `(partition, completed)`.
     pub published: Option<(u32, Vec<u32>)>,
-    /// This process has written the final status.
+    /// Whether this process has written the final status.
     pub completed: bool,
     /// The pods that are failing to start.
     pub broken: Broken,
     /// The latest membership change that this process requested for each pod.
     pub members_asked: BTreeMap<PodName, MemberRequest>,
-    /// The Job of the pre-promotion hook.
+    /// Whether the pre-promotion hook's Job had already failed when this process first observed it.
     pub hook: HookSeen,
-    /// The node ID of each new server, by pod UID; `None` if nothing states it.
+    /// The Raft node ID of each new server, by pod UID; `None` if it could not be determined.
     pub identities: BTreeMap<String, Option<Identity>>,
     /// The latest reading of the Services, if the run tracks any.
     pub services: Option<Fact<Vec<Service>>>,
@@ -133,11 +134,13 @@ impl History {
             .known()
             .is_some_and(|it| self.rendering.observe(it))
         {
-            // The operator may be in the middle of a pass. Publishing removes the failure.
+            // The operator was just paused again after rendering. Wait for it to finish its
+            // reconciliation, and publish the progress again to remove the failure that held it
+            // back.
             (self.operator_quiet, self.published) = (false, None);
         }
-        // Keep this after the operator is paused again, because the effects of its work appear only
-        // later.
+        // Remember an external unpause even after the operator is paused again, because the effects
+        // of its work appear only later.
         if self.begun && self.unpaused.is_none() && !self.rendering.is_open() {
             self.unpaused = Unpaused::seen(observed);
         }

@@ -9,7 +9,7 @@ use crate::{decide::facts::leadership::Leader, model::names::PodRef};
 /// A period of leadership.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LeaderSince {
-    /// The leader.
+    /// The leader's pod.
     pub pod: PodRef,
     /// When this process first observed the period, on the local clock.
     pub since: Duration,

@@ -16,7 +16,7 @@ pub struct OutageWatch {
     pub(crate) unsealed_since: Option<Duration>,
     /// When the logs were last searched during this outage.
     pub(crate) logs_read_at: Option<Duration>,
-    /// A server logged that a newer version has led.
+    /// Whether a server logged that a newer version has been leader.
     pub(crate) confirmed: bool,
 }
 

@@ -14,7 +14,7 @@ const LOOKS: usize = 3;
 const YOUNG: Duration = Duration::from_secs(1);
 
 /// An entry older than this is never recent. Observations are normally at most a second apart, so
-/// the process was suspended or could not observe the cluster.
+/// such a gap means that the process was suspended or could not observe the cluster.
 const LONGEST: Duration = Duration::from_secs(8);
 
 /// The entries that were committed during the last few observations.

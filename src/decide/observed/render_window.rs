@@ -5,11 +5,11 @@ use crate::model::cluster::Cluster;
 /// Distinguishes this process's own unpausing from that of another user or controller.
 #[derive(Debug, Clone, Default)]
 pub struct RenderWindow {
-    /// The generation of the resource in the latest observation.
+    /// The generation of the OpenBaoCluster in the latest observation.
     generation: i64,
-    /// The generation on which the unpausing was decided, until the operator is paused again.
+    /// The generation at which this process unpaused the operator. `None` once it is paused again.
     opened_at: Option<i64>,
-    /// How often it was opened.
+    /// How many times this process has unpaused the operator.
     pub(crate) attempts: u32,
 }
 
@@ -18,14 +18,14 @@ impl RenderWindow {
         self.opened_at.is_some()
     }
 
-    /// Notes that the write was sent, even if its response was lost.
+    /// Records that the write that unpauses the operator was sent, even if its response was lost.
     pub(crate) fn open(&mut self) {
         self.attempts += u32::from(!self.is_open());
         self.opened_at = Some(self.generation);
     }
 
-    /// Returns true if this observation closes the window. A pause at the same generation does
-    /// not, because the write may still arrive.
+    /// Returns true if this observation shows the operator paused again. That requires a newer
+    /// generation: at the same one, the write that unpauses it may still arrive.
     pub(crate) fn observe(&mut self, cluster: &Cluster) -> bool {
         self.generation = cluster.generation;
         let is_paused = cluster.spec.paused == Some(true);

@@ -7,7 +7,7 @@ use crate::{
     model::{names::PodRef, observation::Observation},
 };
 
-/// A step-down asked for by this process.
+/// A step-down that this process requested.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StepDown {
     /// The server that was asked to step down.

@@ -10,7 +10,7 @@ pub struct Unpaused {
 }
 
 impl Unpaused {
-    /// Returns `None` if the operator is paused, or if the run does not need it paused.
+    /// Detects an unpaused operator. Returns `None` if it is paused, or if no run needs it paused.
     pub(crate) fn seen(observed: &Observation) -> Option<Self> {
         let cluster = observed.cluster.known()?;
         let run = cluster.run.known()?.as_ref()?;

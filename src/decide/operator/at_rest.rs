@@ -90,9 +90,9 @@ pub fn unheld(world: &World<'_>, kind: Pool) -> Option<Decision> {
 /// Writes the final status, once the operator has had time to react to the previous write.
 #[must_use]
 pub fn complete(world: &World<'_>) -> Decision {
-    // Even when paused, the operator reacts to each of baoctl's status writes with its own. It uses
-    // the same field manager and the status that it read just before, so a write still in flight
-    // would restore the old current version.
+    // Wait until the OpenBaoCluster has stopped changing. Even when paused, the operator reacts to
+    // each of baoctl's status writes with its own. It uses the same field manager and the status
+    // that it read just before, so a write still in flight would restore the old current version.
     let still = world.history.still_for(world.now);
     if still < STILL_ACKNOWLEDGED {
         return Decision::wait(Blocker::NotStill {

@@ -10,10 +10,11 @@ use crate::model::{
     platform::{Migration, Platform},
 };
 
-/// The preflight check.
+/// The ID of the preflight check for an unfinished migration.
 pub(crate) const CHECK: &str = check_id::CLUSTER_MIGRATION;
 
-/// Why the cluster must not be changed, and what to do.
+/// Why the cluster must not be changed, and what to do. Returns `None` if no migration is
+/// suspected.
 pub(crate) fn obstacle(cluster: &Cluster) -> Option<(String, Vec<NextStep>)> {
     let Platform::Operator(profile) = cluster.platform() else {
         return None;

@@ -40,9 +40,9 @@ pub(crate) fn own(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         return Some(Decision::Done);
     }
     if world.history.begun && stored.is_none() {
-        // Replacing the whole OpenBaoCluster removes `spec.paused` as well as the record. The
-        // unpaused operator undoes `OnDelete` but keeps a partition, so only a partition is worth
-        // writing.
+        // Hold the pods before halting, because replacing the whole OpenBaoCluster removes
+        // `spec.paused` as well as the record. Write only a partition: the unpaused operator would
+        // undo `OnDelete`.
         let lasts = |act: &Action| {
             matches!(
                 act,
@@ -159,7 +159,8 @@ fn lock(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
             // This process holds the lease, so a lock held by baoctl belongs to a dead run.
             let takes_over = world.driver_change.takes_over() && lock.may_be_taken_over();
             let may = takes_over || lock.is_baoctl();
-            // A pass that the operator began before the pause can write its lock back.
+            // During a takeover, take the lock again if a reconciliation that began before the
+            // pause has restored the operator's lock.
             let is_written_back =
                 takes_over && lock.is_operators() && !world.history.operator_quiet;
             if may && !world.history.begun || is_written_back {

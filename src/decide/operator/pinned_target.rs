@@ -31,8 +31,9 @@ pub(crate) fn target_changed(world: &World<'_>, cluster: &Cluster) -> Option<Hal
         return halt(what);
     }
     let declared = is(&cluster.spec.version, &run.target.version);
-    // An unfinished run may be resumed with another image. The spec keeps the earlier image until
-    // this process declares the new one.
+    // Check the image only after this process has published its progress, or in a restart. A run
+    // may be resumed with another image, and the spec keeps the earlier one until the new one is
+    // declared.
     let image = cluster.spec.image.as_deref();
     if declared
         && (world.history.published.is_some() || run.is_restart())
@@ -87,7 +88,8 @@ pub fn taken_back(run: &RunRecord, cluster: &Cluster) -> Option<String> {
         .filter(|_| run.abandoned.is_none())?;
     let status = cluster.status.blue_green.as_ref()?;
     let under_way = !status.is_idle() && status.green_revision.as_ref() == Some(&colours.green);
-    // The operator's own upgrade does not need spec.image.
+    // Accept a missing `spec.image` after a takeover: an upgrade that the operator started does not
+    // need it.
     let is_taken_over = run.took_over && asks_for_target(run, cluster);
     (under_way && !is_declared(run, cluster) && !is_taken_over).then(|| {
         format!(

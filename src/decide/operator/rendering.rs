@@ -31,7 +31,7 @@ use crate::{
     },
 };
 
-/// The preflight check. If it is waived, baoctl sets the image itself.
+/// The ID of the preflight check. If it is waived, baoctl sets the image itself.
 pub(crate) const CHECK: &str = check_id::OPERATOR_TEMPLATE;
 
 /// The maximum number of times that one process unpauses the operator.
@@ -55,7 +55,8 @@ impl fmt::Display for Reason {
     }
 }
 
-/// Why the operator has to render the template, if it can and has not yet. Ignores the waiver.
+/// Why the operator has to render the template. Returns `None` if that is unnecessary, impossible
+/// or already done. Ignores the waiver.
 pub(crate) fn needed(run: &RunRecord, observed: &Observation, to: DriverChange) -> Option<Reason> {
     let is_rendered = |workload: &Workload| {
         let rendered = workload.rendered.as_ref();
@@ -66,7 +67,8 @@ pub(crate) fn needed(run: &RunRecord, observed: &Observation, to: DriverChange) 
     (!pools(observed).all(|(_, workload)| is_rendered(workload))).then_some(reason)
 }
 
-/// Why the operator has to render the template, or `None` if the user waived that.
+/// Why the operator has to render the template. Returns `None` if it does not have to, or if the
+/// user waived that.
 pub(crate) fn due(run: &RunRecord, observed: &Observation, to: DriverChange) -> Option<Reason> {
     needed(run, observed, to).filter(|_| !is_waived(run))
 }
@@ -90,7 +92,8 @@ fn reason(run: &RunRecord, cluster: &Cluster, to: DriverChange) -> Option<Reason
     let (RunKind::Rolling, Platform::Operator(profile)) = (run.kind(), cluster.platform()) else {
         return None;
     };
-    // The operator never rendered the listener of a target that it refuses.
+    // Skip former targets that the operator refuses, because it never rendered their listener
+    // configuration.
     let former_targets = run.abandoned.iter().chain(&run.superseded);
     let mut earlier = former_targets
         .filter(|version| !profile.refuses_upgrade(&run.from, version))
@@ -122,7 +125,8 @@ pub(crate) fn pending_rollout(
              can restart every pod again without a step-down"
         ));
     }
-    // The operator pins every image that passes verification.
+    // The operator pins every verified image to a digest, so an image without one failed
+    // verification.
     let image = run
         .target
         .admitted_image
@@ -138,7 +142,7 @@ pub(crate) fn pending_rollout(
     })
 }
 
-/// The step in the plan.
+/// The plan step in which the operator renders the template.
 pub(crate) fn plan_step(cluster: &ClusterRef, reason: Reason) -> PlanStep {
     let text = format!(
         "hold every pod and unpause the operator until it has rendered the pod template, \
@@ -151,8 +155,8 @@ pub(crate) fn plan_step(cluster: &ClusterRef, reason: Reason) -> PlanStep {
     PlanStep::writing(&text, writes)
 }
 
-/// Whether every StatefulSet has the target image. If baoctl set it, the pods are upgraded first,
-/// because their hold cannot be raised while some of them are new.
+/// Whether every StatefulSet has the target image. If so, the run upgrades the pods before it lets
+/// the operator render, because the partition cannot be raised while some pods are new.
 pub(crate) fn has_image(run: &RunRecord, observed: &Observation) -> bool {
     pools(observed).all(|(_, workload)| run.target.is_image(workload.image.as_deref()))
 }
@@ -187,7 +191,8 @@ pub(crate) fn start(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         return Some(Decision::Halt(halt));
     }
     for (pool, workload) in pools(observed) {
-        // The operator turns `OnDelete` into a rollout (P20).
+        // Hold the pods with a partition: the unpaused operator turns `OnDelete` into a rollout
+        // (P20).
         if !is_partitioned(workload) {
             let hold = Hold::Partition(workload.replicas);
             return Some(Decision::Act(Action::Hold { pool, hold }));
@@ -202,7 +207,7 @@ pub(crate) fn start(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
             completed_pods: Vec::new(),
         }),
         Some(upgrade) if upgrade.failure_reason.is_none() => Decision::Act(Action::HoldUpgrade),
-        // Unpausing would discard the request.
+        // Do not unpause while a request to stop the run is pending, because that would discard it.
         Some(_) if cluster.pause_requested.is_some() => awaited(cluster),
         Some(_) => Decision::Act(Action::Unpause),
     })

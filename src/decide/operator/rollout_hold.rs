@@ -70,8 +70,8 @@ pub(crate) fn is_on_delete_at_rest(world: &World<'_>, kind: Pool) -> bool {
 
 fn was_new(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
     if world.run.kind().target_source() != TargetSource::Spec {
-        // Such a run exists to replace the pods that differ from the template, whenever it was
-        // changed.
+        // A run on a Helm chart cluster must replace every pod that differs from the template,
+        // whenever that was changed, so no such pod counts as already upgraded.
         return false;
     }
     let target = &world.run.target;
@@ -132,9 +132,10 @@ pub(crate) fn held(
         }),
         Decision::Act(_) | Decision::Reached(_) | Decision::Done | Decision::Halt(_) => false,
     };
-    // Kubernetes would replace each of these pods as soon as the previous one is Ready, even if it
-    // has not caught up, and the leader without a step-down. In a rehearsal, that left the cluster
-    // without a leader for 14 s.
+    // Switch to `OnDelete` if a template change has made upgraded pods at or above the partition
+    // outdated again. Kubernetes would replace each as soon as the previous one is Ready, without
+    // waiting for catch-up or a step-down. In a rehearsal, that left the cluster without a leader
+    // for 14 s.
     let past = |partition| {
         let mut pods = old_again(world, workload);
         pods.any(|pod| pod.ordinal >= partition && !pod.terminating)

@@ -26,8 +26,8 @@ use crate::{
 #[must_use]
 pub fn before_leaving(world: &World<'_>) -> Option<Action> {
     if !world.run.kind().uses_partition() {
-        // These StatefulSets normally use `OnDelete`. Writing a partition is the only change that
-        // could release a pod.
+        // No hold is needed: these StatefulSets normally use `OnDelete`, and switching them to a
+        // partition could only release pods.
         return None;
     }
     let cluster = world.observed.cluster.known()?;
@@ -63,8 +63,8 @@ pub fn before_leaving(world: &World<'_>) -> Option<Action> {
         })
 }
 
-/// The voters that Kubernetes would replace at once, the leader included and
-/// without a step-down, if somebody un-paused the operator now (P20).
+/// The voters that Kubernetes would replace if the operator were unpaused now. That can include the
+/// leader, without a step-down (P20).
 #[must_use]
 pub fn replaced_by_unpausing(cluster: &Cluster, workload: &Workload) -> Vec<PodName> {
     let changes =
@@ -87,7 +87,8 @@ pub fn replaced_by_unpausing(cluster: &Cluster, workload: &Workload) -> Vec<PodN
 fn changes_template(run: &RunRecord, cluster: &Cluster, workload: &Workload) -> bool {
     let target = &run.target;
     let asks_for_it = is(&cluster.spec.version, &target.version)
-        // A restart declares nothing, and the operator may have put a digest in the template.
+        // Skip the image check for a restart: it does not write the spec, and the operator may have
+        // put a digest in the template.
         && (run.is_restart()
             || cluster
                 .spec

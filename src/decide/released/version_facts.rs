@@ -1,5 +1,5 @@
-//! The released functions on the built-in version data. They return static lists, so each answer
-//! is computed once.
+//! Queries on the built-in version data, kept for callers of earlier releases. They return
+//! `'static` values, so each list is computed once.
 
 use std::sync::LazyLock;
 
@@ -55,7 +55,8 @@ fn removed(kind: Feature, from: &Version, to: &Version) -> Vec<&'static str> {
     VersionData::built_in().removed(kind, from, to)
 }
 
-/// The slice of `all` that equals `names`. A test checks that every upgrade has one.
+/// Finds `names` as a contiguous slice of `all`, which gives it a `'static` lifetime. A test checks
+/// that such a slice exists for every upgrade.
 fn part_of(all: &'static [&'static str], names: &[impl AsRef<str>]) -> &'static [&'static str] {
     let Some(first) = names.first() else {
         return &[];

@@ -152,7 +152,7 @@ fn vote_trouble(pod: &Pod, observed: &Observation) -> Option<Blocker> {
 
 fn index_trouble(pod: &Pod, observed: &Observation, history: &History) -> Option<Blocker> {
     let node = observed.node(&pod.pod.name)?;
-    // The active node defines the index; it cannot trail itself.
+    // Skip the leader: the other servers are measured against its index, so it cannot lag.
     if node.is_active() {
         return None;
     }

@@ -66,8 +66,9 @@ pub(crate) fn is_ahead(run: &RunRecord, observed: &Observation) -> bool {
     has_point_of_no_return_ahead(run) && shut_by(&run.from, run, observed).is_none()
 }
 
-/// Whether a snapshot taken now can replace the run's first one: the old version leads. A rollback
-/// may start under the new version, provided that the old one can read its data.
+/// Whether a snapshot taken now can replace the run's first one: there is a leader, and only the
+/// old version has led or the point of no return is still ahead. A rollback may also take one under
+/// the new version, provided that the old one can read its data.
 pub(crate) fn can_refresh_snapshot(run: &RunRecord, observed: &Observation) -> bool {
     let leader = leadership::leader(observed).ok();
     leader.is_some_and(|it| it.node.version().is_some()) && !is_too_late_for_snapshot(run, observed)
@@ -91,8 +92,8 @@ pub(crate) fn is_leaderless(observed: &Observation) -> bool {
     nodes.any(|node| node.leader.known().is_some()) && !leadership::is_claimed(observed)
 }
 
-/// The version that may have led without being observed or recorded. While an old server leads, it
-/// has not. Without a leader, only the servers' logs can tell.
+/// The newer version that may have been leader without being observed or recorded. Returns `None`
+/// while any server claims to lead. Without a leader, only the servers' logs can settle this.
 pub(crate) fn may_have_led<'a>(run: &'a RunRecord, observed: &Observation) -> Option<&'a Version> {
     let newest = run.abandoned.iter().chain([&run.target.version]).max()?;
     let is_unknown = is_leaderless(observed) && shut_by(&run.from, run, observed).is_none();

@@ -85,7 +85,8 @@ pub(crate) fn unproven_successors(world: &World<'_>, workload: &Workload) -> Vec
     }
     heirs(workload, leader.pod)
         .filter(|pod| gates::is_new(pod, workload, world.run))
-        // A server runs its setup once, so a success is rechecked only before a step-down.
+        // Skip servers that have already passed the probe. Each runs its setup only once, so it is
+        // probed again only before a step-down.
         .filter(|pod| !world.history.could_lead.contains(&pod.pod.uid))
         .filter_map(|pod| unproven(world, pod))
         .collect()
@@ -178,7 +179,8 @@ fn version<'a>(world: &World<'a>, pod: &Pod) -> Option<&'a Version> {
     world.observed.node(&pod.pod.name)?.version()
 }
 
-/// The check for `disable_standby_reads`, with which no standby can show that it could lead.
+/// The ID of the preflight check for `disable_standby_reads`. With that setting, no standby can
+/// show that it could become leader.
 pub(crate) const STANDBY_READS_CHECK: &str = check_id::BAO_STANDBY_READS;
 
 fn is_waived(run: &RunRecord) -> bool {

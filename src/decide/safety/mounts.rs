@@ -18,7 +18,7 @@ use crate::{
     },
 };
 
-/// A server logs this before it loads its mounts.
+/// A server logs this text before it loads its mounts.
 const SETUP: &str = "post-unseal setup starting";
 
 /// The old leader and the new servers, if they must be compared before this decision.
@@ -35,8 +35,8 @@ pub(crate) fn to_compare<'a>(
     is_old.then(|| (leader, verification::upgraded_pods(world).collect()))
 }
 
-/// Excludes the mounts that are part of the server. A namespace's cubbyhole is compared, because it
-/// shows whether the namespace is sealed.
+/// Whether a mount is compared between servers. The mounts that every server has are skipped,
+/// except for a namespace's cubbyhole, which shows whether the namespace is sealed.
 pub(crate) fn is_compared(mount: &Backend) -> bool {
     let name = mount.plugin.name.as_str();
     !matches!(
@@ -45,7 +45,8 @@ pub(crate) fn is_compared(mount: &Backend) -> bool {
     ) && name != "cubbyhole"
 }
 
-/// Whether a difference is only a warning.
+/// Whether the user waived the check for removed plugins, which turns a broken mount into a
+/// warning.
 pub(crate) fn is_waived(run: &RunRecord) -> bool {
     let waiver = Waiver::IgnoreCheck(check_id::VERSION_REMOVED_PLUGINS.to_owned());
     run.waivers.contains(&waiver)
@@ -82,10 +83,10 @@ fn failed_mount(line: &str) -> Option<String> {
 /// What the upgrade did to a mount.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Change {
-    /// It works, or it did not work before either.
+    /// The mount works, or did not work before the upgrade either.
     None,
     Broken,
-    /// Its namespace is sealed only on the new server.
+    /// The mount's namespace is sealed only on the new server.
     Sealed,
     /// A server responded with an error that may be temporary.
     Unclear,
@@ -104,7 +105,8 @@ pub(crate) const fn change(old: MountState, new: MountState) -> Change {
     }
 }
 
-/// How the mounts that a new server did not load were found.
+/// The paths of the mounts that a new server failed to load, and whether a request or its log
+/// showed that.
 #[derive(Debug)]
 pub(crate) enum Broken {
     ByRequest(Vec<String>),

@@ -1,4 +1,4 @@
-//! Whether a replaced server is the member that Raft lists for its pod.
+//! Checks that a replaced server has the node ID that Raft lists for its pod.
 //!
 //! A server with another node ID still receives the log at its address, so it looks healthy
 //! and catches up. It can never be elected (`docs/facts/chart.md` H14).

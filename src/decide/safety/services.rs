@@ -16,10 +16,11 @@ use crate::{
     },
 };
 
-/// The preflight check. Ignoring it also turns off the gates in this file.
+/// The ID of the preflight check. Ignoring it also turns off the gates in this file.
 pub(crate) const CHECK: &str = check_id::SERVICE_SELECTORS;
 
-/// A Service that selects by one of these addresses one pod, whether or not that pod leads.
+/// Labels that identify a single pod. A Service that selects by one of them is not tracked, because
+/// it does not follow the leader.
 const PER_POD: [&str; 2] = [
     "statefulset.kubernetes.io/pod-name",
     "apps.kubernetes.io/pod-index",
@@ -30,7 +31,8 @@ pub(crate) fn to_track(services: &[Service], observed: &Observation) -> Vec<Trac
     let (Ok(leader), Some(voters)) = (leadership::leader(observed), observed.voters.known()) else {
         return Vec::new();
     };
-    // A pod that was recreated from the new template may already lack a label.
+    // Take the labels only from old pods: one that was recreated from the new template may already
+    // lack a label.
     let is_old =
         |pod: &&Pod| pod.revision == leader.pod.revision || pod.revision != voters.update_revision;
     let old: Vec<&Pod> = voters.pods.iter().filter(is_old).collect();
@@ -42,7 +44,8 @@ pub(crate) fn to_track(services: &[Service], observed: &Observation) -> Vec<Trac
     });
     let track = |service: &Service| {
         let (mut matched, mut present) = (Vec::new(), Vec::new());
-        // A blue/green run changes the revision in the selector at the cutover.
+        // Ignore the revision labels, because a blue/green run changes them in the selector at the
+        // cutover.
         let selector = service.selector.iter().filter(|(key, _)| {
             ![Revision::LABEL, Revision::CONTROLLER_LABEL].contains(&key.as_str())
         });
@@ -81,7 +84,7 @@ fn last_read(history: &History) -> Result<&[Service], Blocker> {
     })
 }
 
-/// Blocks on a new pod that a Service could not select as it selected the old pods. A
+/// Returns a blocker if a new pod lacks a label by which a tracked Service selected the old pods. A
 /// rollback is never blocked, because it is how the user fixes this.
 pub(crate) fn unselectable(
     pod: &Pod,

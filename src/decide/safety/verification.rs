@@ -21,18 +21,19 @@ use crate::{
 /// What a decision means for the upgrade.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Step {
-    /// It replaces a healthy pod, moves leadership or stops as requested.
+    /// The decision replaces a healthy pod, moves leadership, promotes a server, or stops before
+    /// the promotion as requested.
     Advances,
-    /// It can let the new version of an irreversible upgrade become leader.
+    /// The decision can let the new version of an irreversible upgrade become leader.
     Irreversible,
-    /// It removes blue, or stops before that.
+    /// The decision starts the removal of blue, or stops between the cutover and that removal.
     FollowsCutover,
-    /// It records success.
+    /// The decision records the run as complete.
     Completes,
 }
 
-/// The next point that must pass before `decision` is carried out. `passed` lists the points
-/// that passed in this process, in order: a resumed run verifies the new pods again.
+/// The next verification point that must pass before `decision` is carried out. `passed` lists the
+/// points that passed in this process, in order, so a resumed run verifies the new pods again.
 pub(crate) fn due(
     decision: &Decision,
     world: &World<'_>,
@@ -66,8 +67,9 @@ pub(crate) fn due(
     }
 }
 
-/// Whether the command is neither started nor waited for. Without a leader it would fail, and the
-/// only steps that a run takes then are those that end the outage.
+/// Whether to skip the `--verify` command because there is no leader. The command would fail, and
+/// the only steps that a run takes then are those that end the outage. Completing the run still
+/// requires it.
 pub(crate) fn is_suspended(decision: &Decision, world: &World<'_>) -> bool {
     !leadership::is_claimed(world.observed) && step(decision, world) != Some(Step::Completes)
 }
@@ -88,7 +90,7 @@ fn step(decision: &Decision, world: &World<'_>) -> Option<Step> {
         Decision::Reached(_) => return Some(Step::FollowsCutover),
         Decision::Wait { .. } | Decision::Done | Decision::Halt(_) => return None,
     };
-    // Once green votes, any election can make it leader.
+    // A promotion can be irreversible: once a green server votes, any election can make it leader.
     let promotion = if irreversible::is_ahead(run, observed) {
         Step::Irreversible
     } else {
@@ -163,7 +165,7 @@ pub(crate) fn context(point: &VerifyPoint, world: &World<'_>) -> VerifyContext {
     }
 }
 
-/// Adds the command to the plan of a run that was given one.
+/// Adds a step for the `--verify` command at the start of the plan.
 pub(crate) fn add_to_plan(plan: &mut Plan, run: &RunRecord) {
     let when = if run.abandoned.is_some() {
         "at the end"

@@ -14,8 +14,8 @@ use crate::{
 /// overwrite newer progress with stale data. Returns `None` once this process has begun the run.
 pub(crate) fn decided_by(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let before = world.history.record_before.as_ref()?;
-    // Another run's record and an unreadable record are reported elsewhere. This process may also
-    // have written its own record before `history.begun` is set.
+    // Skip another run's record and an unreadable record, which are reported elsewhere. Also skip
+    // this process's own record, which may be stored before `history.begun` is set.
     let is_told_or_ours = match &cluster.run {
         Fact::Unknown(_) => true,
         Fact::Known(None) => false,

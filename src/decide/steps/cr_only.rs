@@ -42,8 +42,8 @@ pub fn refused(cluster: &Cluster, observed: &Observation) -> Option<&'static str
     } else if voters.is_none_or(|voters| voters.replicas == 1) {
         Some("--cr-only requires more than one server, so that another server can become leader")
     } else if voters.is_none_or(|voters| old(voters).len() > 1) {
-        // The operator mistakes an old pod that is still Ready for its replacement, and continues
-        // with the next (P26).
+        // With several old pods, the operator mistakes one that is still Ready for its replacement,
+        // and continues with the next (P26).
         Some(
             "--cr-only requires that only one old pod remains: otherwise the operator would \
              replace several pods at once",

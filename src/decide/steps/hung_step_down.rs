@@ -35,7 +35,8 @@ use crate::{
 /// example right after baoctl was suspended.
 const SILENT_FOR: Duration = Duration::from_secs(5);
 
-/// The next step towards evicting the hung leader. `None` if the ordinary wait applies.
+/// The next step towards evicting the hung leader. Returns `None` if no leader is hung or it must
+/// not be evicted, so that the run keeps waiting.
 pub(crate) fn next(world: &World<'_>) -> Option<Decision> {
     let (pod, set) = hung_leader(world)?;
     if !set.is_observed() {
@@ -44,7 +45,8 @@ pub(crate) fn next(world: &World<'_>) -> Option<Decision> {
     if obstacle(world, pod, set).is_some() {
         return None;
     }
-    // Always an eviction: the controller does not act on a partition while a pod is not Ready.
+    // Evict the pod instead of lowering the partition: the controller does not act on a partition
+    // while a pod is not Ready.
     let eviction = next_pod::evict(world, Pool::Voters, pod, pod.ready);
     Some(next_pod::passed_over(set, Pool::Voters, pod, eviction))
 }
@@ -157,8 +159,8 @@ fn not_due(world: &World<'_>, pod: &Pod, set: &Workload) -> Option<&'static str>
         let is_due = run.target.is_image(set.image.as_deref()) && !gates::is_new(pod, set, run);
         return (!is_due).then_some("it is not due for replacement yet");
     }
-    // A cutover steps down only the side that is removed afterwards. Until then that side is
-    // needed for a rollback, so its pod must return as it is.
+    // A blue/green cutover steps down only the outgoing side. That side is still needed for a
+    // rollback, so evict the pod only if it restarts unsealed and with the same image.
     if unseal::is_by_people(run) {
         return Some("it would restart sealed");
     }
@@ -192,7 +194,8 @@ fn no_quorum(world: &World<'_>, leader: &Pod) -> Option<String> {
     })
 }
 
-/// A pod that is not Ready uses no budget; the API server decides whether it can be evicted.
+/// Why the disruption budget prevents the eviction. An exhausted budget is ignored for a pod that
+/// is not Ready: it uses no budget, and the API server decides whether it can be evicted.
 fn no_budget(world: &World<'_>, pod: &Pod) -> Option<&'static str> {
     match world.observed.disruptions_allowed {
         Fact::Unknown(_) => Some("the PodDisruptionBudget cannot be read"),

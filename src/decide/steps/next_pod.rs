@@ -92,8 +92,8 @@ fn released(world: &World<'_>, workload: &Workload, kind: Pool, old: &[&Pod]) ->
     for pod in old {
         let ours = world.history.released.contains_key(&pod.pod.uid);
         let let_go = past(pod) || (ours && by_eviction(pod));
-        // With `OrderedReady`, Kubernetes never replaces a broken pod (kubernetes#67250). The pod
-        // is already down, so evicting it does not reduce availability.
+        // Evict a broken pod, because with `OrderedReady` Kubernetes never replaces it
+        // (kubernetes#67250). It is already down, so this does not reduce availability.
         if pod_failure::class(pod).is_some() && !(ours && by_eviction(pod)) {
             return Some(replace_broken(world, workload, kind, pod));
         }

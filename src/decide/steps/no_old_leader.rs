@@ -41,15 +41,17 @@ pub(crate) fn needs_logs(world: &World<'_>) -> bool {
         && (candidate(world).is_some() || in_doubt(world).is_some())
 }
 
-/// The version that a rolling rollback leaves, while it is unknown whether that version has led.
+/// The version that a rolling rollback is abandoning, if it is unknown whether that version has
+/// been leader.
 fn in_doubt<'w>(world: &World<'w>) -> Option<&'w Version> {
     let run = world.run;
     irreversible::may_have_led(run, world.observed)
         .filter(|_| run.abandoned.is_some() && run.kind().replaces_pods())
 }
 
-/// Keeps a rollback from removing the template that may be needed to end an outage. It waits until
-/// an old server leads or the logs show that none can, unless it has a broken pod to repair.
+/// Keeps a rollback from reverting the template while there is no leader, because only the new
+/// version may be able to end the outage. Waits until an old server leads or the logs show that
+/// none can, unless a broken pod needs repair.
 pub(crate) fn during_rollback(world: &World<'_>) -> Option<Decision> {
     let newest = in_doubt(world)?;
     if world.history.stranded.confirmed {
@@ -68,13 +70,14 @@ pub(crate) fn during_rollback(world: &World<'_>) -> Option<Decision> {
     leadership::leader(world.observed).err().map(Decision::wait)
 }
 
-/// The next action towards one voter of the new version. With `None`, the run waits for a leader
-/// and then halts with the manual fix.
+/// The next action to upgrade one voter so that it can become leader. Returns `None` if that is not
+/// needed or not possible; a run without a leader then times out and prints the manual fix.
 pub(crate) fn next(world: &World<'_>) -> Option<Decision> {
     let (pod, set) = candidate(world).filter(|_| world.history.stranded.confirmed)?;
     let run = world.run;
     if irreversible::is_ahead(run, world.observed) {
-        // Later runs must refuse a rollback, although baoctl never saw the new version lead.
+        // First record that the new version has led, as the logs show, so that later runs refuse a
+        // rollback.
         let record = Box::new(RunRecord {
             newest_active: Some(run.target.version.clone()),
             ..run.clone()
@@ -113,7 +116,8 @@ fn candidate<'w>(world: &World<'w>) -> Option<(&'w Pod, &'w Workload)> {
     let may_pass = run.waivers.contains(&Waiver::AcceptOneWay)
         && !run.until_no_return
         && (run.snapshot_wanted.is_none() || run.snapshot.is_some());
-    // Consent and a snapshot protect only a cluster that is before the point of no return.
+    // Require the user's consent and the requested snapshot only before the point of no return.
+    // After it, they protect nothing.
     let is_allowed = (may_pass || irreversible::needs_new_leader(run, world.observed))
         && !run.cr_only
         && world.driver_change != DriverChange::ToOperator;
@@ -123,7 +127,8 @@ fn candidate<'w>(world: &World<'w>) -> Option<(&'w Pod, &'w Workload)> {
     let pod = irreversible::pod_to_end_outage(run, world.observed)
         .or_else(|| electing_each_other(world))?;
     let set = world.observed.voters.known()?;
-    // A server that does not respond may be the leader, and a released pod is about to stop.
+    // Act only if every server responds and none is being replaced. One that does not respond may
+    // be the leader, and a released pod is about to stop.
     let is_idle = |pod: &Pod| {
         let node = world.observed.node(&pod.pod.name);
         node.is_some_and(|node| node.leader.known().is_some())
@@ -134,8 +139,8 @@ fn candidate<'w>(world: &World<'w>) -> Option<(&'w Pod, &'w Workload)> {
     (is_due && !next_pod::is_past(set, pod) && set.pods.iter().all(is_idle)).then_some((pod, set))
 }
 
-/// The highest old voter, if a new server has had time to be elected and at least two old ones remain.
-/// The new servers may all be non-voters, which cannot be seen without a leader.
+/// The old voter with the highest ordinal, if at least two remain and no new server was elected in
+/// time. The new servers may all be non-voters, which cannot be checked without a leader.
 fn electing_each_other<'w>(world: &World<'w>) -> Option<&'w Pod> {
     let (run, observed) = (world.run, world.observed);
     let voters = observed.voters.known()?;

@@ -40,8 +40,8 @@ pub(crate) fn prepare(world: &World<'_>, cluster: &Cluster) -> Option<Decision> 
         // A restart has no new target to declare.
         return snapshot(world);
     }
-    // If the spec already declares an image-only change, the status looks complete although the
-    // template still has the old image.
+    // Also check the template: if the spec already declares an image-only change, the status looks
+    // complete although the template still has the old image.
     let voters = world.observed.voters.known();
     let is_pending = voters.is_some_and(|voters| !run.target.is_image(voters.image.as_deref()));
     if is_completed(run, cluster) && !is_pending {
@@ -84,7 +84,8 @@ pub(crate) fn snapshot(world: &World<'_>) -> Option<Decision> {
     let is_possible = match run.snapshot {
         Some(_) => irreversible::can_refresh_snapshot(run, world.observed),
         None if irreversible::is_ahead(run, world.observed) => true,
-        // Only this run may be able to restore a leader, so it takes the snapshot afterwards.
+        // A snapshot needs a leader, and a rollback or takeover may be the only way to get one
+        // back. So postpone the snapshot until a server claims to lead.
         None if run.abandoned.is_some() || run.took_over => leadership::is_claimed(world.observed),
         None => !irreversible::needs_new_leader(run, world.observed),
     };

@@ -110,8 +110,8 @@ pub(crate) fn is_held(workload: &Workload) -> bool {
 /// Sets the image, but only after the StatefulSet is held and its controller has observed the hold
 /// (invariants R1, R7).
 fn image(world: &World<'_>, workload: &Workload, kind: Pool) -> Decision {
-    // This process already set the image, or is a restart and sets none, so the change came from
-    // elsewhere.
+    // Halt if this process has already set the image, or if the run is a restart, which sets none.
+    // In both cases, another user or controller changed it.
     if world.history.image_set.contains(&kind) || world.run.is_restart() {
         return Decision::Halt(Halt::new(
             HaltReason::WorkloadChanged,

@@ -37,7 +37,8 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
 /// the run can proceed to the pods.
 fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let run = world.run;
-    // Some chart upgrades delete the StatefulSet without its pods, and then recreate it.
+    // Wait instead of halting: some chart upgrades delete the StatefulSet without its pods, and
+    // then recreate it.
     if cluster.deleting {
         return Some(Decision::unseen("the StatefulSet", "it is being deleted"));
     }
@@ -55,7 +56,8 @@ fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         Fact::Unknown(why) => return Some(Decision::unseen("the StatefulSet", why)),
     };
     if world.history.begun && stored.is_none() {
-        // The run removes its record last, after verifying every pod.
+        // If every pod is upgraded, this run removed the record as its last step. Otherwise it was
+        // removed externally.
         return Some(if is_rolled(world, voters) {
             Decision::Done
         } else {
@@ -101,7 +103,8 @@ fn image_set(world: &World<'_>, voters: &Workload) -> Option<Decision> {
         return Some(Decision::wait(Blocker::NotObserved { pool: Pool::Voters }));
     }
     if !has_set_its_image(run, voters) {
-        // A run that does not set the image may lack permission to write the StatefulSet.
+        // Give up ownership of the template only in a run that sets the image. Other runs may lack
+        // permission to write the StatefulSet.
         let owns = voters.is_managed_by_baoctl && run.template_image.is_some();
         return owns.then_some(Decision::Act(Action::DisownTemplate));
     }

@@ -43,7 +43,9 @@ pub(super) fn under_operator(world: &World<'_>, cluster: &Cluster) -> Option<Dec
         .or_else(|| guards(world, cluster))
 }
 
-/// Protects the point of no return, and ends an outage that the run caused.
+/// The checks that precede every step: they record which version has led, keep a rollback from
+/// crossing the point of no return, pause the operator again after rendering, and evict a hung
+/// leader.
 pub(super) fn guards(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     learned(world)
         .or_else(|| no_old_leader::during_rollback(world))

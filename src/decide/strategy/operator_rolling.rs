@@ -34,7 +34,8 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
     if let Some(decision) = statefulset_step::first(world) {
         return publish_meanwhile(world, cluster, decision);
     }
-    // An earlier release set the image, so a second rollout is needed.
+    // If an earlier baoctl release started the run and set the image itself, the operator may still
+    // have to render the template, which causes a second rollout.
     if !is_completed(world.run, cluster)
         && let Some(decision) = rendering::start(world, cluster)
     {

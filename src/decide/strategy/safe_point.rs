@@ -69,10 +69,11 @@ pub fn safe_point(
     !(one_way && old_left && passed)
 }
 
-/// Whether a wait has lasted so long that a signal or `--timeout` must not wait for its end.
+/// Whether a wait has lasted so long that a signal or `--timeout` should stop the run without
+/// waiting for a safe point.
 pub(crate) fn is_out_of_reach(world: &World<'_>) -> bool {
     const PATIENCE: Duration = Duration::from_secs(45);
-    /// The run ends an outage that it caused within this time after `--step-down-timeout`.
+    /// The time allowed after `--step-down-timeout` for the run to end an outage that it caused.
     const RECOVERY: Duration = Duration::from_secs(60);
     let is_serving =
         world.history.pending_step_down().is_none() && leadership::leader(world.observed).is_ok();

@@ -1,4 +1,4 @@
-//! Evictions that a disruption budget forbids for as long as the cluster stays as it is.
+//! Detects evictions that a disruption budget will keep refusing until the user intervenes.
 
 use serde_json::json;
 
@@ -18,7 +18,8 @@ pub(crate) fn is_permanent(blocker: &Blocker, world: &World<'_>) -> bool {
     };
     match blocker {
         Blocker::BudgetStatus { budget } => budget.never_allows,
-        // The budget may exempt unhealthy pods, so the API server is asked first.
+        // For a broken pod, decide only after the API server has refused the eviction, because the
+        // budget may exempt unhealthy pods.
         Blocker::EvictionRefused { pod, why } if why.contains("disruption budget") => {
             let is_broken = world.pod(pod).and_then(pod_failure::class).is_some();
             let cannot_recover = i64::from(budget.required) > can_become_healthy(voters);
@@ -68,7 +69,8 @@ pub(crate) fn advice(
         "Allow the eviction of pods that are not Ready",
         command,
     )];
-    // Below a partition, a deleted pod returns on the current revision.
+    // Suggest deleting the pods only if they would be recreated from the latest template. Below a
+    // partition, a deleted pod returns on the old revision.
     if !run.kind().replaces_operator() || voters.current_revision == voters.update_revision {
         let command = Command::kubectl(namespace, "delete pod").args(broken);
         lines.push(NextStep::run(

@@ -11,7 +11,8 @@ use crate::{
     model::{blocker::Blocker, names::PodName, raft::quorum},
 };
 
-/// A budget normally allows the next eviction within 2 s (`docs/facts/kubernetes.md` K21).
+/// How long to wait for an exhausted disruption budget before reporting its status. A budget
+/// normally allows the next eviction within 2 s (`docs/facts/kubernetes.md` K21).
 const BUDGET_IS_SLOW: Duration = Duration::from_secs(10);
 
 /// Replaces blockers that are only symptoms with the blocker for their cause.
@@ -27,7 +28,8 @@ pub fn joined(mut blockers: Vec<Blocker>, world: &World<'_>) -> Vec<Blocker> {
     if let Some(node) = stepping_down(world)
         && blockers.iter().any(is_about_leadership)
     {
-        // A server that is stepping down does not respond until it has finished.
+        // Report only the step-down. Until it finishes, the server does not respond and there is no
+        // agreed leader.
         blockers.retain(|blocker| {
             let asked = blocker.pod() == Some(node) && is_about_start(blocker);
             !asked && !is_about_leadership(blocker)
@@ -51,7 +53,8 @@ pub fn joined(mut blockers: Vec<Blocker>, world: &World<'_>) -> Vec<Blocker> {
             *blocker = below;
         }
     }
-    // No leader can exist before the restarting pod is back, so its own timeout applies.
+    // With accepted downtime, there can be no leader until the restarting pod is back. Drop the
+    // leader blockers so that only the pod's timeout applies.
     if downtime::is_accepted(world.run) && blockers.iter().any(is_restarting) {
         blockers.retain(|blocker| {
             !matches!(blocker, Blocker::NoLeader | Blocker::LeaderDisputed { .. })

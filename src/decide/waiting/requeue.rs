@@ -90,7 +90,8 @@ pub(crate) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
                 RECHECK_NODE
             }
         }
-        // A released pod that becomes leader must be held again immediately (R4).
+        // Poll at the rate for server state. This includes `AwaitingReplacement`, because a
+        // released pod that becomes leader must be held again immediately (R4).
         Blocker::AwaitingReplacement { .. }
         | Blocker::NoLeader
         | Blocker::TwoLeaders { .. }
@@ -137,7 +138,7 @@ pub(crate) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
 #[must_use]
 pub fn ends_in_release(blockers: &[Blocker], world: &World<'_>) -> bool {
     match blockers {
-        // Under `OnDelete`, this wait precedes only an eviction.
+        // Under `OnDelete`, the run waits for the controller only just before an eviction.
         [Blocker::NotObserved { .. }] => {
             let voters = world.observed.voters.known();
             voters.is_some_and(|voters| voters.strategy == UpdateStrategy::OnDelete)

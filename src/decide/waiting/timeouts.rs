@@ -68,7 +68,8 @@ pub(crate) fn until_removal(
             .observed
             .node(&pod.pod.name)
             .is_some_and(NodeView::is_unsealed);
-        // A new pod was created when the old one lost contact.
+        // A new pod was created when the old server lost contact, so its age shows how long the
+        // member has been away.
         let created = pod
             .created
             .filter(|_| is_new(pod, world) && pod.restarts == 0);
@@ -77,7 +78,8 @@ pub(crate) fn until_removal(
         (!is_up).then(|| waited(blocker, world).max(age.unwrap_or_default()))
     };
     let longest = blockers.iter().filter_map(away).max()?;
-    // If the limit passes without a removal, the run's own timeout is next.
+    // Return `None` if the limit has passed without a removal. Only the run's own timeout then
+    // applies.
     limit.checked_sub(longest)
 }
 
@@ -125,8 +127,7 @@ fn overdue(blocker: &Blocker, world: &World<'_>) -> Option<Halt> {
                 )
             }
             _ if timeout.is_zero() => blocker.to_string(),
-            // This is only this process's wait. An earlier process may have waited for the same
-            // thing.
+            // The reported time covers only this process. An earlier one may have waited too.
             _ => format!("{blocker}; waited {} s", waited.as_secs()),
         },
     );
@@ -203,7 +204,8 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         }
     };
     match blocker {
-        // baoctl has read the CA again. A renewed Secret reaches a pod within about 90 s.
+        // Halt early after a connection error that does not resolve by itself. baoctl has already
+        // reloaded the CA, and a renewed Secret reaches a pod within about 90 s.
         Blocker::NodeSilent { why, .. }
             if ConnectionFailure::in_error(why).is_some_and(ConnectionFailure::is_permanent)
                 && world.start_timeout == START_TIMEOUT =>
@@ -216,10 +218,10 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         Blocker::OperatorNotPaused | Blocker::NotStill { .. } => {
             (5 * MINUTE, HaltReason::WaitedTooLong)
         }
-        // A change of the spec wakes the operator at once (P23); verifying an image takes
-        // seconds.
+        // One minute is enough: a change of the spec wakes the operator at once (P23), and
+        // verifying an image takes seconds.
         Blocker::AwaitingTemplate { .. } => (MINUTE, HaltReason::TemplateNotRendered),
-        // The operator's executor gives up after 10 min
+        // Outlast the operator's executor Job, which gives up after 10 min
         // (`docs/facts/operator.md` P29).
         Blocker::JobsRunning { .. } => (12 * MINUTE, HaltReason::WaitedTooLong),
         // The slowest election measured took 18.9 s (`docs/facts/openbao.md`
@@ -232,8 +234,8 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         // limit (O10). This applies if `hung_step_down` cannot evict the leader.
         Blocker::SteppingDown { .. } => (30 * MINUTE, HaltReason::StepDownFailed),
         Blocker::PodMissing { why: None, .. } => (5 * MINUTE, HaltReason::NotReplaced),
-        // An unresponsive webhook usually recovers within minutes. A rejection by a quota or a
-        // policy persists.
+        // Wait longer for an unresponsive webhook, which usually recovers within minutes. A
+        // rejection by a quota or a policy persists.
         Blocker::PodMissing { why: Some(why), .. } if why.contains("failed calling webhook") => {
             (5 * MINUTE, HaltReason::PodRefused)
         }
@@ -246,8 +248,8 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         Blocker::PodTerminating { .. } if pod.is_some_and(is_on_a_lost_node) => {
             (MINUTE, HaltReason::NodeLost)
         }
-        // The default grace period is 30 s. A server that has just stepped down needs up to 10 s of
-        // it.
+        // Wait at least a minute longer than the grace period. The default is 30 s, and a server
+        // that has just stepped down needs up to 10 s of it.
         Blocker::PodTerminating { .. } => (
             (3 * MINUTE).max(pod.map_or(Duration::ZERO, |pod| grace(pod, world)) + MINUTE),
             HaltReason::StuckTerminating,
@@ -264,24 +266,25 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         // With `retry_join`, an empty server joins within seconds.
         Blocker::NodeEmpty { .. } => (90 * SECOND, HaltReason::NotInitialized),
         Blocker::WrongNodeId { .. } => (Duration::ZERO, HaltReason::NodeIdChanged),
-        // The server labels its pod as it starts, and retries a failed attempt.
+        // Allow a short delay: the server labels its own pod as it starts, and retries a failed
+        // attempt.
         Blocker::NotSelected { .. } => (30 * SECOND, HaltReason::ServiceMismatch),
         Blocker::LeaderUnreached { .. } => (2 * MINUTE, HaltReason::ServiceMismatch),
         Blocker::WrongVersion { .. } | Blocker::WrongRevision { .. } => {
             (10 * SECOND, HaltReason::UnexpectedRevision)
         }
         Blocker::WrongCluster { .. } => (10 * SECOND, HaltReason::ForeignNode),
-        // Autopilot removes dead servers automatically if cleanup is enabled. A restarting pod is
-        // back within minutes.
+        // Give autopilot a minute to remove dead servers, which it does if cleanup is enabled.
         Blocker::VotersAreNoPods { .. } => (MINUTE, HaltReason::VotersAreNoPods),
-        // Every voter is up, so waiting adds none.
+        // Halt at once if every voter is already up, because waiting cannot add another.
         Blocker::NoQuorumMargin { alive, voters, .. }
             if alive == voters && world.run.kind().replaces_pods() =>
         {
             (Duration::ZERO, HaltReason::NoQuorumMargin)
         }
         Blocker::NoQuorumMargin { .. } => (5 * MINUTE, HaltReason::NoQuorumMargin),
-        // Nothing adds a removed server again, promotes a demoted one, or corrects an address.
+        // Halt quickly for a removed server, a permanent non-voter or an outdated Raft address.
+        // None of these is corrected automatically.
         Blocker::NotVoter { pod }
             if (members::is_removed(pod, world.observed)
                 || members::is_permanent_non_voter(pod, world.observed))
@@ -294,14 +297,16 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         {
             (5 * SECOND, HaltReason::NotCaughtUp)
         }
-        // A server that lost its volume is promoted again once it has caught up.
+        // Allow time for a server that lost its volume to catch up, after which it is promoted
+        // again.
         Blocker::NotVoter { .. } => (start(10 * MINUTE), HaltReason::NotVoter),
         Blocker::NotCaughtUp { .. } => (start(10 * MINUTE), HaltReason::NotCaughtUp),
         Blocker::NeedsWrite => (
             world.start_timeout.max(10 * MINUTE),
             HaltReason::NotCaughtUp,
         ),
-        // A server joins before it is unsealed, or not at all (O25, O26).
+        // A short wait is enough: a server joins Raft before it is unsealed, or not at all (O25,
+        // O26).
         Blocker::NotMember { .. } => (MINUTE, HaltReason::NotMember),
         // Six of autopilot's promotion rounds, which are 10 s apart (O29).
         Blocker::VotePending { vote: true, .. } => (MINUTE, HaltReason::NotVoter),
@@ -322,11 +327,13 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         }
         Blocker::HookGoing { .. } => (3 * MINUTE, HaltReason::WaitedTooLong),
         Blocker::VolumesGoing { .. } => (5 * MINUTE, HaltReason::VolumesLeft),
-        // The controller updates claims at once or never; they are read every 10 s.
+        // A short wait is enough: the controller updates owner references at once or never, and
+        // baoctl reads the claims every 10 s.
         Blocker::VolumesOwned { .. } => (30 * SECOND, HaltReason::VolumesOwned),
-        // Measured: 0.3 to 0.5 s (`docs/facts/kubernetes.md` K26).
+        // Endpoints normally follow within 0.3 to 0.5 s (`docs/facts/kubernetes.md` K26).
         Blocker::EndpointsLag { .. } => (2 * MINUTE, HaltReason::WaitedTooLong),
-        // A server's setup is quick, and is not retried after a failure.
+        // A short wait is enough: a server's post-unseal setup is quick, and is not retried after a
+        // failure.
         Blocker::CannotLead { .. } => (15 * SECOND, HaltReason::CannotLead),
         _ if blocked_eviction::is_permanent(blocker, world) => {
             (Duration::ZERO, HaltReason::EvictionBlocked)
