@@ -1,4 +1,4 @@
-//! The evidence for an assessment, with the parts that need the session's token.
+//! Gathers the evidence for a health assessment, including the parts that need an OpenBao token.
 
 use std::time::Duration;
 

@@ -16,11 +16,13 @@ pub(crate) struct Conventions {
     pub(crate) kind: ClusterKind,
     /// The API groups that a Role for the cluster covers.
     pub(crate) api_groups: fn(&Cluster) -> Vec<ApiGroup>,
-    /// The version to check without `--to`, unless the pod template defines the target.
+    /// The version in the cluster's spec, which a support bundle checks if `--to` is omitted.
+    /// `None` for a chart cluster, whose pod template defines the target.
     pub(crate) declared_version: fn(&Cluster) -> Option<Version>,
-    /// An admission policy may deny writes to the cluster's pods.
+    /// Whether an admission policy may deny writes to the cluster's pods.
     pub(crate) has_admission_lock: bool,
-    /// The user configures the listeners, so their port and scheme must be read.
+    /// Whether the user configures the listeners, so that their port and scheme must be read from
+    /// the server configuration.
     pub(crate) has_own_listeners: bool,
     pub(crate) ca: CaLookup,
     pub(crate) login: LoginDefaults,
@@ -36,15 +38,15 @@ pub(crate) enum CaLookup {
     Environment,
 }
 
-/// The login settings that no flag specifies.
+/// The defaults for login settings that the user does not pass as flags.
 #[derive(Debug)]
 pub(crate) struct LoginDefaults {
-    /// Without a default role, baoctl logs in only if the user asks for it.
+    /// The default OpenBao role. Without one, baoctl logs in only if the user asks for it.
     pub(crate) role: fn(&Cluster) -> Option<&str>,
     pub(crate) jwt: DefaultJwt,
     /// Replaces the default of `--auth-mount`.
     pub(crate) mount: Option<&'static str>,
-    /// The API server's audience replaces the default of `--jwt-audience`.
+    /// Whether the JWT is requested with the API server's audience if `--jwt-audience` is omitted.
     pub(crate) uses_api_audience: bool,
 }
 
@@ -57,7 +59,7 @@ pub(crate) enum DefaultJwt {
 /// When a pause takes effect, and how it is reported.
 #[derive(Debug)]
 pub(crate) struct Pause {
-    /// Whether a recorded pause request still holds the cluster.
+    /// Whether a recorded pause request is still in effect.
     pub(crate) is_in_effect: fn(&Cluster) -> bool,
     pub(crate) is_acknowledged: fn(&Cluster) -> bool,
     pub(crate) during_run: &'static str,

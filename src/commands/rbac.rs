@@ -64,7 +64,7 @@ pub(super) async fn run(
                 return Err(usage("a blue/green upgrade requires an OpenBaoCluster")
                     .hint("Omit --kind and --set-image"));
             }
-            // The Role of a chart cluster depends only on its name.
+            // Do not read a chart cluster, because its Role depends only on its name.
             _ => (reference(target, arguments).await?, None),
         };
         let kind = live
@@ -132,9 +132,9 @@ pub(super) struct Account {
     pub(super) operator: Option<(String, String)>,
     pub(super) maintenance: bool,
     pub(super) sets_image: bool,
-    /// The ServiceAccount of `--service-account`.
+    /// The ServiceAccount to log in to OpenBao as, from `--service-account`.
     pub(super) logs_in_as: Option<String>,
-    /// Adds the permissions of a recovery command to those of the purpose `status`.
+    /// The recovery command, if any, whose permissions are added to those of `status`.
     pub(super) recovery: Option<RecoveryPurpose>,
 }
 
@@ -201,7 +201,8 @@ impl Account {
     }
 }
 
-/// The cluster, if its name and namespace are given. A Role can then be printed offline.
+/// Returns the cluster's reference if both its name and namespace were given. A Role can then be
+/// printed offline.
 fn named(target: &TargetArgs, arguments: &RbacArgs) -> Result<Option<ClusterRef>, Error> {
     let Some((namespace, name)) = target.namespace.clone().zip(arguments.cluster.clone()) else {
         return Ok(None);

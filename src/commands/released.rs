@@ -1,3 +1,3 @@
-//! The path under which earlier releases exported this module. Only their callers use it.
+//! Re-exports `screen` under the path that earlier releases used, for backward compatibility.
 
 pub use super::output::screen;

@@ -94,7 +94,7 @@ pub(super) async fn run(
         if let Event::Waiting { advice, .. } = &mut event {
             *advice = flags.steps(advice);
         }
-        // A repair continues if its output is closed.
+        // Ignore a failed write: a repair continues even if its output is closed.
         let _ = progress.show(&event);
     };
     let settings = Settings {
@@ -127,7 +127,8 @@ pub(super) async fn run(
     drop(invocation);
     drop(progress);
     result.cluster = Some(session.cluster.reference.clone());
-    // The report of a failure would describe this snapshot as one that was saved.
+    // Report the restored snapshot only on success. A failure report would wrongly describe it as a
+    // snapshot that was saved.
     result.snapshot = request
         .snapshot
         .map(|it| it.record)
@@ -141,14 +142,15 @@ pub(super) async fn run(
     )
 }
 
-/// The goal, if the user has named one, and the verified snapshot of a restore.
+/// Returns the goal (`None` if the user has yet to choose the surviving servers) and, for a
+/// restore, the opened and verified snapshot.
 fn goal_of(wish: Wish<'_>) -> Result<(Option<Goal>, Option<OpenSnapshot>), Error> {
     let (path, method, seal) = match wish {
         Wish::Goal(goal) => return Ok((Some(goal), None)),
         Wish::Survivors => return Ok((None, None)),
         Wish::Restore { file, method, seal } => (file, method, seal),
     };
-    // The file is read twice, which a pipe does not allow.
+    // Require a regular file: the snapshot is read twice, which a pipe does not allow.
     if path.exists() && !path.is_file() {
         return Err(Error::new(
             ExitCode::Usage,
@@ -178,7 +180,7 @@ struct Invocation<'a> {
 struct Ending {
     result: UpgradeResult,
     report: Report,
-    /// The plan has not been shown yet.
+    /// Whether the result must include the plan, because it has not been shown yet.
     shows_plan: bool,
 }
 
@@ -282,7 +284,7 @@ impl Invocation<'_> {
             .map_or("FILE", |it| &it.record.file)
     }
 
-    /// The command with the flags of this invocation that only repairs take.
+    /// Adds this invocation's repair-specific flags to a suggested command.
     fn command(&self, command: Command) -> Command {
         let options = &self.request.options;
         command
@@ -296,7 +298,8 @@ impl Invocation<'_> {
             )
     }
 
-    /// Checks the file for the current data, and returns the note that names it.
+    /// If a remaining step backs up the current data, checks the backup's destination and returns a
+    /// note that says where it is saved.
     fn backup(&self, repair: &Repair, is_resumed: bool) -> Result<Option<String>, Error> {
         let mut remaining = repair.steps.iter().skip(repair.done);
         if !remaining.any(|step| matches!(step, Step::Save | Step::TrySave { .. } | Step::Upload)) {
@@ -305,7 +308,8 @@ impl Invocation<'_> {
         let file = self
             .request
             .backup_file(&self.session.cluster.reference, repair);
-        // An interrupted run can have saved the file without recording that.
+        // A resumed repair may overwrite its own backup file, because the interrupted run may have
+        // saved it without recording that.
         let is_ours = is_resumed
             && (self.request.options.backup.is_none()
                 || repair.backup_name == self.request.options.backup);
@@ -324,7 +328,7 @@ impl Invocation<'_> {
         )))
     }
 
-    /// The error of a failure before any change.
+    /// Converts a failure of the repair engine to an error with hints.
     fn error(&self, failure: Failure, view: &View) -> Error {
         let error = match failure {
             Failure::Refused(refusal) => Error::from(refusal),

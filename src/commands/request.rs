@@ -11,7 +11,7 @@ use crate::{
     ui::Screen,
 };
 
-/// What every command that changes a cluster has in common.
+/// The input of an upgrade or a resume.
 pub(super) struct Request {
     pub(super) target: TargetArgs,
     pub(super) screen: Screen,
@@ -25,15 +25,17 @@ pub(super) struct Request {
     pub(super) until_no_return: Option<bool>,
     pub(super) change: ChangeArgs,
     pub(super) ends_pause: EndsPause,
-    /// The built-in data, until the caller adds the file of `--version-data`.
+    /// The OpenBao release data. It starts as the built-in data, and the caller replaces it to
+    /// apply `--version-data`.
     pub(super) versions: VersionData,
 }
 
 /// Which of the user's own pauses a run may end.
 pub(super) enum EndsPause {
-    /// Any, because the user has just started this command.
+    /// Any of them, because the user has just started this command.
     Any,
-    /// Only the one that existed when the user approved the run, which can be hours earlier.
+    /// Only the pause that existed when the user approved the run, which can be hours earlier.
+    /// `None` means that there was no pause then.
     Approved(Option<PauseRequest>),
 }
 
@@ -46,7 +48,7 @@ impl EndsPause {
     }
 }
 
-/// `baoctl upgrade ...`.
+/// Builds the request for `baoctl upgrade`.
 pub(super) fn of_upgrade(target: &TargetArgs, screen: Screen, upgrade: &UpgradeCommand) -> Request {
     let mut order = OrderChoice::Auto;
     let (cluster, goal) = match upgrade {
@@ -101,7 +103,7 @@ pub(super) fn of_upgrade(target: &TargetArgs, screen: Screen, upgrade: &UpgradeC
     }
 }
 
-/// `baoctl resume`.
+/// Builds the request for `baoctl resume`.
 pub(super) fn of_resume(target: &TargetArgs, screen: Screen, typed: &ResumeArgs) -> Request {
     Request {
         target: target.clone(),

@@ -72,7 +72,8 @@ pub(super) async fn save(
         .await
 }
 
-/// Reports a wrong path before anything is contacted. The download checks it again.
+/// Checks that a snapshot can be saved to `file`, so that a bad path fails early. The download
+/// checks it again.
 pub(super) fn check_destination(file: &Path, may_exist: bool, hint: &str) -> Result<(), Error> {
     let name = file.display();
     let directory = file.parent().filter(|it| !it.as_os_str().is_empty());
@@ -123,7 +124,8 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
         let message = format!("baoctl cannot send a token to {cluster} without {flags}");
         return Err(Error::new(ExitCode::Usage, message).hint(format!("Pass {flags}")));
     }
-    // If the servers form several clusters, the one with a leader may be the empty one.
+    // Refuse if the servers form several Raft clusters, because the one with a leader may be the
+    // empty one.
     if cluster_ids::groups(&observed).len() > 1 {
         return Err(failed(
             ExitCode::PreflightFailed,
@@ -172,7 +174,7 @@ async fn upgrader<T, C: Clock + Clone + 'static>(session: &Session<T, C>) -> Fac
     driver(kube.lease().await.into(), session.kubernetes.clock.wall()).0
 }
 
-/// Waits until an upgrade starts.
+/// Waits until a baoctl process takes the Lease, and returns its holder identity.
 async fn next_upgrader<T, C: Clock + Clone + 'static>(session: &Session<T, C>) -> String {
     loop {
         session.kubernetes.clock.sleep(Duration::from_secs(5)).await;

@@ -13,10 +13,12 @@ use crate::{
 
 use super::shown;
 
-/// The servers that `tests/real/run` provides: `tests/real/pins/openbao/wheels.txt`.
+/// The OpenBao versions that `tests/real/run` provides, as pinned in
+/// `tests/real/pins/openbao/wheels.txt`.
 pub const OPENBAO: [&str; 5] = ["2.6.1", "2.6.2", "2.7.0", "2.7.1", "2.7.2"];
 
-/// The newest Kubernetes that `tests/real/run` runs: `tests/real/pins/kubernetes/go.mod`.
+/// The newest Kubernetes version that `tests/real/run` runs, as pinned in
+/// `tests/real/pins/kubernetes/go.mod`.
 pub const KUBERNETES: [&str; 1] = ["1.37.2"];
 
 /// The versions with the status "Real" in `docs/compatibility.md`.

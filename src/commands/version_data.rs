@@ -8,7 +8,7 @@ use crate::{
     model::{exit_code::ExitCode, version_data::VersionData},
 };
 
-/// The built-in version data, with the facts of the user's file if there is one.
+/// Returns the built-in version data, merged with the `--version-data` file if one was given.
 pub(super) fn load(file: Option<&Path>) -> Result<VersionData, Error> {
     let Some(file) = file else {
         return Ok(VersionData::default());

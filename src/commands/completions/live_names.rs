@@ -15,7 +15,8 @@ use crate::{
 /// The longest time that a completion may keep the user waiting.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// Lists the clusters in the namespace, or in all namespaces if it has none.
+/// Lists the clusters in the selected namespace. If there are none, lists those of all namespaces
+/// as `NAMESPACE/NAME`.
 pub(super) fn clusters() -> Vec<String> {
     asked(async |client, namespace| {
         let here = k8s::clusters(&client, &namespace).await?;

@@ -19,7 +19,7 @@ use crate::{
     k8s,
 };
 
-/// A token helper may wait for a keychain to be unlocked.
+/// How long a token helper may run. It may have to wait for the user to unlock a keychain.
 const HELPER_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Reads the user's `bao` settings. For a member of a fleet, every setting appears unset.
@@ -70,7 +70,7 @@ impl BaoCli {
         })
     }
 
-    /// `BAO_SUFFIX`, or else `VAULT_SUFFIX`.
+    /// Reads the variable `BAO_<suffix>`, or `VAULT_<suffix>` if that is unset.
     pub(super) fn variable(self, suffix: &str) -> Option<Variable> {
         let mut prefixes = ["BAO", "VAULT"].into_iter();
         prefixes.find_map(|prefix| self.exactly(&format!("{prefix}_{suffix}")))
@@ -113,7 +113,8 @@ impl BaoCli {
         Some(path::absolute(helper).ok()?.to_string_lossy().into_owned())
     }
 
-    /// The file that a variable names, or else one in the home directory, if it exists.
+    /// Returns the path in the `BAO_<suffix>` or `VAULT_<suffix>` variable, or else
+    /// `$HOME/<in_home>`. Returns `None` if that path is not a file.
     fn file(self, suffix: &str, in_home: &str) -> Option<PathBuf> {
         let named = self.variable(suffix).map(|it| it.path().to_owned());
         let file = named.or_else(|| Some(self.exactly("HOME")?.path().join(in_home)))?;
@@ -126,7 +127,7 @@ pub(super) enum TokenStore {
     Variable(Variable),
     Helper {
         path: String,
-        /// The server whose token the helper is asked for.
+        /// The address of the server whose token the helper should return.
         address: Option<OsString>,
     },
     File(PathBuf),
@@ -153,7 +154,8 @@ impl TokenStore {
         }
     }
 
-    /// A store that cannot be read is reported and skipped, because the user did not ask for it.
+    /// Reads the token. A failure is only a warning, because the user did not explicitly ask for
+    /// this token.
     pub(super) async fn read(&self) -> Option<SecretString> {
         let token = match self {
             Self::Variable(variable) => Ok(input::trim_token(&variable.text()).into()),
@@ -172,8 +174,8 @@ fn quoted(text: &str) -> String {
     shlex::try_quote(text).unwrap_or_default().into_owned()
 }
 
-/// `HELPER get`. As in `bao`, it runs in the user's shell, so a script needs no `#!` line, and it
-/// receives the address in both variables.
+/// Builds the command `<path> get`. As in `bao`, it runs in the user's shell, so a script needs no
+/// `#!` line, and it receives the address in both `BAO_ADDR` and `VAULT_ADDR`.
 fn helper_command(path: &str, address: Option<&OsStr>) -> Command {
     let shell = env::var_os("SHELL").filter(|shell| !shell.is_empty());
     let mut command = Command::new(shell.unwrap_or_else(|| "/bin/sh".into()));

@@ -16,11 +16,12 @@ use crate::{
     ports::{Clock as _, of_requests, within},
 };
 
-/// TLS failures within this interval share one read of the CA, because every pass connects to every
-/// pod.
+/// TLS failures within this interval share one read of the CA. Every observation connects to every
+/// pod, so failures arrive in bursts.
 const INTERVAL: Duration = Duration::from_secs(5);
 
-/// Where the CA was first read from. Repeating the search could select another source.
+/// Where the CA was first read from. A reload reads the same location, because repeating the search
+/// could select another source.
 #[derive(Clone)]
 pub(super) enum CaLocation {
     File(PathBuf),
@@ -33,7 +34,8 @@ pub(super) enum CaLocation {
 type Read = Shared<LocalBoxFuture<'static, Result<Trust, String>>>;
 
 impl CaLocation {
-    /// Returns `None` for a pipe, which can be read only once.
+    /// Returns the location of a regular file, or `None` for anything else, such as a pipe, which
+    /// can be read only once.
     pub(super) fn file(path: PathBuf) -> Option<Self> {
         path.is_file().then_some(Self::File(path))
     }

@@ -32,7 +32,7 @@ type Source = TokenSource<AccountJwt<SystemClock>>;
 
 pub(super) struct Credential {
     pub(super) source: Source,
-    /// What to use if OpenBao or Kubernetes refuses the login.
+    /// The fallback credential, used if OpenBao or Kubernetes refuses the login with `source`.
     pub(super) spare: Option<Source>,
     /// Limits which servers receive an implicit token. It applies to `spare` if there is one, and
     /// otherwise to `source`.
@@ -71,7 +71,8 @@ impl From<ImplicitToken> for Credential {
     }
 }
 
-/// `waivers` is `None` for a command that only shows the cluster.
+/// Chooses the credential from the flags, the environment and the platform's defaults. `waivers` is
+/// `None` for a read-only command.
 pub(super) async fn choose(
     (access, waivers): (&AccessArgs, Option<&WaiverArgs>),
     kubernetes: &KubeSession<SystemClock>,
@@ -140,7 +141,7 @@ pub(super) async fn choose(
     })
 }
 
-/// The credential that flags or `BAO_TOKEN` ask for.
+/// Returns the credential that the flags or `BAO_TOKEN` specify, if any.
 fn explicit(
     access: &AccessArgs,
     kubernetes: &KubeSession<SystemClock>,

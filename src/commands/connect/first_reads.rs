@@ -4,8 +4,8 @@ use std::{future::Future, time::Duration};
 
 use crate::ports::{Clock, PortError, of_requests, within};
 
-/// How long failed reads and unevaluated checks are retried before the first write. A restarting
-/// API server was unavailable for 17 s.
+/// How long failed reads and unevaluated checks are retried before the first write. This covers an
+/// API server restart, which was measured at 17 s.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
 
 /// The delay between attempts.

@@ -1,4 +1,5 @@
-//! The token that `bao` would use, if the user did not give one for this command.
+//! Finds the implicit token: the one that the `bao` CLI would use if the user did not pass a token
+//! to this command.
 
 use std::time::Duration;
 
@@ -22,7 +23,7 @@ use crate::{
 const ADDRESS_TIMEOUT: Duration = Duration::from_secs(3);
 
 pub(super) enum ImplicitToken {
-    /// It may be sent to the servers in its scope.
+    /// A token that may be sent only to the servers that match `scope`.
     Scoped {
         token: SecretString,
         source: String,
@@ -97,7 +98,8 @@ fn address(cli: BaoCli) -> Option<HomeAddress> {
         // The response is not verified. The cluster ID can only cause the token to be withheld, so
         // forging it gains nothing.
         let request = k8s::get_unverified(url, name, identity);
-        // The task continues if the request that needs the token reaches its own deadline.
+        // Spawn a task, so that the lookup continues even if the request that is waiting for it
+        // times out.
         match tokio::spawn(tokio::time::timeout(ADDRESS_TIMEOUT, request)).await {
             Ok(Ok(body)) => token_scope::cluster_id(&body?),
             _ => Err(format!("no response in {} s", ADDRESS_TIMEOUT.as_secs())),

@@ -9,7 +9,8 @@ use crate::{model::fact::Fact, ports::Lease, ui::document::SilentDriver};
 /// The clock skew that is tolerated before preflight warns.
 const CLOCKS: Duration = Duration::from_secs(5);
 
-/// Returns the Lease's live holder, and separately a holder that has stopped renewing it.
+/// Returns a pair: the Lease's holder if it is still renewing the Lease, and the holder if its last
+/// renewal has expired. At most one is set.
 ///
 /// The result is not used to take the Lease, so comparing clocks is acceptable: they agree within a
 /// few seconds, or preflight reports the skew.

@@ -24,9 +24,9 @@ use crate::{
 
 /// Where the CA certificates come from.
 pub(super) struct CaSource {
-    /// Such as `--ca-cert` or `Secret prod-tls-ca`.
+    /// The source's name in messages, such as `--ca-cert` or `Secret prod-tls-ca`.
     pub(super) name: String,
-    /// `None` if they cannot be read again.
+    /// Where to reload the certificates from, or `None` if they cannot be read again.
     pub(super) location: Option<CaLocation>,
 }
 
@@ -137,7 +137,8 @@ async fn bundle(
             },
         },
     };
-    // A missing Secret is not a mistake on the command line.
+    // Exit with `Unreachable` rather than `Usage`: a missing Secret is not a mistake on the command
+    // line.
     Err(Error::new(ExitCode::Unreachable, message).hint("Pass --ca-cert FILE or set BAO_CACERT"))
 }
 

@@ -191,7 +191,8 @@ impl KubeSession<SystemClock> {
             TlsTransport::new(streams, self.clock, names, security)?.with_plain_pods(mixed_tls);
         let credential = Box::pin(credential::choose((access, waivers), &self, &cluster)).await?;
         let scope = credential.scope.as_ref();
-        // The conditions of a spare token are reported only when it is used.
+        // If the implicit token is only a fallback, report which servers may receive it when it is
+        // used, not at startup.
         let token_conditions = scope
             .filter(|_| credential.spare.is_none())
             .and_then(|scope| scope.conditions());
@@ -237,7 +238,7 @@ impl KubeSession<SystemClock> {
 /// How the servers of a cluster are addressed.
 struct Listeners {
     names: ServerNames,
-    /// Only some of the pods use TLS.
+    /// Whether some of the pods use TLS and others do not.
     mixed_tls: bool,
 }
 
@@ -255,7 +256,8 @@ impl Listeners {
     }
 }
 
-/// A flag that has no effect is a warning and not an error, because released versions accept it.
+/// Warns about each flag that has no effect. It is not an error, because released versions accept
+/// these flags.
 pub(super) fn report_unused<'a>(flags: impl IntoIterator<Item = &'a str>, because: &str) {
     for flag in flags {
         tracing::warn!("{flag} is not used, because {because}");

@@ -27,7 +27,7 @@ use crate::{
 pub(crate) struct AccountJwt<C> {
     pub(crate) kube: Rc<Kube<C>>,
     pub(crate) origin: JwtOrigin,
-    /// `None` is the audience of the API server.
+    /// The audience to request for the JWT. `None` selects the API server's default audience.
     pub(crate) audience: Option<String>,
 }
 
@@ -71,7 +71,7 @@ pub(crate) struct KubeSession<C> {
     pub(crate) kube: Rc<Kube<C>>,
     /// The kind of object that the cluster's name refers to, if `--kind` was passed.
     pub(crate) kind: Option<ClusterKind>,
-    /// `--api-group`.
+    /// The API group of the OpenBaoCluster, if `--api-group` was passed.
     pub(crate) api_group: Option<ApiGroup>,
     pub(crate) server: ApiServer,
     pub(crate) clock: C,
@@ -98,9 +98,9 @@ pub(crate) struct Session<T, C> {
     pub(crate) ca_source: Option<String>,
     /// Describes which servers may receive an implicit token, for display.
     pub(crate) token_conditions: Option<String>,
-    /// Why the servers' certificates cannot be verified.
+    /// The error from loading the servers' CA, if that failed. No server is contacted in that case.
     pub(crate) no_trust: Option<Error>,
-    /// The flags that are needed to reach the servers, or to send them a token.
+    /// The flags that the user must add before baoctl can reach the servers or send them a token.
     pub(crate) missing_flags: Vec<&'static str>,
 }
 
@@ -109,7 +109,7 @@ pub(crate) struct Session<T, C> {
 pub(crate) struct ConnectOptions {
     /// Whether the servers are reached by port-forward through the API server.
     pub(crate) forward: bool,
-    /// The CA was read from the cluster's Secret.
+    /// Whether the CA comes from the operator's Secret `CLUSTER-tls-ca`.
     pub(crate) ca_from_secret: bool,
     /// Whether snapshot files are kept on this machine's disk. A rehearsal deletes them.
     pub(crate) keeps_files: bool,
@@ -136,7 +136,8 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
             Ok(cluster) => return Ok(cluster),
             Err(error) => error,
         };
-        // A user of the Helm chart needs no permission on OpenBaoClusters.
+        // Also try the Helm chart after `Forbidden`, because its users need no permission on
+        // OpenBaoClusters.
         let may_be_chart = matches!(error, PortError::NotFound(_) | PortError::Forbidden(_));
         if may_be_chart
             && (self.kind, self.api_group) == (None, None)
@@ -228,8 +229,8 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
         let user = self.first_reads.read(&self.clock, || k8s::user(&self.own));
         match user.await {
             Ok(user) => Ok(user),
-            // Kubernetes before 1.28 has no SelfSubjectReview, so most errors fall back to `$USER`.
-            // These two are real failures.
+            // No response, or an unclassified error, is a real failure. Any other error falls back
+            // to `$USER`, because Kubernetes before 1.28 has no SelfSubjectReview.
             Err(error @ (PortError::NoAnswer(_) | PortError::Other(_))) => {
                 Err(self.server.unread(error))
             }
@@ -310,13 +311,14 @@ impl<T: Transport, C: Clock + 'static> Session<T, C> {
         }
     }
 
-    /// Revokes the tokens of its logins, if they may revoke themselves. Later work logs in again.
+    /// Revokes the tokens that this session obtained by logging in, if their policy allows it. A
+    /// later request logs in again.
     pub(crate) async fn forget_token(&self) {
         self.ports().nodes.revoke().await;
     }
 
-    /// Runs `work`, then revokes the tokens of its logins even if it failed. An observation, a
-    /// failed preflight and a dry run also log in.
+    /// Runs `work`, then revokes the session's login tokens even if `work` failed. Read-only work
+    /// needs this too: an observation, a failed preflight and a dry run all log in.
     pub(crate) async fn leaving_no_token<A>(&self, work: impl Future<Output = A>) -> A {
         let ended = work.await;
         self.forget_token().await;

@@ -31,7 +31,8 @@ pub(in crate::commands) trait Clusters {
 
     async fn sleep(&self, duration: Duration);
 
-    /// The clusters that the selector on this line matches, sorted.
+    /// Lists the clusters that a selector matches, sorted. `line` is the selector's line in the
+    /// fleet file.
     async fn select(&self, selection: &Selection<'_>, line: usize) -> Result<Vec<Selected>, Error>;
 
     /// Reads the cluster's Kubernetes object.
@@ -40,7 +41,8 @@ pub(in crate::commands) trait Clusters {
     /// Reads the cluster, and runs its upgrade with `--dry-run`.
     async fn check(&self, member: &Member) -> Result<Checked, Error>;
 
-    /// Runs its upgrade to the end, with the strategy and the pause that the user approved.
+    /// Runs the member's upgrade to the end, with the strategy that the user approved. It may end
+    /// only the pause recorded in `approved`.
     async fn upgrade(
         &self,
         member: &Member,
@@ -60,7 +62,8 @@ pub(in crate::commands) struct Found {
     pub(in crate::commands) uid: String,
     pub(super) login: &'static LoginDefaults,
     pub(super) strategy: FleetStrategy,
-    /// The only pause that its upgrade may end.
+    /// The pause request that existed when the cluster was read. The upgrade may end only this
+    /// pause.
     pub(super) pause: Option<PauseRequest>,
     pub(super) unfinished: Option<UnfinishedRun>,
 }
@@ -74,7 +77,7 @@ pub(super) struct UnfinishedRun {
     pub(super) is_own: bool,
     /// The version being rolled back from, if the run is a rollback.
     pub(super) abandoned: Option<Version>,
-    /// How to finish it outside the fleet.
+    /// The command that finishes this run without the fleet.
     pub(super) resume: NextStep,
 }
 
@@ -91,7 +94,8 @@ impl UnfinishedRun {
         )
     }
 
-    /// The result for a cluster that is being rolled back. Its upgrade would reverse the rollback.
+    /// Returns a failed result if this run is a rollback, because upgrading the cluster would
+    /// reverse it.
     pub(super) fn refusal(&self, cluster: &ClusterId) -> Option<Document> {
         let message = format!(
             "{cluster} is being rolled back from {}, and a fleet does not reverse a rollback. The \

@@ -1,4 +1,4 @@
-//! Which credential goes to which cluster.
+//! Determines which OpenBao credential each cluster of a fleet receives, and refuses unsafe ones.
 //!
 //! The Kubernetes identity that upgrades a fleet has rights on all of its clusters. No server may
 //! receive a token of that identity that the API server accepts.
@@ -51,7 +51,8 @@ pub(super) fn of(member: &Member, login: &LoginDefaults) -> Option<Credential> {
     }
 }
 
-/// Groups the members by credential. Each comes with the login defaults of its platform.
+/// Groups the members by the credential that they receive. Each member is paired with the login
+/// defaults of its platform.
 pub(super) fn uses<'a>(
     members: impl Iterator<Item = (&'a Member, &'a LoginDefaults)>,
 ) -> Vec<CredentialUse> {
@@ -76,9 +77,10 @@ pub(super) fn uses<'a>(
 
 /// The Kubernetes identity of this process.
 struct Identity {
-    /// It is the ServiceAccount of the pod.
+    /// Whether the process authenticates as the ServiceAccount of the pod that it runs in.
     is_pod: bool,
-    /// Its user name, if the credential may be a token of that user.
+    /// The Kubernetes user name. It is looked up only if the member logs in as a ServiceAccount,
+    /// which could be this same user.
     user: Option<String>,
     /// The bearer token of its connection, if it has one.
     bearer_token: Option<SecretString>,
@@ -86,8 +88,8 @@ struct Identity {
     api_audiences: Vec<String>,
 }
 
-/// Refuses a login that would give a member's servers rights on the other clusters. The session
-/// has not contacted a server yet.
+/// Refuses a login that would give a member's servers rights on the other clusters. Call it before
+/// the session contacts any server.
 pub(super) async fn check<C: Connector>(
     connector: &C,
     target: &TargetArgs,
@@ -147,7 +149,7 @@ impl Identity {
         let grants_own_rights = match &credential {
             Credential::TokenFile { .. } => false,
             Credential::PodToken => self.is_pod,
-            // The login reports a file that cannot be read.
+            // An unreadable file passes this check, because the login reports that error later.
             Credential::JwtFile { file } => {
                 input::read_token(Path::new(file)).is_ok_and(|it| self.is_api_token(&it))
             }

@@ -340,7 +340,8 @@ impl Fleet {
 
     pub(super) fn parse(text: &str) -> Result<Self, YamlError> {
         let fleet: Self = yaml::read(text).map_err(|error| YamlError {
-            // `Spanned` adds a level that the file does not have.
+            // Remove the `.value` that `Spanned` adds to the field path, because the file has no
+            // such level.
             field: error.field.replace("].value", "]"),
             ..error
         })?;

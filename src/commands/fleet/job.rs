@@ -1,4 +1,4 @@
-//! `baoctl fleet job`: one index of a wave's Job.
+//! `baoctl fleet job`: upgrades one cluster, as one pod of a wave's Indexed Job.
 //!
 //! The Jobs of all waves start together, and Kubernetes cannot stop starting indexes without
 //! terminating the running ones. Each pod therefore decides whether its cluster may start.
@@ -90,7 +90,8 @@ pub(super) async fn run(
     run.close(view, report, &[], &schedule.failures)
 }
 
-/// Ends a stream that may already have events. Returning the error would start a second stream.
+/// Writes the error as the result of an NDJSON stream that may already have events. Returning the
+/// error instead would start a second stream.
 fn end_stream(
     mut view: FleetView,
     target: &TargetArgs,
@@ -119,7 +120,7 @@ async fn read_job(target: &TargetArgs, name: &str) -> Result<Option<WaveJob>, Er
     job.map_err(|error| ApiServer::of(&connection).unread(error))
 }
 
-/// Upgrades one member once the previous wave has passed its gate.
+/// Upgrades one member once the previous wave has passed its gate (the health check and soak).
 pub(super) async fn run_index(
     schedule: &mut Schedule<'_, impl Clusters>,
     at: usize,
@@ -132,7 +133,8 @@ pub(super) async fn run_index(
         schedule.report_unfinished();
         return Ok(Break(()));
     }
-    // No later Job checks the last wave.
+    // Each wave is checked by the next wave's Job. The last wave has none, so check this member
+    // here.
     if wave + 1 == schedule.fleet.waves.len() {
         return Ok(schedule.gate(wave, &[at], progress).await);
     }
@@ -178,10 +180,12 @@ async fn admit(
         return Ok(Break(()));
     }
     let (job, _) = job_of(member.wave).await?;
-    // Applying the manifests approves only the pauses that exist by then.
+    // Applying the manifests approves ending only the pauses that existed then, so do not approve a
+    // pause that was requested after the Job was created.
     found.pause.take_if(|pause| pause.at >= job.created);
-    // An earlier pod of this Job probably started such a run, after the soak. The record does not
-    // rule out another process of the same user, so the previous wave must still be healthy.
+    // If an earlier pod of this Job seems to have started the unfinished run, it already waited for
+    // the soak, so skip the soak. Another process of the same user could also have started the run,
+    // so still check that the previous wave is healthy.
     let may_be_of_this_job =
         |run: &UnfinishedRun| run.is_own && run.started_at >= job.created && run.to == fleet.to;
     let resumes = found.unfinished.as_ref().is_some_and(may_be_of_this_job);
@@ -202,7 +206,8 @@ async fn admit(
         }
     }
     if resumes {
-        // Like a running upgrade, it finishes even if another index has failed.
+        // Resume even if another index of this Job has failed, just as a running upgrade would
+        // continue.
         let cluster = member.id.clone();
         progress.send(
             clusters.now(),

@@ -49,7 +49,7 @@ const TOKEN_DIR: &str = "/var/run/secrets/baoctl";
 const FLEET_KEY: &str = "fleet.yaml";
 const VERSION_DATA_KEY: &str = "baoctl-version-data.yaml";
 const KUBECONFIG_KEY: &str = "kubeconfig";
-/// The user of the baoctl image.
+/// The UID and GID of the user in the baoctl image.
 const USER: u32 = 65532;
 
 /// The exit codes that fail a Job's index immediately, because a retry cannot change them.
@@ -63,7 +63,8 @@ const FINAL: [ExitCode; 7] = [
     ExitCode::Declined,
 ];
 
-/// A member, with what its Roles depend on if it is in the Jobs' own Kubernetes cluster.
+/// A member and the details needed to print its manifests. `local` is set only if the member is in
+/// the Kubernetes cluster that runs the Jobs, and holds what its Roles depend on.
 struct Located {
     member: Member,
     local: Option<(Cluster, Account)>,
@@ -77,14 +78,16 @@ struct ProjectedToken {
 }
 
 impl Located {
-    /// A cluster that was not read is assumed to be an operator cluster.
+    /// Returns the login defaults of the member's platform. A cluster that was not read is assumed
+    /// to be an operator cluster.
     fn login(&self) -> &'static LoginDefaults {
         let local = self.local.as_ref();
         &local.map_or(OPERATOR, |(it, _)| Conventions::of(it)).login
     }
 
-    /// Gives a login as a wave's ServiceAccount an audience of its own. The OpenBao role still sees
-    /// the same account, but the servers cannot use the token's rights on the other clusters.
+    /// If the member logs in as a wave's ServiceAccount, requests the JWT with a dedicated
+    /// audience. The OpenBao role still sees the same account, but the servers cannot use the JWT
+    /// to call the Kubernetes API and reach the other clusters.
     fn restrict_login(&mut self, fleet: &Fleet, namespace: &str) {
         if self.member.is_alone || !self.login().uses_api_audience {
             return;
@@ -114,7 +117,8 @@ impl Located {
     /// Refuses a login with which the Job would fail. Call it after [`Self::restrict_login`].
     fn check_login(&self, fleet: &Fleet, namespace: &str, screen: Screen) -> Result<(), Error> {
         let (member, id) = (&self.member, &self.member.id);
-        // Check the strictest case, because the cluster may not have been read.
+        // The platform is unknown if the cluster was not read, so use the Helm chart's login
+        // defaults, which are the strictest case.
         let audience = match credentials::of(member, &CHART.login) {
             Some(Credential::PodToken) if self.local.is_none() => {
                 let problem = format!(
@@ -124,7 +128,8 @@ impl Located {
                 if member.declared_kind() != ClusterKind::OpenBaoCluster {
                     return Err(usage(problem).hint(remedy));
                 }
-                // The cluster was not read, and an operator cluster has an account of its own.
+                // Only warn: the cluster was not read, and may be an operator cluster, which logs
+                // in with its own upgrade ServiceAccount.
                 let _ = screen.announce(&format!(
                     "{problem}. {remedy}, unless it is an operator cluster"
                 ));
@@ -159,7 +164,7 @@ impl Located {
 struct Manifests<'a> {
     fleet: &'a Fleet,
     members: Vec<Located>,
-    /// The context in which the entries without one were read.
+    /// The kubeconfig context that was used to read the entries that specify no context.
     context: Option<String>,
     namespace: String,
     arguments: &'a FleetManifestsArgs,
@@ -291,7 +296,8 @@ fn secret_keys(members: &mut [Member]) -> Result<BTreeMap<String, PathBuf>, Erro
 }
 
 async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, Error> {
-    // The operator's NetworkPolicy blocks direct connections from other pods.
+    // Default to port-forward, because the operator's NetworkPolicy blocks direct connections from
+    // other pods.
     member
         .entry
         .access
@@ -309,7 +315,8 @@ async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, 
         .request(&member, FleetStrategy::Rolling, clusters.now())?;
     let kubernetes = upgrade::open(&request).await?;
     let cluster = kubernetes.cluster().await?;
-    // The Jobs cannot read admission policies to find the account themselves.
+    // Write the operator's ServiceAccount into the entry, because the Jobs may not read the
+    // admission policies to find it themselves.
     if let Some(operator) = &kubernetes.operator {
         let account = operator.to_string().try_into().map_err(usage)?;
         member.entry.access.as_operator = Some(AsOperator::Named(account));
@@ -333,7 +340,7 @@ impl Manifests<'_> {
         let mut text = Vec::new();
         writeln!(text, "---")?;
         for line in self.overview() {
-            // A line break would end the comment.
+            // Replace line breaks, which would end the YAML comment.
             let line = line.replace(|c: char| c.is_control() || c.is_whitespace(), " ");
             writeln!(text, "# {line}")?;
         }
@@ -348,15 +355,17 @@ impl Manifests<'_> {
             writeln!(text, "---")?;
             manifests::yaml(&mut text, &self.grants(at, &name))?;
         }
-        // A Job starts at once, so its permissions come first.
+        // Print the Jobs last: a Job starts as soon as it is applied, so its permissions must
+        // already exist.
         for (at, wave) in self.fleet.waves.iter().enumerate() {
             document(&mut text, &self.job(at, &wave.value))?;
         }
         Ok(text)
     }
 
-    /// Entries without a context mean the Kubernetes cluster that runs the Jobs, so the manifests
-    /// would upgrade other clusters if they were applied elsewhere.
+    /// Returns a notice that names the context in which to apply the manifests. Entries without a
+    /// context refer to the Kubernetes cluster that runs the Jobs, so applying the manifests
+    /// elsewhere would upgrade other clusters.
     fn where_to_apply(&self) -> Option<String> {
         let has_local = self.members.iter().any(|it| it.local.is_some());
         let context = self.context.as_ref().filter(|_| has_local)?;
@@ -365,7 +374,8 @@ impl Manifests<'_> {
         ))
     }
 
-    /// The cluster of each index, and the destinations of each credential.
+    /// Returns the lines of the header comment: the clusters of each wave in index order, and the
+    /// clusters that receive each credential.
     fn overview(&self) -> Vec<String> {
         let mut lines = Vec::from_iter(self.where_to_apply());
         for (at, wave) in self.fleet.waves.iter().enumerate() {
@@ -395,7 +405,8 @@ impl Manifests<'_> {
         format!("baoctl-{}", self.fleet.name)
     }
 
-    /// The fleet with its selectors resolved, so that an index always means the same cluster.
+    /// Builds the ConfigMap with the fleet file. Its selectors are resolved, so that a Job index
+    /// always means the same cluster.
     fn config_map(&self) -> Result<Value, Error> {
         let mut fleet = self.fleet.clone();
         for (
@@ -417,13 +428,14 @@ impl Manifests<'_> {
         }
         Ok(json!({
             "apiVersion": "v1", "kind": "ConfigMap", "metadata": self.metadata(&self.config_name()),
-            // Running Jobs would otherwise see their indexes change.
+            // An edit could change which cluster an index of a running Job refers to.
             "immutable": true,
             "data": data,
         }))
     }
 
-    /// A wave upgrades its own clusters, observes those of the previous wave, and reads both Jobs.
+    /// Builds the Roles of a wave's Job, which upgrades its own clusters, observes those of the
+    /// previous wave, and reads the Jobs of both waves.
     fn grants(&self, wave: usize, name: &str) -> Grants {
         let previous = wave.checked_sub(1);
         let jobs = previous.into_iter().chain([wave]);
@@ -451,7 +463,8 @@ impl Manifests<'_> {
                 FleetStrategy::BlueGreen => Purpose::BlueGreen,
             };
             for mut role in rbac::for_cluster(cluster, purpose, account, &[]).roles {
-                // A binding of the same name from `baoctl rbac` must keep its subjects.
+                // Rename the Role after the Job, so that its binding does not overwrite one from
+                // `baoctl rbac` and replace that binding's subjects.
                 role.name = role.name.replacen("baoctl", name, 1);
                 roles.push(role);
             }
@@ -480,11 +493,13 @@ impl Manifests<'_> {
                 "parallelism": wave.parallelism,
                 "backoffLimitPerIndex": 3,
                 "podFailurePolicy": { "rules": [
-                    // A halt must not be retried even if the pod was being evicted.
+                    // This rule comes first, so that a halt is not retried even if the pod was
+                    // being evicted.
                     on("FailIndex", &FINAL),
                     { "action": "Ignore",
                         "onPodConditions": [{ "type": "DisruptionTarget", "status": "True" }] },
-                    // A deleted pod has no DisruptionTarget condition.
+                    // Also retry after SIGTERM without counting a failure. The rule above misses a
+                    // pod that is deleted directly, because it gets no DisruptionTarget condition.
                     on("Ignore", &[ExitCode::Terminated]),
                 ] },
                 "template": {
@@ -528,7 +543,8 @@ impl Manifests<'_> {
             );
             mounts.push(json!({ "name": "snapshots", "mountPath": SNAPSHOT_DIR }));
         }
-        // The pod also logs in to the clusters of the previous wave.
+        // Include the previous wave's tokens, because the pod logs in to those clusters to check
+        // their health.
         let waves = at.checked_sub(1).into_iter().chain([at]);
         let tokens: Vec<Value> = waves
             .flat_map(|wave| self.of_wave(wave))
@@ -545,7 +561,8 @@ impl Manifests<'_> {
             "restartPolicy": "Never",
             "serviceAccountName": account,
             "automountServiceAccountToken": true,
-            // The next safe point can be as far away as the startup of a pod.
+            // After SIGTERM, baoctl continues to its next safe point, which can take as long as an
+            // OpenBao pod takes to start.
             "terminationGracePeriodSeconds": 900,
             "securityContext": {
                 "runAsNonRoot": true, "runAsUser": USER, "runAsGroup": USER, "fsGroup": USER,

@@ -55,13 +55,13 @@ const KEPT_OF_NAME: usize = 128;
 #[derive(Debug, Clone)]
 pub(in crate::commands) struct Member {
     pub(in crate::commands) id: ClusterId,
-    /// The position of its wave.
+    /// The index of its wave in the fleet file.
     pub(super) wave: usize,
     /// Its settings, including those of its wave. It has a name and no selector.
     pub(super) entry: Entry,
     /// The line of its entry in the file.
     pub(super) line: usize,
-    /// The fleet has no other cluster.
+    /// Whether it is the only cluster in the fleet.
     pub(super) is_alone: bool,
 }
 
@@ -205,7 +205,8 @@ impl Entry {
             access: AccessArgs::default(),
             reports: ReportArgs::default(),
         };
-        // A token in the environment would be meant for one cluster only.
+        // Ignore the `bao` environment, because a token there would be meant for only one of the
+        // clusters.
         change.access.flags_only = true;
         self.access.clone().set_flags(&mut change);
         change
@@ -229,7 +230,8 @@ pub(in crate::commands) struct Shared {
 }
 
 impl Shared {
-    /// The Kubernetes cluster of an entry. Other flags of the fleet command apply as they are.
+    /// Returns the connection flags for an entry: those of the fleet command, overridden by the
+    /// entry's settings.
     pub(super) fn target_of(&self, entry: &Entry) -> TargetArgs {
         let own = &self.target;
         let remote = self
@@ -246,14 +248,15 @@ impl Shared {
         }
     }
 
-    /// The flags that an entry stands for, with those of the fleet command.
+    /// Converts an entry to the equivalent `upgrade` flags, and adds the fleet command's
+    /// `--version-data`.
     pub(super) fn change(&self, entry: &Entry, snapshot: Option<PathBuf>) -> ChangeArgs {
         let mut change = entry.change(snapshot);
         change.supplement.version_data.file = self.versions.file().map(Path::to_owned);
         change
     }
 
-    /// The dry run of the member's upgrade.
+    /// Builds the request for the member's upgrade, as a dry run.
     pub(super) fn request(
         &self,
         member: &Member,
@@ -296,7 +299,8 @@ impl Shared {
         })
     }
 
-    /// What `baoctl upgrade` would refuse, beyond the checks of the file itself.
+    /// Returns the usage error that `baoctl upgrade` would report for these settings, if any.
+    /// Validating the fleet file does not detect these.
     fn conflict(&self, member: &Member, strategy: FleetStrategy) -> Option<String> {
         if strategy == FleetStrategy::BlueGreen {
             let to = self.to.to_string();
@@ -316,8 +320,8 @@ impl Shared {
         ))
     }
 
-    /// The name contains the time, so that a second attempt does not collide with the first one's
-    /// file.
+    /// Returns the path of the member's snapshot. The name contains the time, so that a second
+    /// attempt does not collide with the first one's file.
     fn snapshot_file(&self, member: &Member, now: Timestamp) -> PathBuf {
         let context = member
             .entry
@@ -385,8 +389,8 @@ impl Member {
         member
     }
 
-    /// This member without the settings that only writes need. A Job may not impersonate the
-    /// operator on the clusters of the previous wave.
+    /// Returns this member without the settings that only writes need. A Job checks the health of
+    /// the previous wave's clusters, but has no permission to impersonate the operator there.
     pub(super) fn observer(&self) -> Self {
         let mut member = self.clone();
         let access = &mut member.entry.access;

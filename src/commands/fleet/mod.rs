@@ -70,7 +70,7 @@ pub(super) enum Extent {
     Upgrade,
 }
 
-/// A checked fleet file, and how to present its upgrade.
+/// A validated fleet file, with the output settings and version data of the command.
 pub(super) struct FleetRun {
     fleet: Fleet,
     file: PathBuf,
@@ -216,8 +216,8 @@ impl FleetRun {
         let mut view = FleetView::new(self.screen);
         let mut report = self.report(schedule.reports.clone());
         if extent != Extent::Plan && report.exit_code == ExitCode::Ok {
-            // Run the gates even if no cluster needs an upgrade: an earlier command may have failed
-            // one.
+            // Run the schedule even if no cluster needs an upgrade, because an earlier command may
+            // have stopped at a wave's health check, which must still pass.
             let changes = report.count(MemberState::Pending) > 0;
             if changes {
                 self.confirm(&report, &credentials, extent, stop).await?;
@@ -247,7 +247,7 @@ impl FleetRun {
         let look = self.screen.err;
         let asks = extent == Extent::UpgradeIfConfirmed;
         if asks || self.screen.shows_progress() {
-            // The upgrade does not depend on anyone reading the plan.
+            // Ignore a failed write: the upgrade can proceed even if the plan cannot be printed.
             let _ = view::table(&mut io::stderr().lock(), look, plan, credentials, &[]);
         }
         if !asks {
@@ -277,7 +277,8 @@ impl FleetRun {
         report
     }
 
-    /// The report of a schedule that has run. One that was cut short never reports success.
+    /// Builds the report of a schedule that has run. If a stop request interrupted it, the exit
+    /// code is never success.
     fn result(
         &self,
         clusters: Vec<MemberReport>,

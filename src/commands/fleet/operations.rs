@@ -65,7 +65,7 @@ pub(in crate::commands) trait Connector {
     fn recording(&self) -> Option<Recording>;
 }
 
-/// The commands on one member.
+/// Runs the single-cluster commands on one member of a fleet.
 pub(in crate::commands) struct Operations<'a, C> {
     pub(in crate::commands) connector: &'a C,
     pub(in crate::commands) shared: &'a Shared,
@@ -115,7 +115,7 @@ impl<C: Connector> Operations<'_, C> {
         let mut from = None;
         let dry_run = async {
             let session = self.connect(&request).await?;
-            // The dry run reuses the token of this observation, and revokes it.
+            // This observation may log in. The dry run below reuses that token and then revokes it.
             let observed = Box::pin(status::observed(&session)).await;
             from = fleet::from_version(&observed).cloned();
             self.run(&request, &session, Box::new(|_, _| ()), &never)
@@ -140,7 +140,8 @@ impl<C: Connector> Operations<'_, C> {
         events: EventSink,
         stop: &Stop,
     ) -> Document {
-        // The upgrade itself retries a failed read, and reports it.
+        // Ignore a failed read here: the upgrade reads the cluster again, with retries, and reports
+        // any error.
         let cluster = self.cluster().await.ok().map(|(_, cluster)| cluster);
         let mut request = match self.request(cluster.as_ref(), approved.strategy) {
             Ok(request) => request,
@@ -156,8 +157,8 @@ impl<C: Connector> Operations<'_, C> {
         self.document(&request, Box::pin(upgrade)).await
     }
 
-    /// Observes the cluster for the gate. Uses `token` instead of logging in if it is set, and
-    /// stores in it the token to use next time.
+    /// Checks the cluster's health after its upgrade. Uses `token` instead of logging in if it is
+    /// set, and stores in it a token that could not be revoked, for the next check.
     pub(in crate::commands) async fn health(
         &self,
         token: &mut KeptToken,
@@ -278,7 +279,8 @@ impl<C: Connector> Operations<'_, C> {
         events: EventSink,
         stop: &Stop,
     ) -> Result<Document, Error> {
-        // A rollback can also start between the plan and the upgrade.
+        // Check for a rollback before every run, because one may have started since the plan was
+        // made.
         let found = self.found(&session.kubernetes, &session.cluster).await?;
         if let Some(refusal) = found.unfinished.and_then(|it| it.refusal(&self.member.id)) {
             return Ok(refusal);

@@ -20,7 +20,7 @@ use crate::{
 pub(super) struct Progress(pub(super) Sender<FleetEvent>);
 
 impl Progress {
-    /// The thread returns the view when the last sender is dropped.
+    /// Starts the output thread, which returns the view when the last sender is dropped.
     pub(super) fn show(mut view: FleetView) -> io::Result<(Self, JoinHandle<FleetView>)> {
         let (sender, events) = channel::<FleetEvent>();
         let thread = thread::Builder::new().name("fleet-output".to_owned());
@@ -38,11 +38,11 @@ impl Progress {
     }
 
     pub(super) fn send(&self, at: Timestamp, kind: FleetEventKind) {
-        // Only a panic of the output thread closes the channel.
+        // Ignore the error: sending fails only if the output thread has panicked.
         let _ = self.0.send(FleetEvent { at, kind });
     }
 
-    /// A receiver for the events of one cluster's upgrade.
+    /// Returns a callback that forwards the events of one cluster's upgrade to the output thread.
     pub(super) fn of_cluster(&self, cluster: ClusterId) -> EventSink {
         let progress = Self(self.0.clone());
         Box::new(move |at, event| {

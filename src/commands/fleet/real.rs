@@ -98,14 +98,16 @@ impl Clusters for RealClusters {
         let mut found = Vec::new();
         let keep = |it: ClusterRef, platform, _| found.push((it, Conventions::on(platform).kind));
         let listing = k8s::each_cluster(&client, &filter, keep).await;
-        // A selector that could not see every kind would silently leave clusters out.
+        // Fail if any kind of cluster could not be listed, because the selector would silently miss
+        // those clusters.
         if let Some(error) = listing.unwrap_or_else(|error| vec![error]).pop() {
             let hint = "To select only what you can list, set `namespace`, or `kind` to \
                         openbaocluster or statefulset";
             return Err(ApiServer::of(&connection).unread(error).hint(hint));
         }
         found.sort_by_key(|(reference, kind)| (reference.clone(), *kind as u8));
-        // A cluster that is migrating is listed in both API groups. Preflight reports it.
+        // A cluster that is migrating between API groups is listed in both. Keep one entry;
+        // preflight reports the migration.
         found.dedup();
         let selected = |(reference, kind): (ClusterRef, _)| Selected {
             namespace: reference.namespace,

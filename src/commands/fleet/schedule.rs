@@ -1,4 +1,5 @@
-//! The order of a fleet upgrade: preflight everywhere, then wave after wave.
+//! Schedules a fleet upgrade: runs preflight on every cluster, then upgrades one wave at a time.
+//! After each wave, a gate checks that its clusters are healthy and waits for the soak time.
 
 use std::{
     collections::BTreeMap,
@@ -37,10 +38,10 @@ use crate::{
     },
 };
 
-/// How many clusters are read at a time, outside their upgrades.
+/// How many clusters are read concurrently for preflight and health checks.
 const READS: usize = 8;
-/// How often, and at what interval, a cluster is observed before it counts as unhealthy. An
-/// election or the restart of one pod ends within that time.
+/// How many times, and at what interval, a cluster is observed before it counts as unhealthy. An
+/// election or the restart of one pod finishes within that time.
 const LOOKS: u32 = 12;
 const BETWEEN_LOOKS: Duration = Duration::from_secs(10);
 
@@ -57,7 +58,7 @@ pub(super) struct Schedule<'a, C> {
     pub(super) stop: &'a Stop,
 }
 
-/// The result of some work, unless the user asks to stop first.
+/// Returns the result of `work`, or `None` if the user asks to stop first.
 pub(super) async fn unless_stopped<T>(stop: &Stop, work: impl Future<Output = T>) -> Option<T> {
     match select(pin!(stop.asked()), pin!(work)).await {
         Either::Left(_) => None,
@@ -126,7 +127,8 @@ impl<'a, C: Clusters> Schedule<'a, C> {
         Continue(())
     }
 
-    /// The credentials that the members receive, once they were read.
+    /// Lists each credential with the members that receive it. Call it after the members have been
+    /// read.
     pub(super) fn credentials(&self) -> Vec<CredentialUse> {
         let found = self.found.iter().map(Option::as_ref);
         let logins = found.map(|found| found.map_or(&OPERATOR.login, |it| it.login));
@@ -149,7 +151,8 @@ impl<'a, C: Clusters> Schedule<'a, C> {
                     report.cluster, run.to
                 ));
                 report.next_steps = vec![run.resume.clone()];
-                // The message replaces the notice of the plan.
+                // Drop the plan's warning about the unfinished run, which the message above
+                // replaces.
                 report.warnings.clear();
             }
         }
@@ -260,7 +263,8 @@ impl<'a, C: Clusters> Schedule<'a, C> {
             if has_failed || left.is_zero() {
                 return break_if(has_failed);
             }
-            // A server reports whole seconds, so a shorter wait may show no progress.
+            // Wait at least 1 s: servers report time in whole seconds, so a shorter wait may show
+            // no progress.
             let left = left.max(Duration::from_secs(1));
             if !is_announced {
                 let soaking = FleetEventKind::Soaking {

@@ -10,8 +10,9 @@ use crate::{
     model::names::is_name,
 };
 
-/// Reads an optional field that must have a value if it is present. A template leaves a blank for
-/// an unset variable, and the default could select other clusters or credentials, or skip a gate.
+/// Reads an optional field that must have a value if it is present. A templating tool leaves a
+/// blank for an unset variable, and using the default instead could select other clusters or
+/// credentials, or skip a soak.
 pub(super) fn not_blank<'de, D, T>(field: D) -> Result<Option<T>, D::Error>
 where
     D: Deserializer<'de>,
@@ -29,7 +30,7 @@ where
     }
 }
 
-/// Defines a string that `$check` has accepted.
+/// Defines a string type whose value is validated by `$check` when it is deserialized.
 macro_rules! checked_text {
     (#[doc = $doc:literal] $name:ident, $check:expr) => {
         #[doc = $doc]
@@ -81,7 +82,8 @@ fn name(text: &str) -> Result<(), String> {
         .ok_or_else(|| format!("{text:?} is not a valid name"))
 }
 
-/// A Job's name contains two labels and a prefix, and must fit in the host name of its pod.
+/// Validates the name of a fleet or wave. It is limited to 24 characters, because a Job's name
+/// contains both names and a prefix, and must fit in the host name of its pod.
 fn label(text: &str) -> Result<(), String> {
     let is_label = is_name(text) && text.len() <= 24 && !text.contains('.');
     is_label
@@ -167,7 +169,8 @@ impl TryFrom<String> for Span {
 }
 
 impl Span {
-    /// Manifests and suggested commands have whole seconds, so every run uses those.
+    /// Rounds up to whole seconds. Manifests and suggested commands print whole seconds, so this
+    /// gives every way of running the upgrade the same value.
     pub(super) fn rounded_up(self) -> Duration {
         Duration::from_secs_f64(self.0.as_secs_f64().ceil())
     }

@@ -57,25 +57,28 @@ pub(crate) type Flag = Vec<String>;
 /// The flags that the user gave.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct CarriedFlags {
-    /// Which Kubernetes cluster, and as which user. kubectl takes these too.
+    /// The flags that select the Kubernetes cluster and user. kubectl accepts these too.
     target: Vec<Flag>,
-    /// Which kind of object, in which API group, the cluster's name refers to.
+    /// `--kind` and `--api-group`.
     kind: Vec<Flag>,
-    /// How writes pass the operator's admission lock.
+    /// `--as-operator` or `--maintenance-override`, which let writes pass the operator's admission
+    /// lock.
     lock: Vec<Flag>,
-    /// How OpenBao is reached.
+    /// The flags for connecting and logging in to OpenBao.
     access: Vec<Flag>,
     /// Timeouts and the step-down method of a run.
     run: Vec<Flag>,
-    /// The user's facts about OpenBao releases.
+    /// The `--version-data` flag, if it was given.
     version_data: Vec<Flag>,
-    /// The operator's account, without which the lock denies kubectl's writes.
+    /// The operator's user name. kubectl writes must impersonate it, or the admission lock denies
+    /// them.
     operator: Option<String>,
     /// The namespace of the run's cluster.
     namespace: Option<String>,
     /// What manages the cluster, once that is known.
     platform: Option<Platform>,
-    /// The words that start baoctl as a kubectl plugin.
+    /// The command that invoked baoctl, if it runs as a kubectl plugin. It replaces `baoctl` in
+    /// printed commands.
     plugin: Option<String>,
 }
 
@@ -183,7 +186,7 @@ impl CarriedFlags {
 
     /// Inserts the flags that the command's program and subcommand accept.
     pub(crate) fn command(&self, mut command: Command) -> Command {
-        // The bare kind is ambiguous if both API groups are served.
+        // Add the API group to `openbaocluster`, which is ambiguous if both groups are served.
         if let (Command::KUBECTL, Some(Platform::Operator(profile))) =
             (command.program.as_str(), self.platform)
             && let Some(kind) = command.args.iter_mut().find(|it| *it == "openbaocluster")
@@ -206,7 +209,7 @@ impl CarriedFlags {
             ),
             _ => return command,
         };
-        // A value that the advice itself sets replaces the user's.
+        // Skip any flag that the suggested command already sets.
         flags.retain(|flag| !args.contains(&flag[0]));
         command.args.splice(at..at, flags.into_iter().flatten());
         #[cfg(test)]
@@ -228,7 +231,8 @@ impl CarriedFlags {
         let Some(operator) = self.operator.as_ref().filter(|_| is_write) else {
             return self.target.clone();
         };
-        // kubectl impersonates only one user.
+        // kubectl can impersonate only one user, so replace the user's `--as` and `--as-group` with
+        // the operator.
         let target = self
             .target
             .iter()

@@ -24,7 +24,7 @@ const PATIENCE: Duration = Duration::from_secs(2);
 
 /// A run's events and its result. A resumed run appends to the same file.
 pub(crate) struct Recording {
-    /// The file of `--record`.
+    /// The path given with `--record`, if any.
     file: Option<PathBuf>,
     /// Events that arrived before the run's ID, which names the default file, was known.
     early: Vec<Event>,

@@ -126,8 +126,8 @@ impl Renderer for Reported {
     fn close(&mut self, result: &Document) -> io::Result<()> {
         let shown = self.screen.close(result);
         self.recording.close(result);
-        // An error other than a broken pipe fails the command, which then writes that error to the
-        // files instead.
+        // Skip the report files if printing failed with anything but a broken pipe. That failure
+        // ends the command, whose error handler then writes the files.
         if !matches!(&shown, Err(error) if error.kind() != io::ErrorKind::BrokenPipe) {
             write(&self.files, &self.report, result, self.look);
         }

@@ -35,7 +35,8 @@ pub fn of(arguments: &OutputArgs) -> Screen {
     }
 }
 
-/// The screen for a command line that could not be parsed.
+/// Returns a screen with only the output format set, for use without parsed output flags, such as
+/// after a usage error.
 #[must_use]
 pub fn machine(wanted: Format) -> Screen {
     Screen {

@@ -68,7 +68,8 @@ pub(super) async fn run(
             is_own_pause = request.by == by;
             break cluster;
         }
-        // A repair does not stop on request, and has paused the operator itself.
+        // Refuse to pause during a repair: it ignores pause requests, and has already paused the
+        // operator.
         if cluster.has_unfinished_repair() {
             let status = Command::baoctl("status", &cluster.reference);
             return Err(Error::new(ExitCode::Locked, Repair::UNFINISHED)

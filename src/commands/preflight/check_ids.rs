@@ -48,7 +48,7 @@ pub(crate) fn typed(command: &Command) -> Result<(), Error> {
     wrong.map_or(Ok(()), |id| Err(unknown("--only", id)))
 }
 
-/// What is wrong with a check id in a file, if anything.
+/// Returns an error message if `id`, from a fleet file, is not the ID of a check.
 pub(crate) fn why_unknown(id: &str) -> Option<String> {
     let ids = || all().map(|(check, _)| *check);
     let guess = nearest(id, ids()).map(|check| format!("; did you mean {check}?"));

@@ -26,7 +26,7 @@ use crate::{
 pub(crate) struct Checks<'a, T, C> {
     pub(crate) session: &'a Session<T, C>,
     pub(crate) intent: &'a Intent,
-    /// The cluster already has the run's record.
+    /// Whether this continues a run that is already recorded in the cluster.
     pub(crate) resumed: bool,
     pub(crate) invoker: Invoker<'a>,
     pub(crate) start_timeout: Duration,
@@ -61,7 +61,8 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
             if let Err(error) =
                 Box::pin(complete_supplement(session, record, &survey.observed)).await
             {
-                // The run must not delete a claim whose origin is unknown.
+                // The green PVCs that predate the run could not be identified. Mark the blue/green
+                // objects as unknown, so that the run cannot delete a PVC of unknown origin.
                 if is_blue_green {
                     survey.observed.colour_parts = Fact::Unknown(error.to_string());
                 }
@@ -86,7 +87,8 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
         }
     }
 
-    /// Evaluates the checks again, once the ServiceAccount for the login may be created.
+    /// Evaluates the checks again after confirmation, when baoctl may create the ServiceAccount
+    /// that it needs to log in.
     pub(crate) async fn after_login(
         &self,
         record: &RunRecord,
@@ -130,8 +132,8 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
     }
 }
 
-/// Loads the stored supplement of the run record. If it does not list the green claims that predate
-/// the upgrade, finds them.
+/// Loads the supplement (the extra data stored with the run record). If it does not yet list the
+/// PVCs that have green's names but predate the upgrade, finds and adds them.
 async fn complete_supplement<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     run: &RunRecord,

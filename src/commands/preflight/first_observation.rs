@@ -20,7 +20,8 @@ use crate::{
 
 pub(crate) struct FirstObservation {
     pub(crate) observed: Observation,
-    /// From the observation, or else from when the session was opened.
+    /// The cluster from the observation or, if that read failed, as it was when the session was
+    /// opened.
     pub(crate) cluster: Cluster,
     pub(crate) user: String,
     pub(crate) now: Timestamp,
@@ -28,8 +29,9 @@ pub(crate) struct FirstObservation {
 }
 
 impl FirstObservation {
-    /// Retries while the pod template has no revision. `helm upgrade` returns before the
-    /// StatefulSet controller has seen its change, and until then every pod appears up to date.
+    /// Observes the cluster, and retries until the revision of the pod template is known. `helm
+    /// upgrade` returns before the StatefulSet controller has seen its change, and until then every
+    /// pod appears up to date.
     pub(crate) async fn take<T: Transport, C: Clock + Clone + 'static>(
         session: &Session<T, C>,
         nonce: &str,

@@ -28,9 +28,9 @@ pub(crate) fn with_flags(
         run.waivers.retain(|it| *it != Waiver::AllowNoSnapshot);
     }
     if let Some(taken) = &run.snapshot {
-        // A repeated command keeps a recent snapshot, even if its file name contains the time.
-        // After a longer pause, the user wants the writes made since. The replacement gets another
-        // file, even with --force.
+        // Keep the run's snapshot if it is less than an hour old, even if `--snapshot` now names
+        // another file (for example, one with a timestamp). Replace an older one, so that it
+        // includes the writes made since. The replacement goes to a new file, even with `--force`.
         let is_old = now.duration_since(taken.at) > SignedDuration::from_hours(1);
         let is_due = is_old || starts_rollback || run.pending_snapshot().is_some();
         let file = intent.snapshot.as_ref().filter(|_| is_due);
@@ -46,7 +46,8 @@ pub(crate) fn with_flags(
         // A run that was killed after it wrote the file but before it recorded the snapshot leaves
         // an unverified file. Keep that file, and use another name.
         Some(file) => {
-            // The file may be the only snapshot from before the point of no return.
+            // Unless the run is known to be reversible, never overwrite an existing file: it may be
+            // the only snapshot from before the point of no return.
             let is_protected = !irreversible::is_known_reversible(run, observed);
             let file = if is_protected || resumed && !overwrites {
                 unused(file, None)
@@ -55,8 +56,8 @@ pub(crate) fn with_flags(
             };
             run.snapshot_wanted = Some(file.display().to_string());
         }
-        // A path stored in the cluster must not decide where this machine writes, so a resume
-        // without `--snapshot` has no file.
+        // No snapshot is needed, so clear the recorded path. A path stored in the cluster must not
+        // decide where this machine writes.
         None if starts_rollback || run.waivers.contains(&Waiver::AllowNoSnapshot) => {
             run.snapshot_wanted = None;
         }
@@ -64,8 +65,8 @@ pub(crate) fn with_flags(
     }
 }
 
-/// The file, or the first of `file.2`, `file.3`, ... that does not exist. The `recorded` name is
-/// in use even if its file is on another machine.
+/// Returns the first of `file`, `file.2`, `file.3`, ... that does not exist. It also skips the
+/// `recorded` name, whose file may be on another machine.
 fn unused(file: &Path, recorded: Option<&str>) -> PathBuf {
     let numbered = |number: u32| {
         let mut name = file.as_os_str().to_owned();

@@ -93,7 +93,7 @@ pub(super) async fn run(
         let flags = CarriedFlags::of(target, Some(&arguments.lock), Some(&arguments.access))
             .with_version_data(versions.file());
         let document = flags.on(session.cluster.platform()).document(report);
-        // `--quiet` gets the short report that a terminal gets.
+        // With `--quiet`, print the short form of the report, as on a terminal.
         let mut quiet = screen.quiet();
         quiet.out.terminal |= screen == quiet;
         let mut shows = reports::beside(quiet, &arguments.reports);
@@ -180,7 +180,8 @@ pub(super) fn goal(arguments: &PreflightArgs, cluster: &Cluster) -> Goal {
     }
 }
 
-/// The strategy of the unfinished run, or else of the spec.
+/// Returns the strategy of the unfinished run if there is one, and otherwise the strategy in the
+/// spec.
 pub(super) fn strategy_of(cluster: &Cluster) -> FleetStrategy {
     let run = cluster.run.known().and_then(Option::as_ref);
     if run.map_or(cluster.spec.blue_green, |run| {

@@ -23,7 +23,8 @@ pub(crate) struct OutdatedConfig {
 }
 
 impl OutdatedConfig {
-    /// Returns `None` if there are none, or if the configuration cannot be read.
+    /// Finds the pods with an outdated configuration. Returns `None` if there are none, if a pod is
+    /// behind its template, or if the configuration cannot be read.
     pub(crate) async fn find<C: Clock + Clone + 'static>(
         kubernetes: &KubeSession<C>,
         observed: &Observation,

@@ -28,7 +28,7 @@ pub(crate) fn refusal_with(findings: &[Finding], last: Vec<NextStep>) -> Option<
     Some(with_causes(error, others, last))
 }
 
-/// Adds what else preflight found to the error about a missing CA.
+/// Adds the other failed checks to the error about a missing CA.
 pub(crate) fn without_trust(error: Error, findings: &[Finding], last: Vec<NextStep>) -> Error {
     let mut others = causes(findings);
     others

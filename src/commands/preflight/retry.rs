@@ -12,8 +12,9 @@ use crate::{
     ports::{Clock, PortError},
 };
 
-/// An API server that has just started can cause a refused login. If it serves all of baoctl's
-/// other requests in this many consecutive evaluations, it is not the cause.
+/// Stop retrying after this many consecutive evaluations in which a refused login is the only
+/// problem. An API server that has just started can cause a refused login, but not while it keeps
+/// serving all other requests.
 const REFUSED_LOGINS: u32 = 3;
 
 pub(super) struct Retry<'a, C> {
@@ -44,7 +45,8 @@ impl<'a, C: Clock> Retry<'a, C> {
         } else {
             self.refused_logins = 0;
         }
-        // A resumed run only warns about unreachable servers, and so does a waived check.
+        // Unreachable servers end the retries only if they block the run. In a resumed run, or with
+        // a waived check, they are only a warning.
         let needs_servers =
             causes(findings).any(|id| [check_id::BAO_UNSEALED, check_id::BAO_TLS].contains(&id));
         let cannot_clear = self.refused_logins >= REFUSED_LOGINS
@@ -60,7 +62,8 @@ impl<'a, C: Clock> Retry<'a, C> {
     }
 }
 
-/// The ids of the checks that stop the run, without those that only depend on another check.
+/// Returns the ID of each check that stops the run. A check that is blocked by another yields the
+/// ID of that other check.
 fn causes(findings: &[Finding]) -> impl Iterator<Item = &str> {
     let stopping = findings.iter().filter(|it| it.verdict.stops());
     stopping.map(|it| it.blocked_by.as_deref().unwrap_or(&it.id))

@@ -40,7 +40,8 @@ pub(super) fn list(
     shown(screen.present_supplemented(&result), ExitCode::Ok)
 }
 
-/// Lists the known problems of an upgrade, the most serious first.
+/// Describes one target version, with the known problems of upgrading to it, the most serious
+/// first.
 fn target(data: &VersionData, from: &Version, to: &Version) -> Target {
     let mut known = Vec::from_iter(data.bad_pair(from, to).map(str::to_owned));
     let mut refused = !known.is_empty();

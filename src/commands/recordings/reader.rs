@@ -30,8 +30,8 @@ enum LineError {
     Invalid(String),
     #[error("written by a newer baoctl: the format is {found}, and this version reads {known}")]
     NewerFormat { found: Value, known: &'static str },
-    /// This version reads the events and results of every earlier release, so the file is newer or
-    /// was edited.
+    /// Valid JSON that is not a known event or result. This version reads those of every earlier
+    /// release, so the file is newer or was edited.
     #[error("written by a newer baoctl, or edited: {0}")]
     UnknownContent(#[from] serde_json::Error),
 }
@@ -62,7 +62,8 @@ pub(super) fn read(file: &Path) -> Result<(Vec<Event>, Document), Error> {
         match line.map_err(|error| error.at(file, *number))? {
             Line::Header => {}
             Line::Event(event) => {
-                // A resumed run appends to the same file.
+                // A resumed run appends to the same file, so an event after a result makes that
+                // result obsolete.
                 result = None;
                 derived.record(&event);
                 events.push(*event);
@@ -71,7 +72,8 @@ pub(super) fn read(file: &Path) -> Result<(Vec<Event>, Document), Error> {
         }
     }
     if let Some(Document::UpgradeResult(result)) = &mut result {
-        // This field is not serialized, and it decides whether the run is shown as resumable.
+        // Restore `recorded` from the events. It is not serialized, but decides whether the run is
+        // shown as resumable.
         result.recorded = derived.recorded;
     }
     let result = result.unwrap_or_else(|| {
@@ -92,7 +94,7 @@ fn json_lines<'b>(file: &Path, bytes: &'b [u8]) -> Result<Vec<(usize, &'b [u8])>
         let is_last = lines.peek().is_none() && !values.is_empty();
         match serde_json::from_slice(line) {
             Ok(IgnoredAny) => values.push((number, line)),
-            // A crash can leave the last line incomplete.
+            // Ignore an incomplete last line, which a crash can leave.
             Err(error) if is_last && (error.is_eof() || !bytes.ends_with(b"\n")) => {}
             Err(error) => return Err(invalid_json(&error).at(file, number)),
         }
@@ -103,7 +105,8 @@ fn json_lines<'b>(file: &Path, bytes: &'b [u8]) -> Result<Vec<(usize, &'b [u8])>
     Ok(values)
 }
 
-/// Parsed JSON takes many times the memory of its text, so only one line is parsed at a time.
+/// Parses one line. Parsed JSON takes many times the memory of its text, so lines are limited in
+/// size and parsed one at a time.
 fn value(line: &[u8]) -> Result<Value, LineError> {
     let limit = Limit::RECORDING_LINE;
     if line.len() > limit.bytes() {
@@ -174,7 +177,8 @@ fn migrated(line: &Value, recording: &[(usize, &[u8])]) -> Value {
         json!({ "struck": [], "never": [] }),
     );
     add("/result/rehearsal", "invariants", json!([]));
-    // That release always set the partition to the number of replicas.
+    // Release 001a41e did not record the partition's value, but always set it to the number of
+    // replicas.
     if event["action"]["hold"] == "partition" {
         let partition = replicas(&event["action"]["pool"], recording);
         migrated["event"]["action"]["hold"] = json!({ "partition": partition });
@@ -182,14 +186,15 @@ fn migrated(line: &Value, recording: &[(usize, &[u8])]) -> Value {
     migrated
 }
 
-/// A run id begins with the time at which the run started.
+/// Parses a run's start time from its ID, which begins with that time.
 fn start_time(run: &Value) -> Option<Value> {
     let (time, _) = run.as_str()?.split_once('-')?;
     let time = DateTime::strptime("%Y%m%dT%H%M%SZ", time).ok()?;
     Some(json!(Offset::UTC.to_timestamp(time).ok()?))
 }
 
-/// The size of a pool. The plan of a resumed run can omit pods, so other events count too.
+/// Infers a pool's replica count from the recording. The plan of a resumed run can omit pods, so
+/// this takes the largest count in any event.
 fn replicas(pool: &Value, recording: &[(usize, &[u8])]) -> u64 {
     let lines = recording.iter().filter_map(|(_, line)| value(line).ok());
     let sizes = lines.map(|line| {

@@ -72,7 +72,7 @@ pub(super) fn waiver_words(waivers: &[Waiver]) -> Vec<String> {
 
 fn with_waivers(scenario: &Scenario, purpose: Purpose, waivers: &[Waiver]) -> Vec<String> {
     let cluster = &scenario.cluster;
-    // An upgrade that the operator left stuck is taken over and finished with the same target.
+    // If the operator left the upgrade stuck, take it over with `resume`, which keeps its target.
     let takes_over = cluster.operator == OperatorState::Stuck;
     let blue_green = cluster.is_blue_green() && !scenario.restart;
     let back = purpose == Purpose::GoBack;

@@ -20,7 +20,7 @@ use crate::{
 /// The output state of one rehearsal, shared by all of its simulated processes.
 #[derive(Default)]
 pub(super) struct Told {
-    /// `None` if only the outcome is needed.
+    /// The renderer that displays events, or `None` if only the outcome is needed.
     pub(super) screen: Option<Box<dyn Renderer>>,
     /// The last process's result.
     pub(super) result: Option<Document>,
@@ -106,7 +106,7 @@ pub(super) async fn show_strikes(world: &Shared, told: &Rc<RefCell<Told>>) -> In
     loop {
         let strikes = poll_fn(|cx| world.lock().poll_strikes(cx.waker())).await;
         if let Err(error) = told.borrow_mut().show_strikes(&strikes) {
-            // The run notices the failure at its next event.
+            // Only log the failed write. The run detects the closed output at its next event.
             tracing::debug!(%error, "the screen is gone");
         }
     }
@@ -136,7 +136,7 @@ impl Renderer for EventTap {
             self.world.lock().oracle.halts();
             told.halt = Some(halt.reason);
         }
-        // Show the faults that were injected before this event first.
+        // Before this event, show any faults that have not been shown yet.
         let strikes = self.world.lock().untold_strikes();
         told.show_strikes(&strikes)?;
         told.show(event)

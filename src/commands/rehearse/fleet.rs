@@ -1,8 +1,8 @@
 //! `baoctl rehearse fleet`: the fleet schedule on simulated clusters.
 //!
-//! It runs the commands of `fleet upgrade` on a simulation of each cluster. A running upgrade has
-//! its own thread, which hands over one event at a time; the schedule lets its clock catch up
-//! before it takes the next.
+//! It runs the commands of `fleet upgrade` on a simulation of each cluster. Each upgrade runs on
+//! its own thread and sends one event at a time. The schedule advances the fleet's clock to the
+//! time of each event before it receives the next.
 
 use std::{
     cell::RefCell,
@@ -43,7 +43,7 @@ use crate::{
     ui::{Screen, document::Document},
 };
 
-/// The speed on a terminal: a wave takes about five seconds.
+/// The default speed-up of virtual time on a terminal. A wave then takes about five seconds.
 const FOLLOWED: u32 = 10;
 /// The stack size of a simulation thread, equal to that of the main thread.
 const STACK: usize = 8 << 20;
@@ -51,7 +51,7 @@ const STACK: usize = 8 << 20;
 struct Simulated<'a> {
     arguments: &'a RehearseFleetArgs,
     shared: Shared,
-    /// Where a selector without a namespace finds its clusters.
+    /// The namespace of the simulated clusters that a selector without a namespace matches.
     namespace: &'a str,
     clock: &'a FleetClock,
     upgraded: RefCell<BTreeMap<ClusterId, Upgraded>>,
@@ -61,16 +61,17 @@ struct Simulated<'a> {
     unmatched: RefCell<Vec<&'a str>>,
 }
 
-/// A cluster after its upgrade, as the gate finds it.
+/// A simulated cluster after its upgrade, kept for the wave's health checks.
 enum Upgraded {
-    /// A fault can still change it.
+    /// The cluster has a `--fail` fault that can still affect it, so its simulation is kept.
     Running(Box<Simulation>),
-    /// Nothing changes it any more, so its health check has run and its simulation, which takes
-    /// megabytes, is dropped.
+    /// The cluster can no longer change, so only the result of its health check is kept. Its
+    /// simulation, which takes megabytes, is dropped.
     Settled(Result<Healthy, Unhealthy>),
 }
 
-/// The snapshots of simulated clusters are deleted, so that none is mistaken for a real one.
+/// A temporary directory for the snapshots of simulated clusters. It is deleted on drop, so that no
+/// snapshot is mistaken for a real one.
 struct SnapshotDir(PathBuf);
 
 impl SnapshotDir {
@@ -102,7 +103,7 @@ pub(in crate::commands) fn run(
     let failures = arguments.fail.iter().map(|it| Failure::parse(it));
     let failures: BTreeMap<_, _> = failures.collect::<Result<_, _>>()?;
     let snapshots = SnapshotDir::create()?;
-    // The rehearsal does not depend on anyone reading this.
+    // Ignore a failed write: the rehearsal can run without this notice.
     let _ = screen.announce(
         "rehearsal: this upgrade runs on simulated clusters in virtual time; no real cluster is changed",
     );
@@ -168,8 +169,9 @@ impl Simulated<'_> {
         events: EventSink,
         stop: &Stop,
     ) -> Result<Document, Error> {
-        // A simulated server takes its version from the tag. If preflight has accepted another tag
-        // or a digest, assume that the image contains the target.
+        // A simulated server takes its version from the image tag. If preflight accepted a digest
+        // or a tag other than the target version, assume that the image contains the target, and
+        // simulate the default image instead.
         let simulation = match member.image() {
             Some(image) if tag(&image) != Some(&self.shared.to.to_string()) => {
                 self.simulate(&member.without_image())?
@@ -206,7 +208,7 @@ impl Simulated<'_> {
             .borrow_mut()
             .insert(member.id.clone(), upgraded);
         if let Document::UpgradeResult(result) = &mut document {
-            // The file is deleted after the rehearsal.
+            // Do not report the snapshot, because its file is deleted after the rehearsal.
             result.snapshot = None;
         }
         Ok(document)

@@ -80,7 +80,7 @@ impl FleetClock {
         let mut step = next.key().saturating_sub(self.elapsed.get());
         if let Pace::Times(times) = self.pace {
             step = step.min(NOTICE * times);
-            // A person is watching, so real time has to pass.
+            // Sleep in real time too, so that the user can follow the output at the chosen speed.
             thread::sleep(step / times.max(1));
         }
         self.elapsed.set(self.elapsed.get() + step);

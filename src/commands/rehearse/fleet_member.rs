@@ -55,7 +55,8 @@ use crate::{
 /// How much of the time between two health checks is simulated. It is enough for a pod to restart.
 /// The rest is skipped, because a soak can last for days.
 const SIMULATED_WAIT: Duration = Duration::from_secs(30);
-/// Longer than the simulated part of any gate.
+/// How long the `outage` fault lasts. It is longer than the time simulated during any wave's health
+/// checks.
 const OUTAGE: Duration = Duration::from_secs(3600);
 
 /// What `--fail` does to a cluster.
@@ -104,7 +105,7 @@ pub(super) struct Simulation {
     member: Member,
     shared: Shared,
     failure: Option<Failure>,
-    /// The end of the upgrade, and each health check since then.
+    /// The times of the end of the upgrade and of each later health check, on both clocks.
     moments: Vec<Moment>,
 }
 

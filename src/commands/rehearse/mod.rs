@@ -49,7 +49,8 @@ use crate::{
     ui::Screen,
 };
 
-/// The default speed on a terminal. An upgrade of three pods then takes about twenty seconds.
+/// The default speed-up of virtual time on a terminal. An upgrade of three pods then takes about
+/// twenty seconds.
 const FOLLOWED: u32 = 3;
 
 pub(super) fn run(

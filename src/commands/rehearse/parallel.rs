@@ -83,7 +83,8 @@ impl Played {
 /// Runs one rehearsal on the current thread.
 pub(super) fn perform(billing: Billing, screen: Screen) -> Result<Played, Error> {
     let told = Rc::new(RefCell::new(Told::default()));
-    // A stop request ends the list, but does not interrupt a running rehearsal.
+    // Use a stop signal that never fires: a stop request ends the list, but must not interrupt a
+    // running rehearsal.
     let (_stopper, unheard) = Stop::new();
     let performance = Performance {
         seed: billing.seed,

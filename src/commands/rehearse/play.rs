@@ -77,7 +77,8 @@ pub(super) struct Rehearsed {
 }
 
 impl Rehearsed {
-    /// No invariant was violated, and it ended as expected.
+    /// Whether baoctl exited, no invariant was violated, and the outcome is what the scenario
+    /// expects.
     pub(super) fn passed(&self) -> bool {
         self.code.is_some() && self.surprise.is_none() && self.verdict.violations.is_empty()
     }
@@ -171,7 +172,7 @@ pub(super) struct Performance<'a> {
     pub(super) repeat: Command,
     pub(super) pace: Pace,
     pub(super) screen: Screen,
-    /// The user's stop request. `called` is set when a signal arrives.
+    /// The user's stop request.
     pub(super) stop: &'a Stop,
     pub(super) called: Arc<AtomicBool>,
     /// Whether to run baoctl again after a failed preflight, as a user would.

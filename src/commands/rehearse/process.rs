@@ -49,7 +49,7 @@ pub(super) fn request(cli: &Cli, screen: Screen) -> Result<Request, Error> {
 /// One of a rehearsal's processes.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Process {
-    /// Counted from 1.
+    /// The position of this process in the rehearsal, starting at 1.
     pub(super) number: u32,
     pub(super) purpose: Purpose,
     pub(super) variation: Variation,
@@ -150,7 +150,7 @@ pub(super) async fn open_session(
         }
         None => None,
     };
-    // The simulated API server knows the operator's account as a fixed caller.
+    // The simulated operator has a fixed identity, so use that instead of the account found above.
     let locked = operator.as_ref().map(|_| client(Caller::operator()));
     let kube = Kube::new(
         ClusterRef {

@@ -74,7 +74,8 @@ pub(super) fn run(
             rehearsal.wordy = screen.wordy;
         }
     }
-    // The commands in a halt refer to the simulated cluster, so they get no flags.
+    // Add the user's flags only after a success. The commands in a halt refer to the simulated
+    // cluster, and must not reach a real one.
     if succeeded {
         document = carried_flags.document(document);
     }
@@ -94,8 +95,8 @@ fn present(result: &mut UpgradeResult, rehearsed: &Rehearsed, scenario: &Scenari
         result.error = Some(error.body());
     } else if let Some(failure) = &rehearsed.failure {
         result.error = Some(failure.body());
-        // These fields are from an earlier process. The last one did not start its run, and the
-        // cluster has changed since.
+        // Clear the fields left by an earlier process. The last process failed before it started
+        // its run, and the cluster has changed since.
         result.halt = None;
         result.halted_at = None;
         result.health = None;

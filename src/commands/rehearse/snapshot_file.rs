@@ -37,7 +37,7 @@ impl Drop for SnapshotFile {
         if let Some(file) = &self.0
             && let Err(error) = fs::remove_file(file)
         {
-            // A run that was refused has not created the file.
+            // The file may not exist, for example if the run was refused.
             tracing::debug!(%error, file = %file.display(), "no snapshot to take away");
         }
     }
@@ -47,7 +47,8 @@ impl Drop for SnapshotFile {
 pub(super) struct SnapshotDirectory(PathBuf);
 
 impl SnapshotDirectory {
-    /// The name appears in the output, so it depends only on the seed unless it is in use.
+    /// Creates the directory. Its name appears in the output, so for reproducibility it depends
+    /// only on the seed, with a counter that increases if the name is taken.
     pub(super) fn create(seed: u64) -> io::Result<Self> {
         let mut attempt = 1;
         loop {

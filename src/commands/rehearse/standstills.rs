@@ -18,7 +18,7 @@ use crate::{
     ui::{Screen, document::SeedFailure},
 };
 
-/// Longer than any run.
+/// The duration of a permanent hang: longer than any run.
 const FOR_GOOD: Duration = Duration::from_secs(24 * 3600);
 
 /// The extra time allowed for request deadlines to expire when nothing responds.

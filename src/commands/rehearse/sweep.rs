@@ -19,7 +19,7 @@ use super::{
 /// The labels and settings of a sweep.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Sweep {
-    /// The flag that asks for it.
+    /// The command-line flag that selects this sweep.
     pub(super) flag: &'static str,
     /// The text that follows the scenario's name in the report's title.
     pub(super) title: &'static str,

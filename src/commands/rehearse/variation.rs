@@ -18,12 +18,14 @@ use crate::{
 /// regression seeds get none, so they still reproduce the runs that once failed.
 const SELECTOR: u64 = 0x1cee_df5b_351e_2db9;
 
-/// The default changes nothing.
+/// The extra flags and the starting state of one rehearsal. The default leaves the scenario
+/// unchanged.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Variation {
-    /// Each command has `--snapshot`, and finds any recorded snapshot old enough to refresh.
+    /// Passes `--snapshot`, and ages any recorded snapshot before each command so that baoctl
+    /// replaces it.
     pub(super) snapshot: bool,
-    /// Each command has `--verify`.
+    /// Passes `--verify` to each command.
     verify: bool,
     /// A rollback uses `upgrade rollback` where `upgrade rolling --to` would also work.
     rollback_command: bool,
@@ -41,7 +43,7 @@ enum Start {
     Operator {
         span: Duration,
         keeps_running: bool,
-        /// An earlier upgrade left claims with green's names.
+        /// Whether an earlier upgrade left PVCs with the names that the green pods will use.
         earlier_claims: bool,
     },
 }
@@ -95,7 +97,8 @@ impl Variation {
         }
     }
 
-    /// If the operator finished before baoctl wrote anything, the result is the operator's.
+    /// If the operator started the upgrade and baoctl wrote nothing, tells the invariant checker
+    /// that the operator is responsible for the outcome.
     pub(super) fn finish(self, world: &mut World) {
         if matches!(self.start, Start::Operator { .. }) && world.crash().writes() == 0 {
             world.oracle.hand_over();
@@ -135,7 +138,7 @@ pub(super) fn simulated_verifier(world: &Shared, timeout: Duration) -> Verifier 
     Verifier::new(Box::new(SmokeTest(world.clone())), timeout)
 }
 
-/// Passes if the cluster has an active server, as a login would.
+/// A simulated smoke test. Like a real login, it succeeds if the cluster has an active server.
 #[derive(Clone)]
 struct SmokeTest(Shared);
 

@@ -22,7 +22,7 @@ use crate::{
     },
 };
 
-/// How many contexts are listed at a time. Each holds one page in memory.
+/// How many contexts are listed concurrently. Each holds one page of API results in memory.
 const CONTEXTS: usize = 4;
 
 /// The clusters of one context, and what could not be listed.
@@ -88,7 +88,8 @@ pub(crate) async fn run(
     shown(screen.present_supplemented(&result), code)
 }
 
-/// Sets the advisories of each cluster, and returns which data they are from.
+/// Sets the known vulnerabilities of each cluster, and returns a description of the version data
+/// that was used.
 fn add_vulnerabilities(clusters: &mut [ClusterSummary], data: &VersionData) -> VersionDataUse {
     let mut unknown = BTreeSet::new();
     for cluster in clusters {
@@ -108,7 +109,8 @@ fn add_vulnerabilities(clusters: &mut [ClusterSummary], data: &VersionData) -> V
     }
 }
 
-/// The contexts that were asked for; none means the default one.
+/// Returns the contexts from `--contexts` or `--all-contexts`. An empty list means the default
+/// context.
 fn contexts(target: &TargetArgs, arguments: &StatusArgs) -> Result<Vec<String>, Error> {
     let mut contexts = arguments.contexts.clone();
     if arguments.all_contexts {

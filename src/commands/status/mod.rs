@@ -55,8 +55,8 @@ use crate::{
     },
 };
 
-/// How often to observe if no server responds. Each attempt then lasts 2 s, which in total is
-/// enough for a round trip of 800 ms.
+/// How many times to observe the cluster if no server responds. Each attempt then lasts 2 s, which
+/// in total is enough for a link with a round trip of 800 ms.
 const ATTEMPTS: u32 = 3;
 
 /// An observation that fails faster than this was refused a connection, so a retry cannot help.
@@ -91,7 +91,8 @@ pub(super) async fn run(
     let has_resource = target.kind != Some(KindArg::StatefulSet);
     let (cluster, unread) = match kubernetes.cluster().await {
         Ok(cluster) => (cluster, None),
-        // If the OpenBaoCluster or its CRD was deleted, the servers may still be running.
+        // If the OpenBaoCluster or its CRD was deleted, the servers may still be running, so look
+        // for their StatefulSet by name.
         Err(error) => match kubernetes.by_name().await {
             // `--wait` needs the OpenBaoCluster, which alone records whether an upgrade is
             // unfinished.
@@ -139,7 +140,7 @@ pub(super) async fn run(
             let code = match (has_problem && assessment.is_at_risk(), has_problem) {
                 (true, _) => ExitCode::HaltedAtRisk,
                 (false, true) => ExitCode::Halted,
-                // What could not be read may hide a problem.
+                // Fail the check if anything could not be read, because it may hide a problem.
                 (false, false) if !status.unknown.is_empty() => ExitCode::Unreachable,
                 (false, false) if !is_complete => {
                     let why = "--check needs a token that can read the Raft configuration, and a response to a read from every server";
@@ -183,7 +184,8 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     let mut status = UpgradeStatus::of(&observed, &holder, assessment.health.clone());
     status.correct_pods(&assessment);
     status.silent_driver = silent_driver;
-    // During an upgrade, the field names the version that the cluster is leaving.
+    // If no responding voter runs the recorded current version, report the oldest version that they
+    // do run. Skip this during an upgrade, when the field names the version being left.
     let named = status.current_version.as_deref().unwrap_or_default();
     let mut reported = image_version::of_responding_voters(&observed);
     if let Some(running) = reported.clone().min()
@@ -220,7 +222,8 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
                 command.args.push("--as-operator".to_owned());
             }
         }
-        // Every other command is refused until the migration has ended.
+        // During an API group migration, show only its advice, because the other suggested commands
+        // would be refused.
         let (problems, next) = migration::obstacle(cluster)
             .map_or((problems, next), |(why, steps)| (vec![why], steps));
         status.problems = problems;
@@ -247,7 +250,8 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
         template.downgrades_from = image_version::downgraded_from(&observed);
         if let Some(outdated) = OutdatedConfig::find(&session.kubernetes, &observed).await {
             template.outdated_config = outdated.pods;
-            // A restart can make an unhealthy cluster worse.
+            // Suggest the restart only for a healthy cluster, because it can make an unhealthy one
+            // worse.
             if assessment.problems.is_empty() {
                 status.advise(vec![outdated.restart]);
             }
@@ -309,7 +313,7 @@ async fn report_repair<C: Clock + Clone + 'static>(
     }
 }
 
-/// The halt in the run record, in the form in which an OpenBaoCluster reports it.
+/// Returns the run's last recorded halt as a `Degraded` condition, like those of an OpenBaoCluster.
 async fn last_halt<C: Clock + Clone + 'static>(
     kubernetes: &KubeSession<C>,
     cluster: &Cluster,
@@ -338,14 +342,15 @@ fn runs_upgrade(command: &Command) -> bool {
         )
 }
 
-/// Reports a failed login, or another reason why the token gave no Raft configuration.
+/// Adds to the status why the login failed or, if it did not fail, why the Raft configuration could
+/// not be read.
 fn report_login<T: Transport, C: Clock + 'static>(
     status: &mut UpgradeStatus,
     session: &Session<T, C>,
     observed: &Observation,
 ) {
     match session.nodes.login_failure() {
-        // The first upgrade creates the operator's ServiceAccount.
+        // A missing upgrade ServiceAccount is not a problem: the first upgrade creates it.
         Some(LoginFailure::NoJwt {
             cause: NoJwt::NoAccount,
             ..
@@ -353,7 +358,8 @@ fn report_login<T: Transport, C: Clock + 'static>(
         Some(failure) => {
             let message = format!("baoctl cannot log in to OpenBao: {failure}");
             status.unknown.push(message);
-            // Scripts read next steps as a sign that an upgrade is unfinished.
+            // Add the login advice only if there are next steps already, because scripts treat any
+            // next step as a sign of an unfinished upgrade.
             if !status.next_steps.is_empty() {
                 let mut steps = std::mem::take(&mut status.next_steps);
                 steps.extend(login_advice::steps(&failure));

@@ -29,8 +29,8 @@ const PAUSE: Duration = Duration::from_secs(2);
 /// API server that has just started briefly forbids every request.
 const REFUSED: u32 = 3;
 
-/// Watches the cluster. `observe` returns its status and the holder of the Lease. `refusal`
-/// returns the error if the resource is permanently unreadable.
+/// Polls the cluster and prints its status. `observe` takes one observation. `refusal` reads the
+/// cluster's Kubernetes object, and returns the error if it is not a transient one.
 pub(super) async fn run<F, G>(
     observe: impl Fn() -> F,
     refusal: impl Fn() -> G,

@@ -152,7 +152,7 @@ impl Archive {
 impl Drop for Archive {
     fn drop(&mut self) {
         if !self.complete {
-            // The error that led here is the one to report.
+            // Ignore a failure to remove it, so that the original error is the one reported.
             let _ = fs::remove_file(&self.path);
         }
     }

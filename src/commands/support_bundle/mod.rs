@@ -92,8 +92,8 @@ pub(super) async fn run(
         .await
 }
 
-/// Reads every part. `unread` says why the cluster's resource could not be read; it is
-/// returned only if no StatefulSet or pod of the cluster was found either.
+/// Collects the contents of the bundle. `unread` is the error from reading the cluster's Kubernetes
+/// object, if that failed. It is returned only if no StatefulSet or pod was found either.
 async fn collect<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     arguments: &SupportBundleArgs,

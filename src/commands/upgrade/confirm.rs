@@ -128,7 +128,8 @@ fn question(
     } else {
         format!(" at {server}")
     };
-    // Compare the versions too, because the template may have changed since the restart began.
+    // Call it a restart only if the version stays the same. The template may have changed since the
+    // restart began.
     if run.is_restart() && run.from == *to {
         return format!("{verb} the restart of {cluster}{at} on {to}, one pod at a time?");
     }

@@ -255,7 +255,8 @@ fn ended<T: Transport, C: Clock + 'static>(
         let pending = rendering::pending_rollout(&outcome.run, &session.cluster, policy);
         show.result.warnings.extend(pending);
     }
-    // A resumed run took its snapshot in an earlier invocation.
+    // If this invocation took no snapshot, report the one from the run record, which an earlier
+    // invocation took.
     show.result.snapshot = show.result.snapshot.take().or(outcome.run.snapshot);
     show.result.leader_moves = outcome.leader_moves;
     show.result.health = Some(outcome.health);

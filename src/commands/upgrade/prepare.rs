@@ -75,7 +75,8 @@ pub(super) struct Ready {
     pub(super) answers: Option<PauseRequest>,
 }
 
-/// Changes nothing in the cluster, so it can be cancelled at any point.
+/// Chooses the run, evaluates preflight and asks for confirmation. It does not start the run, so it
+/// can be cancelled at any point.
 pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
     request: &Request,
     session: &Session<T, C>,
@@ -185,7 +186,8 @@ fn invoker<'a>(request: &Request, user: &'a str) -> Invoker<'a> {
     Invoker { user, asked }
 }
 
-/// A pause of this user that the run may not end. Preflight refuses the pauses of other users.
+/// Returns this user's pause request if it was made after the run was approved, so the run may not
+/// end it. Preflight refuses the pauses of other users.
 fn unapproved_pause<'a>(
     request: &Request,
     cluster: &'a Cluster,
@@ -276,7 +278,8 @@ fn plan<T, C>(
     plan
 }
 
-/// The refusal of preflight, if any. A missing CA is an error that no waiver removes.
+/// Returns `Ok(Some(error))` if preflight refuses the run. A missing CA is returned as `Err`,
+/// because no waiver applies to it.
 fn refused<T, C>(
     request: &Request,
     session: &Session<T, C>,
@@ -306,7 +309,7 @@ fn report_no_change(show: &mut Show, why: String, outdated: Option<OutdatedConfi
     });
 }
 
-/// What the flags and the unfinished run ask for.
+/// Builds the intent from the request's flags and the run's target version.
 fn intent(request: &Request, cluster: &Cluster, record: &RunRecord) -> Intent {
     Intent {
         cluster: cluster.reference.clone(),

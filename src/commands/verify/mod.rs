@@ -11,7 +11,8 @@ use crate::{
     model::{exit_code::ExitCode, names::ClusterRef, record::RunRecord},
 };
 
-/// The command that was passed to this process, if any. It never comes from the cluster.
+/// Returns the verifier for this process's `--verify` command, if any. The command is never read
+/// from the cluster.
 pub(super) fn verifier(args: &VerifyArgs, cluster: &ClusterRef) -> Option<Verifier> {
     let shell = Shell::new(args.verify.clone()?, cluster.clone());
     Some(Verifier::new(Box::new(shell), args.verify_timeout))

@@ -99,7 +99,8 @@ struct Process {
 impl Execution for Process {
     fn result(&mut self) -> Option<Result<(), String>> {
         let shell = Pid::from_child(self.group.0.as_ref()?);
-        // The shell is not reaped yet, so no other process can get the group's id.
+        // `NOWAIT` leaves the shell unreaped, so that its process group ID cannot be reused before
+        // the group is killed.
         let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
         let status = match waitid(WaitId::Pid(shell), options) {
             Ok(status) => status?,
@@ -134,7 +135,8 @@ impl Drop for Group {
         if let Err(error) = kill_process_group(Pid::from_child(&shell), Signal::KILL) {
             tracing::debug!(%error, "could not kill the --verify command");
         }
-        // A process that cannot be killed must not block the run.
+        // Reap the shell on another thread, so that a process that cannot be killed does not block
+        // the run.
         let _ = thread::Builder::new().spawn(move || shell.wait());
     }
 }
