@@ -63,8 +63,8 @@ pub enum Action {
         /// The ordinals of the upgraded pods.
         completed_pods: Vec<u32>,
     },
-    /// Reset the progress in `status.upgrade`. Admission denies a lower `spec.version` while
-    /// an upgrade has progress.
+    /// Reset the progress in `status.upgrade`, so that `spec.version` can be lowered. Admission
+    /// denies a lower version while an upgrade has progress.
     ResetProgress,
     /// Write a failure to `status.upgrade`, so that the operator does not continue the upgrade.
     HoldUpgrade,
@@ -77,8 +77,8 @@ pub enum Action {
         /// When the run halted.
         at: Timestamp,
     },
-    /// Make the leader commit a Raft entry that changes no data. On an idle cluster, this is the
-    /// only way to confirm that the other servers receive entries.
+    /// Make the leader commit a Raft entry that changes no data, to confirm that the other servers
+    /// receive entries. On an idle cluster, there is no other way to confirm that.
     CommitEntry {
         /// The leader's pod.
         node: PodRef,
@@ -121,7 +121,7 @@ pub enum Action {
         status: Box<BlueGreenStatus>,
     },
     /// Clear the self-init configuration, so that no green pod initializes a separate cluster. The
-    /// operator restores it after it is unpaused.
+    /// operator restores the configuration once it is unpaused.
     EmptySelfInit,
     /// Create the green ConfigMap.
     CreateConfig {
@@ -271,12 +271,13 @@ impl fmt::Display for ColourPart {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum Hold {
-    /// `RollingUpdate` with this partition. Pods with a lower ordinal are not updated, and are
-    /// recreated with the old revision if they are deleted. Unpausing the operator does not affect
-    /// it, because the operator does not own `partition` (`docs/facts/operator.md` P20).
+    /// Use `RollingUpdate` with this partition, so that pods with a lower ordinal are not updated.
+    /// Such a pod is recreated with the old revision if it is deleted. Unpausing the operator does
+    /// not affect the partition, because the operator does not own that field
+    /// (`docs/facts/operator.md` P20).
     Partition(u32),
-    /// `OnDelete`. A deleted pod is recreated with the new revision. If the operator is unpaused,
-    /// it changes the strategy to `RollingUpdate` without a partition within 2 s
+    /// Use `OnDelete`, so that a pod gets the new revision only when it is deleted. If the operator
+    /// is unpaused, it changes the strategy to `RollingUpdate` without a partition within 2 s
     /// (`docs/facts/operator.md` P20).
     OnDelete,
 }
@@ -288,10 +289,10 @@ pub enum Hold {
 pub enum ReleaseBy {
     /// Lower the StatefulSet's partition to this ordinal.
     Partition(u32),
-    /// An eviction with the pod's UID as its precondition.
+    /// Evict the pod, with its UID as a precondition.
     Eviction,
-    /// A deletion with the pod's UID as its precondition. Only with `--allow-downtime`, if
-    /// the disruption budget never allows an eviction.
+    /// Delete the pod, with its UID as a precondition. Used only with `--allow-downtime`, if the
+    /// disruption budget never allows an eviction.
     Deletion,
 }
 

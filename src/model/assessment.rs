@@ -39,15 +39,16 @@ impl Assessment {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Server {
-    /// The name of its pod.
+    /// The name of the server's pod.
     pub(crate) pod: PodName,
-    /// Its role in Raft.
+    /// The server's role in Raft.
     pub(crate) role: Role,
-    /// The version that it reports.
+    /// The version that the server reports, or null if it reports none.
     pub(crate) version: Option<Version>,
-    /// The cluster ID that it reports. A sealed or empty server reports none.
+    /// The cluster ID that the server reports, or null if it reports none, as a sealed or empty
+    /// server does.
     pub(crate) cluster_id: Option<String>,
-    /// `healthy`, or the id of its problem.
+    /// `healthy`, or the id of the server's problem.
     #[serde(serialize_with = "condition")]
     #[cfg_attr(test, schemars(with = "String"))]
     pub(crate) condition: Option<ProblemId>,
@@ -86,12 +87,12 @@ pub(crate) enum Role {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Problem {
-    /// A stable identifier. The manual page `problems.md` lists them.
+    /// The stable identifier of this kind of problem, as listed in the manual page `problems.md`.
     #[cfg_attr(test, schemars(with = "String"))]
     pub(crate) id: ProblemId,
     /// How urgent the problem is.
     pub(crate) severity: Severity,
-    /// The pods that have the problem. Empty if it concerns the whole cluster.
+    /// The pods that have the problem, empty if it concerns the whole cluster.
     pub(crate) pods: Vec<PodName>,
     /// What is wrong, in one sentence.
     pub(crate) message: String,

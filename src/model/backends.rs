@@ -10,7 +10,7 @@ use super::server_config::Plugin;
 pub struct Backends {
     /// The mounts.
     pub mounted: Vec<Backend>,
-    /// The external plugins in the catalog, each with its version (empty if it has none).
+    /// The external plugins in the plugin catalog, each with its version (empty if it has none).
     pub registered: Vec<(Plugin, String)>,
     /// The policy paths that the token was denied, each with the missing capability.
     pub denied: Vec<(String, String)>,
@@ -59,7 +59,7 @@ pub(crate) struct NamespaceSeal {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct NamespaceSeals {
     pub(crate) found: Vec<NamespaceSeal>,
-    /// The error that ended the search early.
+    /// The error that ended the search early, in which case `found` may be incomplete.
     pub(crate) gap: Option<String>,
 }
 

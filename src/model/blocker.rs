@@ -34,7 +34,8 @@ pub enum Blocker {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         error: Option<String>,
     },
-    /// The OpenBaoCluster or the StatefulSet changed too recently.
+    /// baoctl waits for the OpenBaoCluster and the StatefulSet to stay unchanged for a minimum
+    /// time.
     NotStill {
         /// How long both have been unchanged, in milliseconds.
         still_ms: u64,
@@ -69,8 +70,9 @@ pub enum Blocker {
         /// The pods of the servers that report a different leader.
         others: Vec<PodName>,
     },
-    /// Leadership moved too recently. After a step-down, the old leader pauses for 10 s, and does
-    /// not exit on SIGTERM during that time (`docs/facts/openbao.md` O6).
+    /// The leader changed recently, so baoctl waits before it continues. After a step-down, the old
+    /// leader pauses for 10 s, and does not exit on SIGTERM during that time
+    /// (`docs/facts/openbao.md` O6).
     LeaderUnsettled {
         /// The leader's pod.
         leader: PodName,
@@ -121,8 +123,8 @@ pub enum Blocker {
         pod: PodName,
         /// A description of the pod's state, from its status.
         state: String,
-        /// The kind of problem, if it will not resolve without intervention or is outside OpenBao's
-        /// control. Examples: `Image`, `CrashLoop`, `Sidecar`.
+        /// The kind of problem, such as `Image`, `CrashLoop` or `Sidecar`, if it needs intervention
+        /// or is outside OpenBao's control.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         trouble: Option<String>,
     },
@@ -232,16 +234,16 @@ pub enum Blocker {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         left_s: Option<u64>,
     },
-    /// Only a new write can show that the standbys follow the leader. No client writes, and
-    /// baoctl has no token to write with.
+    /// A write is needed to confirm that the standbys follow the leader, but no client is writing
+    /// and baoctl has no token to write with.
     NeedsWrite,
     /// baoctl has not checked yet whether a server can become the leader.
     NotAsked {
         /// The name of the server's pod.
         pod: PodName,
     },
-    /// A standby forwards requests that a healthy standby handles itself. Its setup has failed, and
-    /// would fail the same way if it were elected leader (`docs/facts/openbao.md` O2).
+    /// A standby could not become leader, because its setup has failed. The sign of this is that it
+    /// forwards requests that a healthy standby handles itself (`docs/facts/openbao.md` O2).
     CannotLead {
         /// The name of the server's pod.
         pod: PodName,
@@ -395,8 +397,8 @@ impl Blocker {
         what && self.code() == other.code() && self.pod() == other.pod()
     }
 
-    /// The problem with the blocker's pod, if it needs intervention. A wait is reported again when
-    /// it has a new problem.
+    /// Returns the detail that tells the user what to fix for the blocker's pod, if there is one. A
+    /// wait is reported again when this detail changes.
     #[must_use]
     pub fn trouble(&self) -> Option<&str> {
         match self {

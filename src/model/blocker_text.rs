@@ -4,7 +4,8 @@ use std::{fmt, time::Duration};
 
 use super::{blocker::Blocker, names::PodName, verification};
 
-/// Commits a Raft entry every second and stores nothing. The `default` policy allows it.
+/// A shell loop for the user to run on an idle cluster. It commits a Raft entry every second and
+/// stores nothing, and OpenBao's `default` policy allows it.
 pub(crate) const WRITE_LOOP: &str =
     "while sleep 1; do bao write -wrap-ttl=1s sys/wrapping/wrap ping=1 >/dev/null; done";
 

@@ -131,11 +131,11 @@ impl fmt::Display for BlueGreenPhase {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct BlueGreenStatus {
-    /// The current phase. Null means idle.
+    /// The current phase, or null if no upgrade is in progress.
     pub phase: Option<BlueGreenPhase>,
     /// The revision in use, which determines the name of the voters' StatefulSet.
     pub blue_revision: Option<Revision>,
-    /// The image that blue was created with. Empty if no image was specified.
+    /// The image that blue was created with, empty if no image was specified.
     pub blue_image: Option<String>,
     /// The revision that is being deployed.
     pub green_revision: Option<Revision>,
@@ -172,8 +172,8 @@ impl BlueGreenStatus {
         matches!(self.phase, None | Some(BlueGreenPhase::Idle))
     }
 
-    /// The idle status with `revision` in use. It matches what the operator's final step writes,
-    /// without the rollback fields (P6).
+    /// Returns the idle status with `revision` in use. It matches what the operator writes at the
+    /// end of an upgrade, without the rollback fields (P6).
     #[must_use]
     pub fn at_rest(revision: Revision, image: Option<String>) -> Self {
         Self {
@@ -203,12 +203,12 @@ impl BlueGreenStatus {
 pub struct BlueGreenSpec {
     /// `autoPromote`. If false, the green servers remain non-voters until it is set to true.
     pub auto_promote: bool,
-    /// `preUpgradeSnapshot`.
+    /// `preUpgradeSnapshot`: whether a snapshot is required before the upgrade.
     pub pre_upgrade_snapshot: bool,
-    /// `maxJobFailures`.
+    /// `maxJobFailures`: the limit on failed executor Jobs.
     pub max_job_failures: u32,
     /// `verification.minSyncDuration`: the minimum time that green stays in sync before promotion,
-    /// or zero if absent. The CRD accepts any string, so an invalid value is unknown.
+    /// or zero if absent. The CRD accepts any string, so this is `Unknown` if it is not a duration.
     pub min_sync_duration: Fact<Duration>,
     /// `verification.prePromotionHook`.
     pub pre_promotion_hook: Option<PromotionHook>,

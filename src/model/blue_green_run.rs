@@ -27,10 +27,12 @@ pub struct BlueGreenRun {
     /// Job is deleted after an hour, and a run can be paused for longer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hook_passed_at: Option<Timestamp>,
-    /// When baoctl saw that the last of the outgoing servers had been demoted.
+    /// When baoctl saw that the cutover was complete, with all servers of the outgoing side
+    /// demoted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cut_over_at: Option<Timestamp>,
-    /// Whether baoctl may delete volumes that have green's names and existed before the run.
+    /// Whether baoctl may delete volume claims that are left over from before the run and have the
+    /// names that green's pods use.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub delete_leftover_volumes: bool,
     /// Whether blue's volumes are deleted when blue is removed.

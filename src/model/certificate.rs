@@ -11,7 +11,7 @@ use super::names::PodName;
 pub struct ServerCertificate {
     /// When the certificate expires.
     pub expires: Timestamp,
-    /// The checked pods whose names the certificate does not cover. Their servers would fail TLS
-    /// verification with it.
+    /// The pods, among those checked, whose names the certificate does not cover. A server in such
+    /// a pod would fail TLS verification.
     pub not_for: Vec<PodName>,
 }

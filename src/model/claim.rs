@@ -25,8 +25,8 @@ pub struct FoundClaim {
     /// The claim has a deletionTimestamp. `kubernetes.io/pvc-protection` keeps it only while a pod
     /// uses it, so deleting that pod deletes the claim and its data.
     pub terminating: bool,
-    /// A pod owns it, as during a scale-down with `whenScaled: Delete`. The garbage
-    /// collector deletes it with that pod.
+    /// A pod owns the claim, as during a scale-down with `whenScaled: Delete`. The garbage
+    /// collector deletes the claim with that pod.
     #[serde(default)]
     pub owned_by_pod: bool,
 }

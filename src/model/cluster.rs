@@ -28,20 +28,21 @@ pub struct Cluster {
     pub resource_version: ResourceVersion,
     /// `metadata.generation`.
     pub generation: i64,
-    /// It has a deletionTimestamp.
+    /// Whether the cluster is being deleted (it has a deletionTimestamp).
     pub deleting: bool,
     /// The desired state.
     pub spec: ClusterSpec,
     /// The reported state.
     pub status: ClusterStatus,
-    /// The run record in the annotation `baoctl.openbao.org/run`. `Unknown` if the annotation
-    /// exists but cannot be parsed; baoctl must then stop rather than start a new run.
+    /// The run record in the annotation `baoctl.openbao.org/run`, which a Helm chart cluster keeps
+    /// on its Lease. `Unknown` if the annotation exists but cannot be parsed as a run record;
+    /// baoctl must then stop rather than start a new run.
     pub run: Fact<Option<RunRecord>>,
-    /// The annotation `baoctl.openbao.org/pause-requested`.
+    /// The pause request in the annotation `baoctl.openbao.org/pause-requested`, if any.
     pub pause_requested: Option<PauseRequest>,
     /// The field manager, other than baoctl, that wrote `spec.paused` last.
     pub unpaused_by: Option<String>,
-    /// Signs that a restore, a claim or the operator restricts changes to the cluster.
+    /// The marks with which a restore, a claim or the operator restricts changes to the cluster.
     #[serde(default)]
     pub ownership_marks: OwnershipMarks,
     /// Set for a Helm chart cluster, whose StatefulSet stands in for the `OpenBaoCluster`.
@@ -50,7 +51,7 @@ pub struct Cluster {
     /// The operator that manages it. Meaningless if `chart` is set.
     #[serde(default)]
     pub operator: OperatorProfile,
-    /// Field managers that own `spec.version`, for the GitOps warning.
+    /// The field managers that own `spec.version`. Preflight warns if one is a GitOps tool.
     pub version_owners: Vec<String>,
     /// Field managers whose entries must be removed before the operator can write again: baoctl's
     /// own, and `openbao-upgrade-manager`'s after a stuck run (`docs/facts/operator.md` P17).
@@ -85,8 +86,8 @@ impl Cluster {
         }
     }
 
-    /// The blue and green revisions of the unfinished blue/green upgrade: from the run record,
-    /// or from the status if the operator runs it.
+    /// Returns the blue and green revisions of an unfinished blue/green upgrade, if there is one.
+    /// They come from the run record, or from the status if the operator runs the upgrade.
     pub(crate) fn colours(&self) -> Option<(Revision, Revision)> {
         if let Some(run) = self.run.known()? {
             let colours = run.blue_green.as_ref()?;
@@ -94,7 +95,8 @@ impl Cluster {
         }
         let status = self.status.blue_green.as_ref()?;
         let blue = status.blue_revision.clone()?;
-        // Between two attempts the operator is idle, but keeps its lock.
+        // Between two attempts, the operator's status has no green revision, but the operator keeps
+        // its lock. Derive green from the spec in that case.
         let retried = || {
             self.is_locked_for_upgrade()
                 .then(|| self.declared_revision())
@@ -139,7 +141,8 @@ pub struct OwnershipMarks {
     /// The annotation `openbao.org/restore-origin`: only the operator's controller may change the
     /// cluster's `spec`.
     pub restore_origin: Option<String>,
-    /// The label `openbao.org/ownership-mode` is `ClaimManaged`.
+    /// Whether a claim manages the cluster: the label `openbao.org/ownership-mode` is
+    /// `ClaimManaged`.
     pub claimed: bool,
     /// `spec.reconcilePolicies`: the operator reverts edits to its own policies.
     pub reconciles_policies: bool,
@@ -158,7 +161,7 @@ pub struct ClusterSpec {
     pub replicas: u32,
     /// `spec.paused`; `None` when absent.
     pub paused: Option<bool>,
-    /// `spec.profile`; without one the operator does nothing.
+    /// `spec.profile`. The operator does not reconcile a cluster that has no profile.
     pub profile: Option<String>,
     /// The servers' listeners have no TLS: `spec.tls.enabled` is false, or
     /// `spec.configuration.listener.tlsDisable` true.

@@ -18,7 +18,7 @@ pub(crate) const REMOVED: &str = "removed from Raft";
 pub struct ClusterHealth {
     /// The leader's pod according to the servers, or null if there is no leader.
     pub leader: Option<PodName>,
-    /// The pod name and version of every voter. The version is null if the server did not respond.
+    /// The pod name and version of every voter, with a null version if the server did not respond.
     pub versions: Vec<(PodName, Option<String>)>,
     /// A short reason for each server that is unavailable or could not become leader, by pod name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -40,7 +40,8 @@ pub struct ClusterHealth {
     /// Voters whose server is not initialized and has no data.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub empty: Vec<PodName>,
-    /// Why the cluster cannot be observed. If present, the other fields show the last known state.
+    /// Why the cluster cannot be observed, in which case the other fields show the last known
+    /// state.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unseen: Option<String>,
     /// When the cluster was last observed, if it cannot be observed now.
@@ -49,9 +50,9 @@ pub struct ClusterHealth {
 }
 
 impl ClusterHealth {
-    /// Returns true if there is no leader or no quorum, if a server is sealed or empty, or if the
-    /// failure tolerance is 0 with more voters down than the one that an upgrade replaces. Returns
-    /// false if the cluster cannot be observed, because it is not known to be down.
+    /// Returns true if the cluster has no leader or no quorum, if a server is sealed or empty, or
+    /// if several voters are down and one more failure would lose quorum. Returns false if the
+    /// cluster cannot be observed, because it is not known to be down.
     #[must_use]
     pub fn at_risk(&self) -> bool {
         self.risk().is_some()
@@ -131,7 +132,7 @@ impl ClusterHealth {
 
     fn how(&self, pod: &PodName, version: Option<&str>) -> String {
         let away = self.away.get(pod).map(String::as_str);
-        // Recordings from release 001a41e give no reason for a missing version.
+        // Recordings from release 001a41e give no reason for a missing version, so supply one.
         let away = away.or(version.is_none().then_some("not responding"));
         let known: Vec<&str> = version.into_iter().chain(away).collect();
         let mut how = known.join(", ");

@@ -6,15 +6,15 @@ use serde::{Deserialize, Serialize};
 
 use super::{names::ClusterRef, shell::quoted};
 
-/// A program and its arguments. They are quoted only when the command is displayed, so text from
-/// a cluster stays one argument.
+/// A command for the user to run, as a program and its arguments. They are quoted only when the
+/// command is displayed, so text from a cluster stays one argument.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Command {
     /// The program to run, such as `baoctl`, `kubectl` or `bao`.
     pub program: String,
-    /// Its arguments, unquoted. A word in capitals, such as `VERSION`, is a placeholder.
+    /// The unquoted arguments, in which a word in capitals, such as `VERSION`, is a placeholder.
     pub args: Vec<String>,
 }
 
@@ -22,7 +22,8 @@ impl Command {
     pub(crate) const BAOCTL: &'static str = "baoctl";
     pub(crate) const KUBECTL: &'static str = "kubectl";
 
-    /// A program with fixed words, separated by spaces. Add values with [`Self::arg`].
+    /// Creates a command from a program and fixed, space-separated arguments. Add variable values
+    /// with [`Self::arg`].
     pub(crate) fn new(program: &str, words: &'static str) -> Self {
         let command = Self {
             program: program.to_owned(),

@@ -2,13 +2,16 @@
 
 use std::fmt;
 
-/// An observation stores only the text of an error, and its released types cannot gain a field.
+/// A known cause of a failed connection.
+///
+/// An observation stores only the text of an error, and its public types cannot gain a field.
 /// Errors therefore include this type's text, and [`Self::in_error`] recovers the value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ConnectionFailure {
     /// The connection was refused by the pod itself, not by the API server or the kubelet.
     PortClosed,
-    /// The certificate failed verification, but the CA that baoctl has may be outdated.
+    /// The certificate failed verification, and baoctl could not reread the CA, so its copy may be
+    /// outdated.
     CaUnreadable,
     InvalidCertificate,
     UnsupportedAlgorithm,
@@ -20,7 +23,8 @@ pub(crate) enum ConnectionFailure {
 }
 
 impl ConnectionFailure {
-    /// The first match applies: an error for `CaUnreadable` also describes the certificate.
+    /// All causes, in the order that they are matched. `CaUnreadable` must precede
+    /// `InvalidCertificate`, because its errors contain both texts.
     const ALL: &[Self] = &[
         Self::PortClosed,
         Self::CaUnreadable,

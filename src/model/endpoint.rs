@@ -18,7 +18,8 @@ pub(crate) enum Route {
 }
 
 impl Route {
-    /// The best listener that this route reaches. `probed` is the port of the readiness probe.
+    /// Returns the best listener that this route can reach. Prefers port 8200, then `probed` (the
+    /// port of the readiness probe), then a listener with TLS.
     pub(crate) fn choose(
         self,
         listeners: &[ApiListener],
@@ -45,14 +46,14 @@ pub(crate) struct Endpoint {
     pub(crate) is_plain: bool,
 }
 
-/// The endpoints of a cluster whose configuration was read.
+/// The port and protocol of each server, as derived from the cluster's configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Endpoints {
     /// The endpoints of the pods that existed when the configuration was read, by pod UID.
     pub(crate) running: BTreeMap<String, Endpoint>,
     /// The endpoint of any pod that is created later.
     pub(crate) next: Endpoint,
-    /// The certificate of the chosen listener, if any pod uses TLS there.
+    /// The path of the chosen listener's certificate, if any pod uses TLS on that listener.
     pub(crate) certificate_file: Option<String>,
     /// The CA files that the servers use to verify each other.
     pub(crate) authorities: Vec<String>,

@@ -21,7 +21,7 @@ pub enum ExitCode {
     PreflightFailed,
     /// Preflight warned and `--fail-on=warn` was given.
     PreflightWarned,
-    /// Halted; the cluster is serving and the checkpoint is saved.
+    /// The run halted and saved its progress; the cluster is still serving.
     Halted,
     /// Halted, and the cluster is at risk: it has no leader, a sealed server, no quorum, or a
     /// failure tolerance of 0 with more than one voter down
@@ -33,7 +33,7 @@ pub enum ExitCode {
     Declined,
     /// Another run or the operator holds the lock.
     Locked,
-    /// Unreachable or forbidden, before anything was changed.
+    /// The cluster was unreachable or access was denied; nothing was changed.
     Unreachable,
     /// The overall `--timeout` expired.
     TimedOut,

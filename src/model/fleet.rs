@@ -12,11 +12,11 @@ use super::{
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ClusterId {
-    /// The kubeconfig context. Absent if none is used, such as when baoctl runs in a pod of the
+    /// The kubeconfig context, absent if none is used, such as when baoctl runs in a pod of the
     /// same Kubernetes cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub context: Option<String>,
-    /// Its namespace and name.
+    /// The namespace and name of the cluster.
     #[serde(flatten)]
     pub cluster: ClusterRef,
 }

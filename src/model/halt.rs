@@ -25,7 +25,7 @@ pub struct Halt {
     pub evidence: Vec<String>,
     /// What to do next, as lines of text.
     pub next: Vec<String>,
-    /// The advice in `next`, as structured steps.
+    /// What to do next, as structured steps with the same content as `next`.
     #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
     pub next_steps: Box<[NextStep]>,
 }
@@ -127,7 +127,7 @@ pub enum HaltReason {
     /// Too few voters are up to take one down without losing quorum.
     NoQuorumMargin,
     /// Servers with the target version can no longer become leader, because a newer version has
-    /// been leader and that upgrade is irreversible.
+    /// been leader and has changed the storage irreversibly.
     BeyondTheDoor,
     /// A server belongs to another cluster.
     ForeignNode,
@@ -174,7 +174,7 @@ pub enum HaltReason {
     VerifyFailed,
     /// A Job with the hook's name exists, but this run did not create it.
     HookNotOurs,
-    /// Volumes with green's names are left over from before the run.
+    /// Volume claims with the names that green's pods use are left over from before the run.
     VolumesLeft,
     /// Deleting the blue StatefulSet would delete volume claims that must be kept.
     VolumesOwned,
@@ -186,8 +186,7 @@ pub enum HaltReason {
     CannotLead,
     /// After a step-down, leadership did not move or returned to the same server.
     StepDownFailed,
-    /// The leader accepts step-downs and never steps down
-    /// (`docs/facts/openbao.md` O31).
+    /// The leader accepts step-down requests but does not step down (`docs/facts/openbao.md` O31).
     StepDownIgnored,
     /// Leadership could not be moved to the pod with ordinal 0.
     LeaderNotFirst,

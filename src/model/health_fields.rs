@@ -7,7 +7,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 use super::cluster_health::ClusterHealth;
 
 #[derive(Serialize, Deserialize)]
-// Output from release d775ce9 has no `standing`, and must still match the schema.
+// The schema requires only `health`, because output from release d775ce9 has no `standing` and must
+// still match it.
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(extend("required" = ["health"])))]
 pub(crate) struct HealthFields<T> {
     /// The leader, the quorum and the state of each voter.

@@ -15,7 +15,7 @@ pub fn is_reference(text: &str) -> bool {
                 && hex.bytes().all(|byte| byte.is_ascii_hexdigit())
         })
     });
-    // A colon after the last slash begins a tag; one before it, a port.
+    // A colon after the last slash starts the tag. An earlier colon starts the registry's port.
     let (name, tag) = match named.rsplit_once(':') {
         Some((name, tag)) if !tag.contains('/') => (name, Some(tag)),
         _ => (named, None),
@@ -50,7 +50,7 @@ pub fn repository(reference: &str) -> &str {
     &named[..named.len() - tag]
 }
 
-/// Lowercase letters and digits, with separators only between them.
+/// Returns true if `part` has only lowercase letters and digits, with `.`, `_` or `-` between them.
 fn is_path_component(part: &str) -> bool {
     is_word(part, "._-")
         && part.trim_matches(['.', '_', '-']) == part

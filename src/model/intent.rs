@@ -38,7 +38,7 @@ impl Intent {
     }
 }
 
-/// `--order`.
+/// The pod order that the user requested with `--order`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum OrderChoice {
@@ -47,7 +47,7 @@ pub enum OrderChoice {
     Auto,
     /// Use [`Order::ReverseOrdinal`]. If that is not possible, stop before changing anything.
     ReverseOrdinal,
-    /// [`Order::LeaderLast`].
+    /// Use [`Order::LeaderLast`].
     LeaderLast,
 }
 
@@ -75,14 +75,14 @@ impl fmt::Display for Order {
     }
 }
 
-/// `--step-down-via`.
+/// How baoctl asks the leader to step down (`--step-down-via`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum StepDownVia {
-    /// `PUT sys/step-down` to the active node itself.
+    /// Send `PUT sys/step-down` directly to the leader.
     #[default]
     Direct,
-    /// The operator's upgrade executor Job.
+    /// Run the operator's upgrade executor Job.
     Job,
 }
 

@@ -36,7 +36,7 @@ impl JsonTemplate {
     }
 }
 
-/// A string without its quotes, anything else as JSON.
+/// Formats a string without its quotes, and any other value as JSON.
 fn text(value: &Value) -> String {
     value
         .as_str()
@@ -52,7 +52,7 @@ impl FromStr for JsonTemplate {
                 "the template is empty; specify one such as jsonpath='{.outcome}'".to_owned(),
             );
         }
-        // A path alone needs no braces.
+        // A template without braces is treated as a single path.
         if !template.contains('{') {
             return Ok(Self {
                 parts: vec![path(template)?],

@@ -7,7 +7,7 @@ use std::fmt;
 pub(crate) enum LoginFailure {
     /// OpenBao does not know the token that the user provided.
     InvalidToken { source: String },
-    /// There is no JWT to log in with.
+    /// baoctl could not obtain a JWT to log in with.
     NoJwt { cause: NoJwt, evidence: String },
     /// OpenBao refused the JWT.
     Refused {
@@ -37,7 +37,8 @@ pub(crate) enum NoJwt {
     Invalid,
 }
 
-/// The reasons that the JWT and Kubernetes auth methods give (`docs/facts/openbao.md` O22).
+/// The reasons for which the JWT and Kubernetes auth methods refuse a login
+/// (`docs/facts/openbao.md` O22).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Refusal {
     NoMount,

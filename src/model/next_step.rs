@@ -19,7 +19,8 @@ pub struct NextStep {
 }
 
 impl NextStep {
-    /// A command with a description, such as "To roll back". It has no final punctuation.
+    /// Creates a step that has a command. Write the description without final punctuation, as in
+    /// "To roll back", because a colon and the command follow it.
     pub(crate) fn run(description: impl Into<String>, command: Command) -> Self {
         Self {
             description: description.into(),

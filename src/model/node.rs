@@ -64,13 +64,13 @@ pub struct Health {
     pub initialized: bool,
     /// Whether this node is sealed.
     pub sealed: bool,
-    /// True on standbys, and on sealed nodes.
+    /// Whether the server reports being a standby. A sealed server also reports true.
     pub standby: bool,
     /// The running binary's version; absent when it does not parse.
     pub version: Option<Version>,
-    /// Absent while sealed or uninitialized.
+    /// The ID of the server's cluster; absent while the server is sealed or uninitialized.
     pub cluster_id: Option<String>,
-    /// The node's own clock, whole seconds.
+    /// The time on the server's own clock, in whole seconds.
     pub server_time: Option<Timestamp>,
     /// The unseal progress, if the server is sealed and must be unsealed manually.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -104,13 +104,14 @@ pub struct LeaderAnswer {
     /// The API address of the server that this one believes is active. It is only a hint, and can
     /// be stale for seconds after a leader change.
     pub leader_address: Option<String>,
-    /// That server's cluster address. Unlike the API address, it is never shared.
+    /// The cluster address of the server that this one believes is active. Unlike an API address, a
+    /// cluster address is never shared by several servers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leader_cluster_address: Option<String>,
     /// When this node became active, by its own clock; only on the active node.
     pub active_time: Option<Timestamp>,
     /// This node's raft commit index.
     pub committed_index: Option<u64>,
-    /// This node's applied raft index: exact and local.
+    /// The last Raft index that this server has applied. The server reports its own, exact value.
     pub applied_index: Option<u64>,
 }

@@ -130,8 +130,8 @@ impl Observation {
     }
 
     /// Returns true if, during a blue/green run, the pod's server has initialized a separate
-    /// cluster (`docs/facts/openbao.md` O25). Its leadership there is no evidence about this
-    /// cluster's leader, and does not pass the point of no return.
+    /// cluster (`docs/facts/openbao.md` O25). Such a server leads only its own cluster, so it must
+    /// not count as this cluster's leader or as passing the point of no return.
     fn has_founded_another(&self, pod: &Pod) -> bool {
         let run = self.cluster.known().and_then(|cluster| cluster.run.known());
         let run = run.and_then(Option::as_ref);

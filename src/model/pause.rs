@@ -17,8 +17,8 @@ pub struct PauseRequest {
     /// The text that was passed with `--reason`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// The value of `spec.paused` before the request. `resume` restores it if no unfinished run has
-    /// recorded that value.
+    /// The value of `spec.paused` before the request. `resume` restores this value, unless an
+    /// unfinished run has recorded its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub paused_before: Option<bool>,
 }

@@ -29,7 +29,7 @@ pub struct Plan {
     pub order: Order,
     /// The reason why that order was chosen.
     pub order_reason: String,
-    /// The current leader.
+    /// The pod of the current leader, or null if there is none.
     pub leader: Option<PodName>,
     /// How many times leadership is expected to move.
     pub leader_moves: u32,
@@ -54,7 +54,8 @@ pub struct Plan {
     pub step_down_fallback: Option<String>,
 }
 
-/// See [`Plan::expected_minutes`].
+/// Returns the expected duration of an upgrade in seconds. See [`Plan::expected_minutes`] for the
+/// measurements.
 pub(crate) const fn expected_seconds(is_blue_green: bool, pods: u64) -> u64 {
     if is_blue_green { 100 } else { 10 + 15 * pods }
 }

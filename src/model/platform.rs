@@ -100,12 +100,12 @@ impl FromStr for ApiGroup {
     }
 }
 
-/// A range of operator releases, named after the evidence that it leaves on a cluster. Each
-/// generation has the features of the earlier ones.
+/// A range of operator releases, named after the behaviour by which baoctl detects it. Each
+/// generation also has the features of the earlier ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum OperatorGeneration {
-    /// None of the evidence below.
+    /// The oldest releases, which show none of the behaviour of the later generations.
     #[default]
     Initial,
     /// Writes `status.observedGeneration`.
@@ -124,7 +124,7 @@ pub enum OperatorGeneration {
 pub enum Migration {
     /// The OpenBaoCluster exists in both groups.
     UnderWay,
-    /// It may also exist in this group, which the user cannot read.
+    /// The OpenBaoCluster may also exist in this API group, but the user is not allowed to check.
     NotRuledOut(ApiGroup),
 }
 
@@ -136,7 +136,7 @@ pub struct OperatorProfile {
     pub group: ApiGroup,
     /// The range of operator releases, which determines the behaviour to expect.
     pub generation: OperatorGeneration,
-    /// Set while the cluster must not be changed.
+    /// Set if the cluster is, or may be, moving between API groups. It must not be changed then.
     pub migration: Option<Migration>,
 }
 
@@ -155,57 +155,62 @@ impl OperatorProfile {
         self.generation >= generation
     }
 
-    /// The operation lock has its own field manager (P16).
+    /// Returns true if the operator writes the operation lock with a separate field manager (P16).
     pub(crate) fn has_lock_manager(self) -> bool {
         self.is_since(OperatorGeneration::ObservesGeneration)
     }
 
-    /// The operator finishes its own rolling upgrades (P28), and waits for a retry after a failure
-    /// (P27).
+    /// Returns true if the operator finishes its own rolling upgrades (P28), and waits for a retry
+    /// request after a failure (P27).
     pub(crate) fn finishes_rolling_upgrades(self) -> bool {
         self.is_since(OperatorGeneration::AcceptsStrategy)
     }
 
-    /// `status.upgrade` has no `lastErrorReason` (P43).
+    /// Returns true if `status.upgrade` reports a failure only in `failure`, and has no
+    /// `lastErrorReason` (P43).
     pub(crate) fn has_only_failure_field(self) -> bool {
         self.is_since(OperatorGeneration::RecordsTemplate)
     }
 
-    /// The operator renders the template of a failed upgrade without replacing pods, and records
-    /// what it rendered (P45).
+    /// Returns true if the operator renders the template of a failed upgrade without replacing
+    /// pods, and records what it rendered (P45).
     pub(crate) fn renders_held_templates(self) -> bool {
         self.is_since(OperatorGeneration::RecordsTemplate)
     }
 
-    /// The operator does not continue an upgrade whose template it did not render (P45).
+    /// Returns true if the operator refuses to continue an upgrade whose template it did not render
+    /// (P45).
     pub(crate) fn guards_template(self) -> bool {
         self.is_since(OperatorGeneration::GuardsTemplate)
     }
 
-    /// The operator renders different TLS listeners for these two versions (P46).
+    /// Returns true if the operator renders different TLS listeners for these two versions (P46).
     pub(crate) fn changes_listener(self, one: &Version, other: &Version) -> bool {
         let reloads = |version: &Version| version.line() >= (2, 7);
         self.is_since(OperatorGeneration::RecordsTemplate) && reloads(one) != reloads(other)
     }
 
-    /// The operator neither runs this rolling upgrade nor renders its template (P47).
+    /// Returns true if the operator neither runs this rolling upgrade nor renders its template
+    /// (P47).
     pub(crate) fn refuses_upgrade(self, from: &Version, to: &Version) -> bool {
         self.group >= ApiGroup::KubeBao && from.line() < (2, 6) && to.line() >= (2, 6)
     }
 
-    /// An update of the OpenBaoCluster may need permissions on the objects that its spec references
-    /// (P48). This starts with 0.3, which is in the same generation as the releases just before it.
+    /// Returns true if updating the OpenBaoCluster may need permissions on the objects that its
+    /// spec references (P48). Operator 0.3 introduced this, but baoctl cannot distinguish it from
+    /// the releases just before it, so this is also true for those.
     pub(crate) fn authorizes_references(self) -> bool {
         self.is_since(OperatorGeneration::ObservesGeneration)
     }
 
-    /// The operator may mark its objects with an annotation that other users cannot set (P49). This
-    /// starts with 0.4.0. Earlier releases of the same generation ignore the annotation.
+    /// Returns true if the operator may mark its objects with an annotation that other users cannot
+    /// set (P49). Operator 0.4.0 introduced this. Earlier releases of the same generation ignore
+    /// the annotation.
     pub(crate) fn marks_owned_objects(self) -> bool {
         self.is_since(OperatorGeneration::ObservesGeneration)
     }
 
-    /// Green's configuration has a longer election timeout (P34).
+    /// Returns true if the operator gives green's configuration a longer election timeout (P34).
     pub(crate) fn delays_green_elections(self) -> bool {
         !self.is_since(OperatorGeneration::RecordsTemplate)
     }

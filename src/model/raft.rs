@@ -20,8 +20,8 @@ pub struct Membership {
     /// Autopilot's summary, if the members were read from its state. It flaps under load and is
     /// stale after a fast restart (O18), so no decision relies on it alone.
     pub autopilot: Option<Autopilot>,
-    /// The run has no token, so the list was not read and every pod is assumed to be a voter. Such
-    /// a run cannot ask the leader to step down either.
+    /// True if the list was not read because the run has no token, so every pod is assumed to be a
+    /// voter. Such a run cannot ask the leader to step down either.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub assumed: bool,
 }
@@ -71,7 +71,7 @@ pub struct Peer {
     pub pod: Option<PodName>,
     /// Whether it votes.
     pub voter: bool,
-    /// The version that autopilot last saw; `None` if it is empty.
+    /// The version that autopilot last saw; `None` if autopilot reports none.
     pub version: Option<Version>,
 }
 
@@ -95,8 +95,8 @@ impl Peer {
 pub struct Identity {
     /// The ID that the server uses.
     pub id: String,
-    /// The ID for its address in the member list that it logged at startup. A run without a
-    /// token has no other list.
+    /// The ID that Raft listed for the server's address, from the member list that the server
+    /// logged at startup. A run without a token cannot read the list in any other way.
     pub listed_at_start: Option<String>,
 }
 
@@ -117,7 +117,7 @@ pub struct Autopilot {
     pub healthy: bool,
     /// The number of healthy voters in excess of a majority.
     pub failure_tolerance: u32,
-    /// Ids on the permanent non-voter list.
+    /// The Raft IDs of the permanent non-voters.
     pub non_voters: Vec<String>,
 }
 

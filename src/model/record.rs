@@ -40,7 +40,8 @@ pub struct RunRecord {
     /// The image that the cluster ran when the run began, which a rollback returns to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from_image: Option<String>,
-    /// The target of the run. It is pinned: if any part changes, the run halts.
+    /// The target that was pinned when the run began. If the cluster stops matching it, the run
+    /// halts.
     pub target: PinnedTarget,
     /// The order in which the pods are replaced, chosen when the run began.
     pub order: Order,
@@ -63,8 +64,8 @@ pub struct RunRecord {
     /// The target version that the run abandoned in order to roll back.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub abandoned: Option<Version>,
-    /// The version of a target that this run replaced with another version or image. The spec
-    /// may still name it.
+    /// The previous target version, if the run was redirected to another version or image.
+    /// `spec.version` may still have this value.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub superseded: Option<Version>,
     /// Whether the run took over an upgrade that the operator had left unfinished.
@@ -74,7 +75,8 @@ pub struct RunRecord {
     /// last pod of its own upgrade.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub cr_only: bool,
-    /// Whether the run has yet to make its requested stop before the first irreversible action.
+    /// Whether the run will stop before its first irreversible action, as requested with
+    /// `--until-point-of-no-return`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub until_no_return: bool,
     /// Whether the run was given a `--verify` command. The command itself is never stored.
@@ -84,8 +86,8 @@ pub struct RunRecord {
     /// does not use that flag.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub template_image: Option<TemplateImage>,
-    /// The UIDs of the pods that a restart must replace although their template has not changed.
-    /// Empty for an upgrade.
+    /// The UIDs of the pods that a restart must replace although their template has not changed,
+    /// empty for an upgrade.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub restarts: Vec<String>,
     /// The Services that reached the leader before the run, and must reach it afterwards.
@@ -97,15 +99,16 @@ pub struct RunRecord {
 }
 
 impl RunRecord {
-    /// The format this program writes. A new kind of run that a released baoctl would
-    /// misread needs a higher one (`docs/compatibility.md`).
+    /// The format version that baoctl writes by default. A new kind of run that a released baoctl
+    /// would misread needs a higher version (`docs/compatibility.md`).
     pub const FORMAT: u32 = 1;
-    /// The format of a blue/green run with an unrevisioned blue, and the newest that can be read.
+    /// The format version of a blue/green run whose blue has no revision suffix. It is the highest
+    /// version that baoctl reads as a run record.
     pub(crate) const FORMAT_UNREVISIONED: u32 = 2;
     /// The annotation's key.
     pub const ANNOTATION: &'static str = "baoctl.openbao.org/run";
 
-    /// Makes this a blue/green run, and raises the format version if blue is unrevisioned.
+    /// Makes this a blue/green run, and raises the format version if blue has no revision suffix.
     pub(crate) fn set_colours(&mut self, colours: BlueGreenRun) {
         if colours.blue.controller_revision().is_some() {
             self.v = Self::FORMAT_UNREVISIONED;
@@ -150,7 +153,8 @@ impl RunRecord {
         format!("baoctl/{}/{}", self.user, self.id)
     }
 
-    /// The command that starts the run again, if nothing of it is stored in the cluster.
+    /// Returns the command that starts this run from the beginning, for when the cluster has no
+    /// record to resume from.
     pub(crate) fn begin_command(&self, cluster: &ClusterRef, order: Option<&str>) -> Command {
         let until = self.blue_green.as_ref().map(|colours| colours.until);
         if self.took_over && self.abandoned.is_some() {
@@ -204,7 +208,8 @@ impl RunRecord {
     /// The command that continues the run. It repeats the flag of a pending snapshot.
     pub(crate) fn resume_command(&self, cluster: &ClusterRef) -> Command {
         if self.cr_only {
-            // The operator owns the upgrade until its last pod has been replaced.
+            // The operator owns the upgrade until its last pod has been replaced, so the user must
+            // repeat the takeover instead of a plain `resume`.
             return self.begin_command(cluster, None);
         }
         let snapshot = self.pending_snapshot();
@@ -212,8 +217,8 @@ impl RunRecord {
         command.optional("--snapshot", snapshot)
     }
 
-    /// The file of a snapshot that is still to be taken. If the run has one already, that one stays
-    /// in the record until its replacement is verified.
+    /// Returns the path of the requested snapshot, if it has not been taken yet. An earlier
+    /// snapshot with a different path stays in the record until the new one is verified.
     pub(crate) fn pending_snapshot(&self) -> Option<&String> {
         let taken = self.snapshot.as_ref().map(|snapshot| &snapshot.file);
         let wanted = self.snapshot_wanted.as_ref();

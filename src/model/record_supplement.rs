@@ -10,17 +10,19 @@ use super::{record::RunRecord, version::Version};
 /// The supplement of this process's run. The Kubernetes adapter stores it with every record.
 pub(crate) type SharedSupplement = Rc<RefCell<RecordSupplement>>;
 
-/// A field is `None` until it is read or determined. A write leaves such a field unchanged.
+/// The fields that are stored with a run record but are not part of its public type. A field is
+/// `None` until it is read or determined, and writing the record then keeps the stored value.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct RecordSupplement {
     pub(crate) snapshot_source: Option<SnapshotSource>,
-    /// UIDs of the claims with green's name that this upgrade did not create.
+    /// The UIDs of the volume claims that have green's names but that this upgrade did not create.
     pub(crate) earlier_claims: Option<Vec<String>>,
-    /// Set only on a platform that has no status in which to store the halt.
+    /// The most recent halt. Set only for a Helm chart cluster, which has no status to store it in.
     pub(crate) last_halt: Option<LastHalt>,
 }
 
-/// Why a process of this run halted. The reason is text, because later releases add reasons.
+/// Why and when the run halted. The reason is a string, so that reasons from later releases can be
+/// read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct LastHalt {
     pub(crate) reason: String,
@@ -31,13 +33,14 @@ pub(crate) struct LastHalt {
 /// The version of the server that wrote a snapshot.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SnapshotSource {
-    /// Identifies the snapshot, because a run can replace it.
+    /// The digest of the snapshot that `version` applies to. A run can replace its snapshot.
     pub(crate) sha256: String,
     pub(crate) version: Version,
 }
 
 impl RecordSupplement {
-    /// The version that wrote the run's snapshot. Earlier releases did not record it.
+    /// Returns the version of the server that wrote the run's snapshot. `None` if it was not
+    /// recorded for this snapshot, as with earlier releases.
     pub(crate) fn snapshot_version(&self, run: &RunRecord) -> Option<&Version> {
         let (source, snapshot) = self.snapshot_source.as_ref().zip(run.snapshot.as_ref())?;
         (source.sha256 == snapshot.sha256).then_some(&source.version)

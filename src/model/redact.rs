@@ -1,7 +1,7 @@
 //! Finds credentials in free text, such as log lines, events and error messages.
 //!
-//! The adapters call this when they read a text, before they truncate it. The rules that diagnose
-//! a fault therefore read redacted text, so only the credential itself may be replaced.
+//! The adapters redact a text when they read it, before they truncate it. The rules that diagnose a
+//! fault therefore see redacted text, so nothing but the credential itself may be replaced.
 
 use std::{borrow::Cow, ops::Range, sync::OnceLock};
 
@@ -13,7 +13,8 @@ pub(crate) const REDACTED: &str = "REDACTED";
 const PASSWORD_NAMES: [&str; 5] = ["password", "passwd", "passphrase", "pwd", "_pass"];
 /// Name endings for credentials whose value can be any single word.
 const SECRET_NAMES: [&str; 4] = ["secret", "secret_id", "secretid", "pin"];
-/// Name endings for generated credentials. The value is never a short, plain word.
+/// Name endings for generated credentials. A short, plain word after such a name is prose, not a
+/// credential.
 const TOKEN_NAMES: [&str; 5] = ["token", "credential", "credentials", "signature", "sig"];
 const LONGEST_PLAIN_WORD: usize = 10;
 /// What can follow the name of a credential to describe its form, as in `unseal_key_b64`.
@@ -21,7 +22,7 @@ const FORM_SUFFIXES: [&str; 9] = [
     "b64", "base64", "hex", "pem", "encoded", "raw", "data", "value", "share",
 ];
 
-/// After a flag, these words continue a sentence about the flag.
+/// Words that are not a flag's value, but continue a sentence, as in `--token is required`.
 const LINKING_WORDS: &str = "and are can flag for has if in instead is must needs option or \
     requires to was when with";
 /// Phrases that mark the end of an unquoted password.
@@ -33,14 +34,14 @@ const REJECTIONS: [&str; 5] = [
     "has expired",
 ];
 
-/// Go joins errors with colons, as in `cannot read password: permission denied`. These words start
-/// such a cause, or a field of a log line.
+/// Words that start the cause of an error or a field of a log line, and so are not a credential. Go
+/// joins errors with colons, as in `cannot read password: permission denied`.
 const CAUSE_WORDS: &str = "accessdenied accessdeniedexception address bad cannot check-and-set \
     client.timeout code connection context could denied dial eof err error expired failed \
     forbidden get i/o invalid key lookup missing no nocredentialproviders not open permission \
     post put read rpc timeout tls token unable unauthorized unexpected unknown x509";
 
-/// In a server's log, a `key` that starts with one of these is a storage path.
+/// In a server's log, a `key` that starts with one of these is a storage path, not a credential.
 const STORAGE_PATHS: [&str; 6] = [
     "audit/",
     "auth/",
@@ -53,9 +54,10 @@ const BLANKS: [char; 2] = [' ', '\t'];
 
 /// A credential that is recognized by its form.
 struct Form {
-    /// Every match contains one of these. Most texts have none, and need no regular expression.
+    /// Every match contains one of these strings. The regular expression runs only on texts that
+    /// contain one, which most do not.
     hints: &'static [&'static str],
-    /// The first group is the credential.
+    /// A regular expression whose first capture group is the credential.
     pattern: &'static str,
     /// Whether a match is a credential, given the text before it, the match and the text after it.
     confirm: fn(&str, &str, &str) -> bool,
@@ -98,19 +100,20 @@ const FORMS: [Form; 11] = [
         pattern: r#"://([^/\s"]+)@"#,
         confirm: |_, _, after| !after.starts_with("@sha256:"),
     },
-    // The same with an unescaped slash in the password, which must not look like a port.
+    // A URL's user and password, if the password has an unescaped slash. `host:port/` must not
+    // match.
     Form {
         hints: &["@"],
         pattern: r#"://([^/\s":@]*:[0-9]*[^/\s"0-9][^\s"@]*)@"#,
         confirm: |_, _, after| !after.starts_with("@sha256:"),
     },
-    // The same with a space or a quote in the password.
+    // A URL's user and password, if the password has a space or a quote.
     Form {
         hints: &["@"],
         pattern: r#"://([^/\s":@]+:[0-9]*[^/\s"0-9][^/\n@]{0,64})@[A-Za-z0-9]"#,
         confirm: |_, _, after| !after.starts_with("@sha256:"),
     },
-    // The same in a percent-encoded URL.
+    // The user and password of a percent-encoded URL.
     Form {
         hints: &["%40"],
         pattern: r"(?i-u)%3A%2F%2F([\w.~-]*%3A[\w.~%-]+)%40",
@@ -154,7 +157,8 @@ pub(crate) fn redacted_as<'t>(text: &'t str, mark: &str) -> Cow<'t, str> {
     Cow::Owned(out + &text[done..])
 }
 
-/// Removes the entries of an audit device from a container's log. They describe requests.
+/// Removes the entries of an audit device from a container's log, because they describe client
+/// requests.
 pub(crate) fn without_audit_entries(log: &str) -> String {
     let is_entry = |line: &str| {
         let mut types = line.split("\"type\":").skip(1).map(str::trim_start);
@@ -198,7 +202,7 @@ fn is_openbao_token(before: &str, token: &str) -> bool {
         && (token.contains(|c: char| c.is_ascii_digit()) || !before.ends_with(char::is_alphabetic))
 }
 
-/// Removes a color code from the end of the text.
+/// Removes an ANSI color code from the end of the text.
 fn without_color(text: &str) -> &str {
     let start = text.strip_suffix('m').and_then(|code| {
         let start = code.trim_end_matches(|c: char| c.is_ascii_digit() || c == ';');
@@ -227,7 +231,7 @@ impl NameKind {
     }
 
     fn without_suffix(text: &str) -> Option<Self> {
-        // Unseal keys are numbered.
+        // Ignore a trailing number, because unseal keys are numbered, as in `Unseal Key 1`.
         let unnumbered = text.trim_end_matches(|c: char| c.is_ascii_digit());
         let is_numbered = unnumbered.len() < text.len();
         if ends_with_any(text, &PASSWORD_NAMES) {
@@ -245,7 +249,7 @@ impl NameKind {
     }
 }
 
-/// Removes every suffix that describes the form. `None` if the name has none.
+/// Removes all trailing `FORM_SUFFIXES` from a name. Returns `None` if the name has none.
 fn strip_form_suffixes(name: &str) -> Option<&str> {
     let stems = std::iter::successors(Some(name), |name| {
         let suffix = FORM_SUFFIXES.iter().find(|it| ends_with_any(name, &[it]))?;
@@ -298,11 +302,11 @@ fn named_value(text: &str, separator: usize) -> Option<Range<usize>> {
     let (before, after) = (&text[..separator], &text[separator + 1..]);
     let label = without_color(before).trim_end_matches(BLANKS);
     let name = label.trim_end_matches(['"', '\'', '\\']);
-    // The response of `sys/init` lists the unseal keys under this name.
+    // The response of `sys/init` lists the unseal keys under the name `keys`.
     let is_key_list = last_word(name) == "keys" && after.trim_start().starts_with('[');
     let kind = NameKind::at_end_of(name).or(is_key_list.then_some(NameKind::Key))?;
     let is_colon = text[separator..].starts_with(':');
-    // In `password= user=a`, the password is empty.
+    // Do not skip blanks after `name=`: in `password= user=a`, the password is empty.
     let value = if is_colon || before.ends_with(BLANKS) {
         after.trim_start_matches(BLANKS)
     } else {
@@ -361,7 +365,8 @@ fn is_value_after_colon(kind: NameKind, label: &str, after: &str) -> bool {
     if is_joined && kind == NameKind::Password {
         return true;
     }
-    // The kubelet names the entry that a Secret or ConfigMap lacks.
+    // These kubelet errors are followed by the name of a missing Secret or ConfigMap entry, which
+    // is not a credential.
     let names_an_entry = ["non-existent secret key", "non-existent config key"];
     let rest = value.trim_start_matches(|c: char| c.is_ascii_lowercase());
     let is_sentence = (kind == NameKind::Key || (kind == NameKind::Token && !is_joined))
@@ -401,7 +406,8 @@ fn starts_a_cause(text: &str) -> bool {
 
 /// The length of the quoted value that starts `text`. Without a closing quote, it ends with its line.
 fn quoted_length(text: &str) -> Option<usize> {
-    // Inside another quoted text, the quotes of the value are escaped.
+    // If the value is nested in another quoted text, its quotes are escaped. Count the backslashes
+    // to recognize the matching closing quote.
     let escapes = text.len() - text.trim_start_matches('\\').len();
     let closing = match text[escapes..].chars().next()? {
         quote @ ('"' | '\'') => quote,
@@ -427,13 +433,14 @@ fn list_length(text: &str) -> Option<usize> {
     match items.find(['[', ']']) {
         Some(0) if items.starts_with(']') => Some(0),
         Some(at) if items[at..].starts_with(']') => Some(at + 2),
-        // A truncated list.
+        // The list was truncated before its closing bracket, so it extends to the end of the text.
         None if items.trim_start().starts_with(['"', '\\']) => Some(text.len()),
         _ => None,
     }
 }
 
-/// A password can contain spaces. It ends with its line, or before another field or a cause.
+/// Returns the length of the unquoted password that starts `text`. A password can contain spaces,
+/// so it ends at the end of the line, or before another field or the cause of an error.
 fn password_length(text: &str) -> usize {
     let mut length = word_length(text, false);
     if length == 0 || text[..length].contains(REDACTED) {
@@ -482,7 +489,7 @@ fn is_name_char(c: char) -> bool {
     c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-')
 }
 
-/// Ignores case.
+/// Returns true if `text` ends with any of `endings`, ignoring ASCII case.
 fn ends_with_any(text: &str, endings: &[&str]) -> bool {
     endings.iter().any(|ending| {
         let start = text.len().checked_sub(ending.len());

@@ -1,4 +1,4 @@
-//! Methods that only callers of earlier releases use.
+//! Methods that baoctl no longer uses, kept for library users of earlier releases.
 
 use super::{
     colour_parts::ColourParts,

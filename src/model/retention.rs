@@ -34,7 +34,8 @@ pub enum ClaimPolicy {
 }
 
 impl ClaimPolicy {
-    /// Reads the field. An unknown value is not trusted to keep the claim.
+    /// Parses a policy field. An unknown value counts as `Delete`, because it may not keep the
+    /// claim.
     pub(crate) fn parse(field: Option<&str>) -> Self {
         match field {
             None | Some("Retain") => Self::Retain,

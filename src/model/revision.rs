@@ -10,8 +10,9 @@ use super::names::{PodName, is_name};
 
 /// The identifier of the blue or green side of a cluster, used in object names and labels.
 ///
-/// After a switch from rolling upgrades, blue has no revision in its names or labels. It is then
-/// stored as `@` and the pods' controller revision, by which the operator selects them.
+/// After a switch from rolling upgrades, blue is "unrevisioned": it has no revision in its names or
+/// labels. It is then stored as `@` followed by the pods' controller revision, by which the
+/// operator selects them.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(transparent)]
@@ -22,7 +23,7 @@ impl Revision {
     /// claims, and in the public Service's selector.
     pub const LABEL: &'static str = "openbao.org/revision";
 
-    /// The label that selects the pods of an unrevisioned blue.
+    /// The label that selects the pods of a blue that has no revision suffix.
     pub(crate) const CONTROLLER_LABEL: &'static str = "controller-revision-hash";
 
     /// The number of hexadecimal digits of the digest that are kept.
@@ -56,14 +57,14 @@ impl Revision {
         fits.then(|| Self(text.to_owned()))
     }
 
-    /// Creates the revision of an unrevisioned blue from its pods' controller revision; `None` if
-    /// that is not a valid label value.
+    /// Creates the value for a blue that has no revision suffix, from its pods' controller
+    /// revision. Returns `None` if that is not a valid label value.
     pub(crate) fn unrevisioned(controller_revision: &str) -> Option<Self> {
         let is_valid = is_name(controller_revision) && controller_revision.len() <= 63;
         is_valid.then(|| Self(format!("@{controller_revision}")))
     }
 
-    /// The pods' controller revision, if this is an unrevisioned blue.
+    /// Returns the pods' controller revision, if this is a blue that has no revision suffix.
     pub(crate) fn controller_revision(&self) -> Option<&str> {
         self.0.strip_prefix('@')
     }
@@ -74,8 +75,8 @@ impl Revision {
             .map_or((Self::LABEL, &self.0), |it| (Self::CONTROLLER_LABEL, it))
     }
 
-    /// Returns the suffix that the revision adds to object names. It is empty for an unrevisioned
-    /// blue.
+    /// Returns the suffix that the revision adds to object names, which is empty for a blue that
+    /// was created without a revision.
     fn suffix(&self) -> String {
         self.controller_revision()
             .map_or_else(|| format!("-{}", self.0), |_| String::new())
@@ -125,7 +126,8 @@ impl Revision {
     pub fn volume_ordinal(&self, cluster: &str, volume: &str) -> Option<u32> {
         let prefix = format!("data-{}-", self.statefulset(cluster));
         let ordinal = volume.strip_prefix(&prefix)?.parse().ok()?;
-        // `-01` also parses as a number, but the controller never creates such a name.
+        // Reject an ordinal such as `01`, which parses as a number but which the StatefulSet
+        // controller never uses.
         (self.volume(cluster, ordinal) == volume).then_some(ordinal)
     }
 }

@@ -42,28 +42,30 @@ impl RunKind {
         }
     }
 
-    /// The run pauses an operator, holds its lock and reports in its status.
+    /// Returns true if the run pauses the operator, holds the operation lock and reports its
+    /// progress in the OpenBaoCluster's status.
     pub(crate) const fn replaces_operator(self) -> bool {
         matches!(self.target_source(), TargetSource::Spec)
     }
 
-    /// The StatefulSet normally has the `RollingUpdate` strategy, so the run must hold pods back.
-    /// For other kinds it has `OnDelete`, and setting a partition would trigger pod replacements.
+    /// Returns true if the StatefulSet normally has the `RollingUpdate` strategy, so the run must
+    /// keep it from replacing pods too early. For other kinds of run it has `OnDelete`, and setting
+    /// a partition would trigger pod replacements.
     pub(crate) const fn uses_partition(self) -> bool {
         matches!(self, Self::Rolling | Self::CrOnly | Self::Restart)
     }
 
-    /// Kubernetes does not replace the pods, so each one is evicted.
+    /// Returns true if Kubernetes does not replace the pods, so baoctl must evict each one.
     pub(crate) const fn only_evicts(self) -> bool {
         self.is_restart() || matches!(self, Self::ChartRollout | Self::ChartSetImage)
     }
 
-    /// The run restarts each voter on its own volume.
+    /// Returns true if the run restarts each voter on its existing volume.
     pub(crate) const fn replaces_pods(self) -> bool {
         !self.changes_membership()
     }
 
-    /// The run adds and removes Raft members.
+    /// Returns true if the run adds and removes Raft members.
     pub(crate) const fn changes_membership(self) -> bool {
         matches!(self, Self::BlueGreen)
     }
@@ -81,7 +83,7 @@ impl RunKind {
 }
 
 impl RunRecord {
-    /// Whether an operator is running although this run needs it paused.
+    /// Returns true if this run needs the operator paused, but `spec.paused` is not true.
     pub(crate) fn is_unpaused(&self, cluster: &Cluster) -> bool {
         self.kind().replaces_operator() && cluster.spec.paused != Some(true)
     }

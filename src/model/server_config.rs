@@ -68,8 +68,8 @@ pub struct ServerConfig {
     pub service_registration: Option<String>,
     /// `disable_standby_reads`.
     pub standby_reads_disabled: bool,
-    /// Why part of the configuration is unknown. The other fields then describe only the
-    /// readable part, and an unset value proves nothing.
+    /// Why part of the configuration is unknown, if it is. The other fields then describe only the
+    /// readable part, so a field that is unset here may still be set on the server.
     pub gap: Option<Gap>,
 }
 

@@ -20,7 +20,7 @@ pub(crate) struct ServerDetails {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct ConfigDetails {
     pub(crate) listeners: Vec<ApiListener>,
-    /// The files with which the servers verify each other.
+    /// The CA files with which the servers verify each other.
     pub(crate) authorities: Vec<String>,
     /// The settings of the seal that identify its key.
     pub(crate) seal: BTreeMap<&'static str, SealSetting>,
@@ -50,9 +50,10 @@ pub(crate) enum Interface {
 /// The value of a seal setting, classified by what a change to it means.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum SealSetting {
-    /// Selects the key. It is safe to print.
+    /// A name that selects the key. It is safe to print.
     Name(String),
-    /// The digest of the key's location, which can change and can include a password.
+    /// The digest of the key's location. A location can change while the key stays the same, and is
+    /// hashed because it can include a password.
     Location(Digest),
     /// The digest of the key itself.
     Material(Digest),

@@ -18,7 +18,7 @@ pub struct Service {
     pub name: String,
     /// `spec.selector`.
     pub selector: BTreeMap<String, String>,
-    /// `spec.clusterIP` is `None`.
+    /// Whether the Service is headless (`clusterIP: None`).
     pub headless: bool,
     /// `spec.publishNotReadyAddresses`.
     pub publishes_not_ready: bool,
@@ -33,10 +33,11 @@ pub struct Service {
 pub struct TrackedService {
     /// The name of the Service.
     pub name: String,
-    /// The selector keys that every old pod matched.
+    /// The keys of the Service's selector whose label value every pod matched before the run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub matched: Vec<String>,
-    /// The selector keys that every old pod had, with a value that depends on its role.
+    /// The keys of the Service's selector that every pod had as a label before the run, with a
+    /// value that depends on the server's role.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub present: Vec<String>,
 }

@@ -22,7 +22,7 @@ pub struct Mount {
 pub enum Backing {
     /// The `PersistentVolumeClaim` of this name.
     Claim(String),
-    /// This directory on the node. It outlives the pod but does not follow it.
+    /// This directory on the node. It outlives the pod, but is not available on another node.
     HostPath(String),
     /// Network storage that the pod references without a claim, with a description.
     External(String),
@@ -57,7 +57,8 @@ pub(crate) struct DataLocation {
 }
 
 impl DataLocation {
-    /// Whether both hold the same files, wherever they are mounted.
+    /// Returns true if both locations are the same directory of the same volume, even if their
+    /// mount paths differ.
     pub(crate) fn is_same_as(&self, other: &Self) -> bool {
         self.backing == other.backing && self.directory == other.directory
     }
@@ -86,7 +87,8 @@ pub(crate) fn components(path: &str) -> Vec<&str> {
     components
 }
 
-/// The innermost of these mounts that contains a path, and the path within its volume.
+/// Returns the innermost mount that contains `path`, and the path relative to that mount's volume.
+/// Each item of `mounts` is the value to return, the `mountPath` and the `subPath`.
 pub(crate) fn innermost<'a, T>(
     path: &str,
     mounts: impl IntoIterator<Item = (T, &'a str, &'a str)>,
@@ -118,8 +120,8 @@ fn locate(path: &str, mounts: &[Mount]) -> DataLocation {
     }
 }
 
-/// Where Raft storage at this path is kept. The log is in the subdirectory `raft`, which
-/// another mount can cover.
+/// Returns the location of the Raft storage at `path`. The Raft log is in the subdirectory `raft`.
+/// If an ephemeral mount covers only that subdirectory, returns its location instead.
 pub(crate) fn locate_raft(path: &str, mounts: &[Mount]) -> DataLocation {
     let data = locate(path, mounts);
     let log = locate(&format!("{path}/raft"), mounts);

@@ -31,7 +31,7 @@ pub struct Survey {
     pub services: Fact<Vec<Service>>,
     /// The mounted auth methods and secrets engines; `None` if they were not requested.
     pub backends: Option<Fact<Backends>>,
-    /// The login with the identity the run will use.
+    /// The result of logging in to OpenBao with the identity that the run will use.
     pub login: Fact<Login>,
     /// Whether the token was able to commit a Raft entry that changes no data.
     pub idle_entry: Fact<bool>,
@@ -40,8 +40,9 @@ pub struct Survey {
     /// The result of a write through each responding standby: `Known` if the leader processed it.
     /// Empty if no entry can be committed at all.
     pub forwards: Vec<(PodName, Fact<()>)>,
-    /// The ServiceAccount for the login does not exist yet. Preflight must not write, so the
-    /// account is created when the run begins, and the checks that need a login run then.
+    /// Whether the login is postponed because its ServiceAccount does not exist yet. Preflight must
+    /// not write, so the account is created when the run begins, and the checks that need a login
+    /// run then.
     pub login_deferred: bool,
     /// The holder of the Lease `baoctl-<cluster>`, if a live run holds it.
     pub lease_holder: Fact<Option<String>>,
@@ -135,7 +136,7 @@ pub struct Login {
     pub policies: Vec<String>,
     /// The TTL in seconds; 0 if the token never expires or may not look itself up.
     pub ttl_s: u64,
-    /// Whether baoctl logs in again before it expires.
+    /// Whether baoctl logs in again before the token expires.
     #[serde(default)]
     pub is_repeated: bool,
     /// Capabilities by path. If `sys/capabilities-self` is denied, only the paths that could be

@@ -52,7 +52,7 @@ impl VerifyPoint {
     }
 }
 
-/// Names a point in messages.
+/// Describes an execution of the command for messages, with its phase and pod.
 pub(crate) fn describe(phase: VerifyPhase, pod: Option<&PodName>) -> String {
     match pod {
         Some(pod) => format!("the --verify command (phase {phase}, pod {pod})"),

@@ -15,11 +15,12 @@ const PRE_RELEASES: [&str; 3] = ["alpha", "beta", "rc"];
 /// Suffixes that mark a pre-release in some image tags and an image variant in others.
 const AMBIGUOUS: [&str; 5] = ["dev", "nightly", "pre", "preview", "snapshot"];
 
-/// An OpenBao version. Build metadata (`+hsm`) is kept for display and
-/// ignored in every comparison, as semver says and as the servers need:
-/// `sys/health` of an HSM build says `2.6.2+hsm` where autopilot says `2.6.2`
-/// (`docs/facts/openbao.md` O5). The same applies to a vendor's suffix, as in
-/// `2.7.2-ubi`, which names an image and which the server does not report.
+/// An OpenBao version.
+///
+/// Build metadata (`+hsm`) is kept for display but ignored in comparisons, as semver specifies.
+/// This matters because an HSM build reports `2.6.2+hsm` in `sys/health` but `2.6.2` to autopilot
+/// (`docs/facts/openbao.md` O5). A vendor's suffix, as in `2.7.2-ubi`, is ignored too: it names an
+/// image variant, and the server does not report it.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(try_from = "String", into = "String")]
@@ -76,12 +77,13 @@ impl Version {
         Some(self.suffixes().1).filter(|suffix| !suffix.is_empty())
     }
 
-    /// The version as the server reports it.
+    /// Returns the version without its vendor suffix, which is how the server reports it.
     pub(crate) fn without_vendor_suffix(&self) -> Self {
         self.with_suffix(self.suffixes().0)
     }
 
-    /// This version with the vendor's suffix of another, unless it has its own.
+    /// Returns this version with the vendor suffix of `other`, unless it already has a vendor
+    /// suffix.
     pub(crate) fn in_variant_of(&self, other: &Self) -> Self {
         match (self.suffixes(), other.vendor_suffix()) {
             (("", ""), Some(variant)) => self.with_suffix(variant),
@@ -90,7 +92,8 @@ impl Version {
         }
     }
 
-    /// The suffix, if an image tag with it may or may not be a pre-release.
+    /// Returns the suffix if it is one, such as `dev`, that can mean either a pre-release or an
+    /// image variant.
     pub(crate) fn ambiguous_suffix(&self) -> Option<&str> {
         Some(word(self.suffixes().0)).filter(|word| AMBIGUOUS.contains(word))
     }
@@ -157,7 +160,7 @@ impl FromStr for Version {
         }
         semver::Version::parse(text.strip_prefix('v').unwrap_or(text))
             .map(Self)
-            // The parser's message describes its internals, and would not help the user.
+            // Omit the parser's message, which describes its internals and would not help the user.
             .map_err(|_| refused(String::new()))
     }
 }

@@ -20,7 +20,7 @@ pub struct Volume {
 }
 
 impl Volume {
-    /// Whether it is neither being deleted nor one of the `kept` UIDs.
+    /// Returns true if the claim is not already being deleted, and its UID is not in `kept`.
     pub(crate) fn is_deletable(&self, kept: &[String]) -> bool {
         !self.terminating && !kept.contains(&self.uid)
     }

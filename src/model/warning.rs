@@ -10,9 +10,9 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Warning {
-    /// For instance `FailedMount`.
+    /// The reason of the event, such as `FailedMount`.
     pub reason: String,
-    /// Its text.
+    /// The message of the event.
     pub message: String,
     /// When it was last seen, by the reporter's clock.
     pub last_seen: Option<Timestamp>,

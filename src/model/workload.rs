@@ -42,7 +42,7 @@ pub struct Workload {
     pub retention: ClaimRetention,
     /// Image of the container `openbao` in the template.
     pub image: Option<String>,
-    /// Revision the pods below the partition belong to.
+    /// `status.currentRevision`: the revision of the pods whose ordinal is below the partition.
     pub current_revision: String,
     /// The revision of the current template.
     pub update_revision: String,
@@ -63,10 +63,11 @@ pub struct Workload {
     pub maintenance: bool,
     /// Whether baoctl added that annotation, and must therefore remove it.
     pub maintenance_ours: bool,
-    /// What the operator rendered last, if it records that.
+    /// The operator's record of the template that it applied last. Older operators keep no record.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rendered: Option<Rendered>,
-    /// The operator has marked it for a retry or repair of its own.
+    /// Whether the StatefulSet has an annotation with which the operator marks its own retry or
+    /// repair.
     #[serde(default)]
     pub operator_hold: bool,
     /// How long the startup probe of the template allows a server to start; 0 without one.
@@ -191,10 +192,10 @@ pub struct Pod {
     pub node: Option<String>,
     /// The pod's IP address.
     pub ip: Option<String>,
-    /// Its labels. They are shared, because every observation copies the pod.
+    /// The pod's labels. They are reference-counted, because every observation copies the pod.
     #[serde(default)]
     pub labels: Labels,
-    /// Its spec marks the API port as plain HTTP (`docs/facts/chart.md` H6).
+    /// Whether the pod's spec marks the API port as plain HTTP (`docs/facts/chart.md` H6).
     #[serde(default)]
     pub plain_http: bool,
 }
@@ -253,22 +254,22 @@ impl From<BTreeMap<String, String>> for Labels {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Disruption {
-    /// For instance `EvictionByEvictionAPI` or `DeletionByTaintManager`.
+    /// The reason of the condition, such as `EvictionByEvictionAPI` or `DeletionByTaintManager`.
     pub reason: String,
-    /// Its text.
+    /// The message of the condition.
     pub message: String,
 }
 
 impl Disruption {
-    /// Returns true if the pod was evicted by the taint on an unresponsive node. No kubelet on that
-    /// node completes the deletion.
+    /// Returns true if the pod is being deleted because of the taint on an unresponsive node. The
+    /// deletion cannot finish while that node's kubelet is down.
     #[must_use]
     pub fn is_by_taint(&self) -> bool {
         self.reason == "DeletionByTaintManager"
     }
 
-    /// Returns true if the pod was evicted through the Eviction API, which the requester already
-    /// knows.
+    /// Returns true if the pod was evicted through the Eviction API, which is how a pod is normally
+    /// replaced.
     #[must_use]
     pub fn is_an_eviction(&self) -> bool {
         self.reason == "EvictionByEvictionAPI"

@@ -37,9 +37,10 @@ pub(crate) fn read<T: DeserializeOwned>(text: &str) -> Result<T, YamlError> {
     }
     let mut field = String::new();
     let mut options = Options::default();
-    // A snippet would add an excerpt of the file below the error message.
+    // Disable snippets, which would add an excerpt of the file below the error message.
     options.with_snippet = false;
-    // Many entries can share one anchor. The limits on aliases and nodes still bound the expansion.
+    // Allow many entries to share one anchor. The limits on aliases and nodes still bound the
+    // expansion.
     if let Some(budget) = &mut options.budget {
         budget.enforce_alias_anchor_ratio = false;
     }
@@ -59,14 +60,15 @@ pub(crate) fn read<T: DeserializeOwned>(text: &str) -> Result<T, YamlError> {
                 "; the line contains a no-break space (U+00A0), which is not a space in YAML",
             );
         }
-        // A dot stands for the file itself, and a question mark for a key that was not read.
+        // Remove the placeholders from the path: `.` for the file itself, and `?` for a key that
+        // could not be read.
         let field = field.trim_end_matches('?').trim_matches('.').to_owned();
         YamlError { line, field, why }
     })
 }
 
-/// Template tools leave empty documents before and after the content. Their markers become blank
-/// lines, so that every other line keeps its number.
+/// Removes the empty documents that template tools leave before and after the content. Leading
+/// markers become blank lines, so that the line numbers in errors stay correct.
 fn without_empty_documents(text: &str) -> String {
     let is_marker = |line: &str| matches!(without_comment(line), "---" | "...");
     let is_content = |line: &&str| !is_marker(line) && !without_comment(line).is_empty();
@@ -119,7 +121,7 @@ fn why(error: &Yaml, text: &str) -> String {
         | Yaml::AliasReplayStackDepthExceeded { .. } => {
             "the file is too large or too deeply nested when its aliases are expanded".to_owned()
         }
-        // The parser locates a missing value at the colon before it.
+        // For a missing value, the parser reports the position of the colon, so `value` can be ":".
         Yaml::InvalidScalar { ty, .. } if matches!(value, "" | ":") => {
             format!("the value is blank; specify {}", kind(ty))
         }

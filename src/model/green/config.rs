@@ -66,8 +66,8 @@ pub(crate) fn config_for(
     Ok(green.join("\n"))
 }
 
-/// The inverse of [`config`]: what the operator renders once green is the only set of voters.
-/// `None` if the text is not a configuration for joining blue as a non-voter.
+/// Reverses [`config`], which gives the configuration that the operator renders once green is the
+/// only set of voters. Returns `None` if the text does not make a server join as a non-voter.
 pub(crate) fn voter_config(text: &str, cluster: &str) -> Option<String> {
     let mut stanza = Stanza::find(text).ok()?;
     let is_green = stanza.settings.contains(&SETTINGS[0]);
@@ -80,7 +80,7 @@ pub(crate) fn voter_config(text: &str, cluster: &str) -> Option<String> {
     is_green.then(|| voter.join("\n"))
 }
 
-/// The inverse of [`joining`].
+/// Removes the revision that [`joining`] added to the label selector of an `auto_join` line.
 fn without_revision(line: &str, cluster: &str) -> Option<String> {
     let all = format!("label_selector=\\\"openbao.org/cluster={cluster}");
     let mut labels = [Revision::LABEL, Revision::CONTROLLER_LABEL].into_iter();
@@ -111,7 +111,7 @@ impl<'a> Stanza<'a> {
         let end = (start..lines.len())
             .find(|at| lines[*at] == "}")
             .ok_or(GreenError::Storage)?;
-        // Settings come before blocks.
+        // The operator writes the stanza's settings first, so they end at the first nested block.
         let blocks = (start + 1..end)
             .find(|at| lines[*at].ends_with('{'))
             .ok_or(GreenError::Join)?;

@@ -88,8 +88,8 @@ pub fn has_self_init(set: &Value, cluster: &str) -> bool {
     volumes.any(|volume| volume["configMap"]["name"] == name)
 }
 
-/// The annotations to copy to green: only the operator's, except those specific to blue.
-/// Annotations from other tools describe blue.
+/// Returns the annotations to copy to green: the operator's, except those specific to blue.
+/// Annotations from other tools are not copied, because they describe blue.
 fn annotations(blue: &Value) -> Map<String, Value> {
     let all = blue.pointer("/metadata/annotations");
     let all = all.and_then(Value::as_object).into_iter().flatten();

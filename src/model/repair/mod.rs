@@ -23,13 +23,13 @@ use super::{
 pub(crate) enum Goal {
     /// Replace the data of one server with the leader's.
     Member { pod: PodName },
-    /// Replace the cluster's data with the snapshot that has this digest.
+    /// Replace the cluster's data with the snapshot that has this SHA-256 digest.
     Restore {
         sha256: String,
         method: Method,
         seal: SealKey,
     },
-    /// Continue from the data of one server.
+    /// Recover a lost quorum from the data of one surviving server.
     Quorum {
         survivor: PodName,
         lost: Vec<PodName>,
@@ -42,13 +42,14 @@ pub(crate) enum Goal {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum Method {
-    /// Into the running servers.
+    /// Upload the snapshot to the running servers.
     Running,
-    /// Onto emptied volumes, with the image of the pod template.
+    /// Empty the volumes, then restore into a newly initialized server that runs the image of the
+    /// pod template.
     Reinitialize,
 }
 
-/// What the user states about the seal key of a snapshot.
+/// Whether the snapshot has the cluster's seal key, according to the user (`--different-seal-key`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum SealKey {
@@ -66,7 +67,8 @@ impl Goal {
         }
     }
 
-    /// The command for this goal. `file` is the snapshot of a restore.
+    /// Returns the baoctl command for this goal. `file` is the snapshot file, used only for a
+    /// restore.
     pub(crate) fn command(&self, cluster: &ClusterRef, file: &str) -> Command {
         match self {
             Self::Member { pod } => Command::baoctl("repair member", cluster).arg(pod),
@@ -85,7 +87,7 @@ impl Goal {
     }
 }
 
-/// A file name that cannot be mistaken for a flag.
+/// Prefixes a file name with `./` if it could be mistaken for a flag.
 fn operand(file: &str) -> String {
     let prefix = if file.starts_with('-') { "./" } else { "" };
     format!("{prefix}{file}")
@@ -95,7 +97,8 @@ fn operand(file: &str) -> String {
 #[derive(Debug, Clone)]
 pub(crate) struct Request {
     pub(crate) goal: Goal,
-    /// The ID, user and start time of the repair, unless it continues a recorded one.
+    /// The ID for a new repair. Like `user` and `at`, it is unused if a recorded repair is
+    /// continued.
     pub(crate) id: String,
     pub(crate) user: String,
     pub(crate) at: Timestamp,
@@ -107,16 +110,18 @@ pub(crate) struct Request {
 /// The flags that only some of the commands have.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Options {
-    /// `--backup`.
+    /// The path given with `--backup`, if any.
     pub(crate) backup: Option<String>,
     pub(crate) accepts_data_loss: bool,
     pub(crate) allows_unread_config: bool,
-    /// A cancellation may leave a volume as it is, if no helper pod can change it.
+    /// Whether a cancellation may leave a volume unchanged if no helper pod can reach it.
     pub(crate) skips_unreachable: bool,
 }
 
 impl Request {
-    /// Where the current data is saved. The record is not trusted with the name of a local file.
+    /// Returns the path for the backup of the current data, with a number appended for each backup
+    /// after the first. The path comes from `--backup` or the default, because a path stored in the
+    /// cluster is not trusted.
     pub(crate) fn backup_file(&self, cluster: &ClusterRef, repair: &Repair) -> String {
         let default = || format!("{}-before-{}.snap", cluster.name, repair.id);
         let name = self.options.backup.clone().unwrap_or_else(default);
@@ -139,7 +144,7 @@ pub(crate) struct Snapshot {
 pub(crate) struct Contents {
     /// The newest version that has led the cluster.
     pub(crate) version: Option<Version>,
-    /// The type of its seal.
+    /// The type of the snapshot's seal.
     pub(crate) seal: Option<String>,
 }
 
@@ -151,11 +156,12 @@ pub(crate) struct Repair {
     pub(crate) user: String,
     pub(crate) started_at: Timestamp,
     pub(crate) goal: Goal,
-    /// The snapshot's name, only for the command that continues a restore.
+    /// The name of the snapshot file. It is used only to print the command that continues a
+    /// restore.
     pub(crate) file: Option<String>,
     /// `spec.paused` of the OpenBaoCluster before the repair.
     pub(crate) paused_before: Option<bool>,
-    /// The cluster whose data is kept. Servers that report another ID are ignored.
+    /// The ID of the cluster whose data is kept. Servers that report another ID are ignored.
     pub(crate) cluster_id: Option<String>,
     /// The image that wrote the data: the leader's, or else the newest of any pod.
     pub(crate) image: Option<String>,
@@ -167,16 +173,19 @@ pub(crate) struct Repair {
     /// The pods that the current step replaces, once it has begun.
     pub(crate) replacing: Option<Vec<PodRef>>,
     pub(crate) marker: Option<Marker>,
-    /// The value of `--backup`. Only this file is overwritten when the repair continues.
+    /// The value of `--backup` when the repair began. A continued repair overwrites an existing
+    /// file given with `--backup` only if it has this name.
     pub(crate) backup_name: Option<String>,
     /// The snapshot of the data before the repair.
     pub(crate) backup: Option<SnapshotRecord>,
 }
 
 impl Repair {
-    /// The format number in the run annotation. Releases that know only upgrades refuse it.
+    /// The format version of a repair record, which is stored in the run annotation. Releases that
+    /// support only upgrades reject this version.
     pub(crate) const FORMAT: u32 = 3;
-    /// Why a cluster with this record has no readable run record.
+    /// The reason that `Cluster::run` gives for being unknown if the annotation holds a repair
+    /// record.
     pub(crate) const UNFINISHED: &'static str = "a repair or restore is unfinished";
 
     pub(crate) fn step(&self) -> Option<&Step> {
@@ -201,7 +210,7 @@ impl Repair {
         }
     }
 
-    /// The record with more steps to do before the current one.
+    /// Returns a copy of the record with `steps` inserted before the current step.
     #[must_use]
     pub(crate) fn preceded_by(&self, steps: impl IntoIterator<Item = Step>) -> Self {
         let mut next = self.clone();
@@ -213,7 +222,8 @@ impl Repair {
         self.volumes.iter().find(|volume| volume.pod == *pod)
     }
 
-    /// Whether a server has served a snapshot from an emptied volume.
+    /// Returns true if a restore with `--reinitialize` has unsealed a server with the snapshot's
+    /// data.
     pub(crate) fn has_reinitialized(&self) -> bool {
         self.completed().any(|it| matches!(it, Step::Unseal { .. }))
     }
@@ -253,20 +263,20 @@ pub(crate) struct Volume {
     pub(crate) directory: String,
     /// The Raft path within the server's container.
     pub(crate) path: String,
-    /// The node ID that belongs to the old files.
+    /// The Raft node ID that the server had with its old files.
     pub(crate) node_id: Option<String>,
     /// Whether the volume had a database when the repair began.
     pub(crate) has_data: bool,
 }
 
-/// A wrapping token around an empty value, created just before a restore. No snapshot can contain
-/// it, so its disappearance proves that a server has applied the snapshot. Looking it up needs no
-/// credential, and it grants access to nothing.
+/// The proof of a restore: a wrapping token around an empty value, created just before the restore.
+/// No snapshot can contain the token, so its disappearance proves that a server has applied the
+/// snapshot. Looking it up needs no credential, and it grants access to nothing.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Marker {
     pub(crate) token: String,
-    /// After this time, its absence proves nothing.
+    /// When the token expires. After that, its absence no longer proves a restore.
     pub(crate) expires: Timestamp,
 }
 
@@ -276,7 +286,7 @@ impl std::fmt::Debug for Marker {
     }
 }
 
-/// A change to the files on a volume. Each can be repeated.
+/// An operation on the Raft files of a volume. Each is safe to repeat.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum FileOperation {
     /// Reports the sizes and the node ID, and changes nothing.
@@ -285,11 +295,11 @@ pub(crate) enum FileOperation {
     SetAside,
     /// Like `SetAside`, for files that the repair itself created.
     Discard,
-    /// Lets the server start without data.
+    /// Removes the block that `SetAside` added, so that the server starts without data.
     Unblock,
-    /// Moves the files back.
+    /// Moves the files that were set aside back to their original place.
     PutBack,
-    /// Copies the files, and writes this text to `peers.json`.
+    /// Keeps a copy of the Raft files, and writes this text to `peers.json`.
     Recover(String),
     /// Removes a `peers.json` that the server has not read.
     Withdraw,
@@ -307,9 +317,9 @@ pub(crate) struct Usage {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ClaimState {
     Bound,
-    /// It has no volume yet.
+    /// The claim is not bound to a volume yet.
     Pending,
     Deleting,
-    /// It is `ReadWriteOncePod`, so a helper pod cannot mount it.
+    /// The claim's access mode is `ReadWriteOncePod`, so a helper pod cannot mount it.
     Exclusive,
 }

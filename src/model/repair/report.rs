@@ -18,7 +18,7 @@ pub(crate) enum Event {
         why: String,
         advice: Vec<NextStep>,
     },
-    /// A snapshot is being sent or received. Only the size of an upload is known.
+    /// A snapshot is being uploaded or downloaded. `total` is known only for an upload.
     Transfer {
         bytes: u64,
         total: Option<u64>,
@@ -37,22 +37,24 @@ pub(crate) struct Report {
     pub(crate) steps: Vec<StepRow>,
     /// Where the old Raft files are kept.
     pub(crate) set_aside: Vec<SetAside>,
-    /// The snapshot of the data before the repair.
+    /// The snapshot of the data before the repair, or null if none was saved.
     pub(crate) backup: Option<SnapshotRecord>,
 }
 
-/// What one server reports.
+/// The state that one server reported before the repair.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct ServerRow {
-    /// The name of its pod.
+    /// The name of the server's pod.
     pub(crate) pod: PodName,
-    /// `leader`, `healthy`, or the id of its problem.
+    /// `leader`, `healthy`, or the id of the server's problem.
     pub(crate) condition: &'static str,
-    /// Its cluster ID. A sealed or empty server reports none.
+    /// The cluster ID that the server reports, or null if it reports none, as a sealed or empty
+    /// server does.
     pub(crate) cluster_id: Option<String>,
-    /// The last index in its Raft log. Without a leader, that entry may be uncommitted.
+    /// The last index in the server's Raft log, or null if it is unknown. Without a leader, that
+    /// entry may be uncommitted.
     pub(crate) index: Option<u64>,
 }
 
@@ -62,7 +64,7 @@ pub(crate) struct ServerRow {
 pub(crate) struct StepRow {
     /// What the step does.
     pub(crate) description: String,
-    /// Whether it is complete.
+    /// Whether the step is complete.
     pub(crate) done: bool,
 }
 
@@ -74,6 +76,6 @@ pub(crate) struct SetAside {
     pub(crate) pod: PodName,
     /// The PersistentVolumeClaim that holds the files.
     pub(crate) claim: String,
-    /// Their directory, as the server's container sees it.
+    /// The directory that holds the files, as a path in the server's container.
     pub(crate) path: String,
 }

@@ -14,7 +14,8 @@ use crate::model::names::PodName;
     rename_all_fields = "camelCase"
 )]
 pub(crate) enum Step {
-    /// Hides the operator's `initialize` stanzas, with which an empty server creates a cluster.
+    /// Hides the operator's `initialize` stanzas, so that an empty server does not create a new
+    /// cluster.
     HideSelfInit,
     ShowSelfInit,
     /// Saves a snapshot from the leader. The repair stops if that fails.
@@ -26,7 +27,7 @@ pub(crate) enum Step {
     SetAside {
         pod: PodName,
     },
-    /// Sets aside a cluster whose temporary credentials were lost.
+    /// Sets aside the files of an unfinished restore whose temporary credentials were lost.
     Discard {
         pod: PodName,
     },
@@ -73,7 +74,7 @@ pub(crate) enum Step {
     PutBack {
         pod: PodName,
     },
-    /// Deletes those of these pods whose container is not running, which ends their backoff.
+    /// Deletes each of these pods if its container is not running, which ends the restart backoff.
     Revive {
         pods: Vec<PodName>,
     },
@@ -82,14 +83,15 @@ pub(crate) enum Step {
     },
 }
 
-/// Whether a survivor must restart to read `peers.json`.
+/// Whether the surviving server of a quorum recovery must restart to read `peers.json`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum Restart {
     Undecided,
-    /// It must, as long as its container has this restart count.
+    /// A restart is needed. The value is the container's restart count before it, so a different
+    /// count shows that the restart has happened.
     After(u32),
-    /// It was sealed, and reads the file when it is unsealed.
+    /// No restart is needed: the server is sealed, and reads the file when it is unsealed.
     NotNeeded,
 }
 

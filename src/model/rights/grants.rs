@@ -79,7 +79,8 @@ impl Grants {
         group: ApiGroup,
         references: &[Reference],
     ) {
-        // A ClusterRole, or a Role in another namespace, is shared with other teams' clusters.
+        // Include the cluster's namespace in the name: a ClusterRole, or a Role in another
+        // namespace, must not collide with one for another team's cluster.
         let shared_name = format!("baoctl-{}-{}-references", cluster.namespace, cluster.name);
         for reference in references {
             let scope = reference.scope(&cluster.namespace);

@@ -62,8 +62,8 @@ pub enum Condition {
     Login,
     /// The CA comes from the cluster's Secret.
     CaFromSecret,
-    /// The account makes the writes that the operator's admission lock guards itself, without
-    /// impersonating the operator.
+    /// The account does not impersonate the operator, so it needs its own permission for the writes
+    /// that the operator's admission lock guards.
     OwnWrites,
     /// The OpenBaoCluster has a pre-promotion hook.
     Hook,
@@ -124,7 +124,8 @@ impl Need {
         }
     }
 
-    /// Whether only the creation of green and its hook use the verb, so that a rollback does not.
+    /// Returns true if the verb is needed only to create green and its hook, so a rollback does not
+    /// need it.
     pub(crate) fn is_only_for_green(&self, verb: &str) -> bool {
         self.purposes == COLOURS && (verb == "create" || self.resource == "resourcequotas")
     }
@@ -172,8 +173,8 @@ pub const NEEDS: &[Need] = &[
     any("", "events", &["list"], LOOKS, EXPLAIN),
     any("", "pods/eviction", &["create"], UPGRADES, "to evict a pod").only(&[Releases]),
     any("", "pods", &["delete"], UPGRADES, "for --allow-downtime with one or two replicas").only(&[DeletesPods]),
-    // WebSocket streams begin with GET; newer servers ask for create too
-    // (kubernetes#134577).
+    // Port-forwarding needs `get`, because a WebSocket stream begins with a GET request. Newer API
+    // servers also require `create` (kubernetes#134577).
     any("", "pods/portforward", &["get", "create"], LOOKS, "to connect to the OpenBao servers")
         .only(&[PortForward]),
     any("policy", "poddisruptionbudgets", &["list"], LOOKS, "to check the disruption budget"),

@@ -79,7 +79,8 @@ pub(crate) const OPTIONAL_READS: &[PathNeed] = &[
     need("+/+/+/sys/namespaces/+/seal-status", &["read"], UPGRADES, "to find namespaces with their own seal at depth 4"),
 ];
 
-/// The paths that OpenBao's `default` policy also grants. A role may not have that policy.
+/// The needed paths that OpenBao's `default` policy grants. They are listed because a login role
+/// may not have that policy.
 #[rustfmt::skip] // One row a line.
 pub const BY_DEFAULT: &[PathNeed] = &[
     need("auth/token/lookup-self", &["read"], LOOKS, "to read the token's TTL"),

@@ -51,7 +51,8 @@ impl RecoveryPurpose {
         own.iter().chain(policy_needs(Purpose::Status))
     }
 
-    /// Turns the Role for `status` into the one for this purpose.
+    /// Renames the `status` Role in `grants` for this purpose, and adds the rules that the purpose
+    /// needs.
     pub(crate) fn extend(
         self,
         grants: &mut Grants,

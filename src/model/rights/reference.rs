@@ -33,7 +33,7 @@ pub enum ReferenceKind {
     ServiceAccount,
     /// A ConfigMap.
     ConfigMap,
-    /// A Secret for which `use` is enough.
+    /// A Secret on which the user needs only the `use` verb.
     MountedSecret,
     /// A Secret that the user must be able to read.
     ReadSecret,
@@ -48,7 +48,8 @@ pub enum ReferenceKind {
 }
 
 impl Reference {
-    /// The namespace of the Role that grants it. `None` means a ClusterRole.
+    /// Returns the namespace of the Role that must grant this permission, or `None` for a
+    /// ClusterRole. `own` is the cluster's namespace.
     pub(crate) fn scope<'a>(&'a self, own: &'a str) -> Option<&'a str> {
         match self.kind {
             ReferenceKind::StorageClass | ReferenceKind::IngressClass => None,

@@ -116,7 +116,8 @@ impl Role {
     #[must_use]
     pub fn impersonating(cluster: &ClusterRef, namespace: &str, name: &str) -> [Self; 2] {
         let role = |namespace, resource, objects, why| Self {
-            // Clusters of several teams share the operator's namespace.
+            // Include the cluster's namespace in the name, because the Roles for several teams'
+            // clusters share the operator's namespace.
             name: format!("baoctl-{}-{}-as-operator", cluster.namespace, cluster.name),
             namespace,
             rules: vec![Rule {

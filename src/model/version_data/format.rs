@@ -10,7 +10,8 @@ use crate::model::{
     yaml::{self, YamlError},
 };
 
-/// One file. Unknown fields are refused, because a fact that is ignored could hide a risk.
+/// The contents of one version data file. Unknown fields are rejected, because ignoring a fact
+/// could hide a risk.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Facts {
@@ -119,7 +120,7 @@ impl<T> Deref for List<T> {
     }
 }
 
-/// Releases whose notes the file covers.
+/// Releases whose release notes are reflected in the file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Releases {
@@ -139,7 +140,8 @@ pub(super) struct IrreversibleStep {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(super) struct BadPair {
-    /// If absent, the upgrade fails from any version.
+    /// The upgrade fails only from versions older than this one. If absent, it fails from any
+    /// version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) from_before: Option<Version>,
     pub(super) to: List<Version>,
@@ -176,7 +178,8 @@ pub(super) struct Removal {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct DiscontinuedImages {
     pub(crate) since: Version,
-    /// Compared with the last part of a repository, so that mirrors match too.
+    /// Image names. They are compared with the last path component of a repository, so that mirrors
+    /// match too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) repositories: Vec<Text>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -192,7 +195,8 @@ pub(super) struct Advisories {
     pub(super) ids: List<Text>,
     /// The first release with the fix, for each minor version that received it.
     pub(super) fixed_in: List<Version>,
-    /// What a serious flaw allows. Messages always name such a row.
+    /// What an attacker can do, set only for a serious flaw. Messages always name the advisories
+    /// that have an impact.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) impact: Option<Text>,
     source: Text,

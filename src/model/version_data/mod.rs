@@ -24,7 +24,8 @@ static BUILT_IN: LazyLock<VersionData> = LazyLock::new(|| {
     }
 });
 
-/// The facts that one command uses. It displays as their date and origin.
+/// The built-in facts about OpenBao releases, plus any from `--version-data`. `Display` prints
+/// their date and the name of that file.
 #[derive(Debug, Clone)]
 pub(crate) struct VersionData {
     facts: Arc<Facts>,
@@ -45,7 +46,8 @@ impl fmt::Display for VersionData {
     }
 }
 
-/// Whether an upgrade passes a release. A pre-release counts as its release.
+/// Returns true if `from` is older than `since` and `to` is `since` or newer. A pre-release counts
+/// as its release.
 fn crosses(from: &Version, to: &Version, since: &Version) -> bool {
     let since = since.release();
     from.release() < since && since <= to.release()
@@ -76,12 +78,12 @@ impl VersionData {
         })
     }
 
-    /// The user's file.
+    /// The path given with `--version-data`, if any.
     pub(crate) fn file(&self) -> Option<&Path> {
         self.file.as_deref()
     }
 
-    /// All facts, in the format of a file.
+    /// Returns all facts, in a form that serializes as a version data file.
     pub(crate) fn facts(&self) -> &Facts {
         &self.facts
     }
@@ -109,7 +111,7 @@ impl VersionData {
         steps.any(|step| crosses(from, to, &step.since))
     }
 
-    /// Why an upgrade must not be attempted.
+    /// Returns the reason why this upgrade must not be attempted, if it is listed as a bad pair.
     pub(crate) fn bad_pair(&self, from: &Version, to: &Version) -> Option<&str> {
         let pair = self.facts.bad_pairs.iter().find(|pair| {
             let before = pair.from_before.as_ref();
@@ -142,7 +144,8 @@ impl VersionData {
             .collect()
     }
 
-    /// The same plugins, by plugin type and by each name that a mount can have.
+    /// Returns the removed auth methods and secrets engines as (plugin type, name) pairs, with one
+    /// pair for each name or alias that a mount can have.
     pub(crate) fn removed_backends(&self, from: &Version, to: &Version) -> Vec<(&str, &str)> {
         let named = |kind, plugin_type: &'static str| {
             let rows = self.removals(kind, from, to).into_iter();
@@ -177,7 +180,8 @@ impl VersionData {
         distinct(rows.flat_map(|row| row.ids.iter()).map(|id| &**id))
     }
 
-    /// The serious ones among those advisories, such as "code execution (GHSA-j6wc-jpvg-xfxq)".
+    /// Describes the serious advisories whose fixes `version` lacks, such as "code execution
+    /// (GHSA-j6wc-jpvg-xfxq)".
     pub(crate) fn impacts(&self, version: &Version) -> Vec<String> {
         let rows = self
             .facts
