@@ -31,13 +31,14 @@ pub(crate) struct FleetEvent {
 pub(crate) enum FleetEventKind {
     /// The first cluster of a wave is about to start.
     WaveStarted { wave: String, clusters: usize },
-    /// A Job's pod waits for the Job of the previous wave.
+    /// In a fleet upgrade that runs as Kubernetes Jobs, this Job waits for the previous wave's Job.
     AwaitingWave { wave: String },
-    /// A finished wave soaks for this long before its health is checked.
+    /// A finished wave starts its soak time, after which its health is checked.
     Soaking { wave: String, seconds: u64 },
     /// A cluster was disrupted during the soak of its wave, so its soak starts again.
     SoakRestarted { cluster: ClusterId, cause: String },
-    /// A Job's pod skips the soak to resume an upgrade that its user started during the Job.
+    /// A Job skips the soak of the previous wave, to resume an upgrade that the same user started
+    /// during this Job.
     ResumingWithoutGate { cluster: ClusterId },
     /// The upgrade of a cluster starts.
     ClusterStarted { cluster: ClusterId },

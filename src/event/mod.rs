@@ -104,8 +104,8 @@ pub enum EventKind {
         /// The reasons for waiting.
         blockers: Vec<Blocker>,
     },
-    /// The run is still waiting for the same reasons. Emitted every 30 s, for logs and other output
-    /// that is not a terminal.
+    /// The run is still waiting for the reasons that it last reported. Emitted every 30 s, for logs
+    /// and other output that is not a terminal.
     Heartbeat {
         /// Seconds since the current wait began.
         waiting_s: u64,
@@ -257,11 +257,11 @@ pub enum EventKind {
         pod: Option<PodName>,
         /// A description of the fault, with its parameters.
         message: String,
-        /// Why the fault had no effect. Absent if it took effect.
+        /// Why the fault had no effect, absent if it took effect.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         missed: Option<String>,
     },
-    /// The user asked to stop. The run continues until its next safe point.
+    /// The user asked to stop, and the run continues only until its next safe point.
     Stopping {
         /// What caused the stop.
         why: String,

@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct PodTimings {
-    /// The time from the step-down until the old leader may be replaced, which includes a fixed 12
-    /// s wait.
+    /// The time from the step-down until the old leader may be replaced, which includes a fixed
+    /// wait of 12 seconds.
     pub settle_ms: u64,
     /// The time spent waiting for the PodDisruptionBudget to allow an eviction.
     pub budget_ms: u64,
