@@ -52,7 +52,7 @@ pub trait Colours {
     /// Returns the self-initialization configuration; `None` if the cluster has none.
     async fn self_init(&self, cluster: &Cluster) -> Result<Option<ConfigFile>, PortError>;
 
-    /// Returns the volume claims of a revision by ordinal, including those of deleted pods.
+    /// Returns the volume claims of a revision in ordinal order, including those of deleted pods.
     async fn volumes(
         &self,
         cluster: &Cluster,
@@ -63,7 +63,7 @@ pub trait Colours {
     /// such Service.
     async fn public_service(&self, cluster: &Cluster) -> Result<Option<PublicService>, PortError>;
 
-    /// Returns the quota that remains in the namespace for more pods like this one.
+    /// Returns the namespace's remaining quota, and how much of it a copy of the pod `like` needs.
     async fn room(&self, like: &PodName) -> Result<Room, PortError>;
 
     /// Returns the Job that has the pre-promotion hook's name, regardless of who created it.
@@ -157,8 +157,8 @@ pub trait Colours {
     /// Deletes exactly this volume claim, and with it the data.
     async fn delete_volume(&self, volume: &Volume, mode: WriteMode) -> Result<(), PortError>;
 
-    /// Writes `status.blueGreen` as the operator's field manager that owns it, so that the operator
-    /// can continue from it if it is unpaused (P16).
+    /// Writes `status.blueGreen` under the name of the operator's field manager for that field, so
+    /// that the operator can continue from it if it is unpaused (P16).
     async fn publish_colours(
         &self,
         cluster: &Cluster,

@@ -44,7 +44,8 @@ pub enum PortError {
 }
 
 impl PortError {
-    /// The result of a call that was added after a port's implementation was written.
+    /// The error of a default trait method, which an older implementation of the port does not
+    /// override.
     pub(crate) fn unsupported() -> Self {
         Self::Other("this adapter does not support the request".to_owned())
     }

@@ -66,7 +66,7 @@ pub enum Freshness {
 pub enum Inspection {
     /// It reads only Kubernetes objects.
     Objects,
-    /// If those changed after the server started, it also reads the file in the container.
+    /// It also reads the file in the container, if the objects changed after the server started.
     Containers,
 }
 
@@ -79,7 +79,7 @@ pub struct PodEvidence {
     pub log: Vec<String>,
 }
 
-/// StatefulSets, pods and what belongs to them.
+/// Reads and changes the StatefulSets, their pods, and related Kubernetes objects.
 #[expect(
     async_fn_in_trait,
     reason = "only called on one thread, by generic code"
@@ -97,7 +97,7 @@ pub trait Workloads {
     /// `status.disruptionsAllowed` of the cluster's budget; `None` without one.
     async fn disruptions_allowed(&self, cluster: &Cluster) -> Result<Option<i32>, PortError>;
 
-    /// The most restrictive budget that selects a voter; `None` without one.
+    /// Returns the most restrictive PodDisruptionBudget that selects a voter, if there is one.
     async fn budget(&self, cluster: &Cluster) -> Result<Option<DisruptionBudget>, PortError> {
         let allowed = self.disruptions_allowed(cluster).await?;
         Ok(allowed.map(|allowed| DisruptionBudget {
@@ -112,7 +112,8 @@ pub trait Workloads {
     /// The claims of the volumes that these pods mount.
     async fn claims(&self, pods: &[PodName]) -> Result<Vec<MountedClaim>, PortError>;
 
-    /// The effective configuration of each pod of a StatefulSet and of its replacement.
+    /// Returns two configurations for each pod of a StatefulSet: the one that it runs, and the one
+    /// that its replacement would get.
     async fn servers(
         &self,
         _cluster: &Cluster,
@@ -151,7 +152,8 @@ pub trait Workloads {
     /// Removes baoctl from the StatefulSet's field managers.
     async fn disown(&self, workload: &Workload, mode: WriteMode) -> Result<(), PortError>;
 
-    /// Lowers the partition.
+    /// Lowers the StatefulSet's partition, so that Kubernetes replaces the outdated pods with that
+    /// ordinal or higher.
     async fn set_partition(
         &self,
         workload: &Workload,
@@ -181,7 +183,7 @@ pub trait Workloads {
     /// `container` if that is set, and otherwise from the OpenBao container.
     async fn evidence(&self, pod: &Pod, container: Option<&OtherContainer>) -> PodEvidence;
 
-    /// The last lines of OpenBao's log that contain a text. Empty if the log cannot be
+    /// Returns the last lines of OpenBao's log that contain `text`. Empty if the log cannot be
     /// read.
     async fn log_lines(&self, pod: &Pod, text: &str) -> Vec<String>;
 
@@ -190,7 +192,8 @@ pub trait Workloads {
     async fn warnings(&self, uid: &str) -> Vec<Warning>;
 }
 
-/// Reads the cluster's object, and stores the state of a run on it.
+/// Reads the cluster, and stores the state of a run: on the OpenBaoCluster or, for a Helm chart
+/// cluster, on the Lease.
 #[expect(
     async_fn_in_trait,
     reason = "only called on one thread, by generic code"
@@ -208,8 +211,8 @@ pub trait Checkpoints {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// Stores the run record and sets `spec.paused=true`, in one write. Also removes the pause
-    /// request, but only if it equals `answers`.
+    /// Stores the run record and sets `spec.paused=true`, in one write. Also removes the stored
+    /// pause request if it equals `answers`, the request that this run takes over.
     async fn begin(
         &self,
         cluster: &Cluster,
@@ -274,8 +277,8 @@ pub trait Checkpoints {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// In one write, strips foreign field ownership, restores `spec.paused` unless a pause is
-    /// requested, and removes the run record.
+    /// Returns the cluster to the operator. One write cleans up the field ownership, removes the
+    /// run record and, unless a pause is requested, sets `spec.paused` back to `paused_before`.
     async fn relinquish(
         &self,
         cluster: &Cluster,
@@ -290,20 +293,21 @@ pub trait Checkpoints {
         request: &PauseRequest,
     ) -> Result<(), PortError>;
 
-    /// Removes a pause request, and restores `spec.paused` if `paused` is given.
+    /// Removes a pause request. `paused` is the value to restore in `spec.paused`: `None` leaves
+    /// the field unchanged, and `Some(None)` removes it.
     async fn clear_pause(
         &self,
         cluster: &Cluster,
         paused: Option<Option<bool>>,
     ) -> Result<(), PortError>;
 
-    /// Whether the caller may do each of these.
+    /// Asks the API server whether the user has each of these permissions.
     async fn review(&self, permissions: &[Permission]) -> Vec<(Permission, Fact<bool>)>;
 
     /// The text of the voters' server configuration.
     async fn config(&self, cluster: &Cluster) -> Result<String, PortError>;
 
-    /// The API server's version, and its clock minus ours in seconds.
+    /// Returns the API server's version, and how many seconds its clock is ahead of the local one.
     async fn server(&self) -> Result<(String, Fact<i64>), PortError>;
 }
 
@@ -318,7 +322,7 @@ pub struct Progress {
     pub started_at: Timestamp,
     /// The pods with this ordinal or higher have been upgraded.
     pub current_partition: u32,
-    /// The ordinals that are done.
+    /// The ordinals of the pods that have been upgraded.
     pub completed_pods: Vec<u32>,
 }
 
@@ -338,7 +342,7 @@ pub struct Lease {
     pub resource_version: ResourceVersion,
 }
 
-/// The lease `baoctl-<cluster>`.
+/// Reads and writes the Lease `baoctl-<cluster>`, which lets only one process change a cluster.
 #[expect(
     async_fn_in_trait,
     reason = "only called on one thread, by generic code"
@@ -359,7 +363,7 @@ pub trait Leases {
     ) -> Result<Lease, PortError>;
 }
 
-/// A byte stream to a node's API port.
+/// A byte stream to an OpenBao server's API port.
 pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}

@@ -5,9 +5,11 @@ use futures::future::LocalBoxFuture;
 use super::PortError;
 use crate::model::{backends::MountState, workload::Pod};
 
-/// Separate from `BaoNodes`, which is public and cannot use crate-private types.
+/// Tests a mount on one server. This is separate from `BaoNodes`, which is public and cannot use
+/// crate-private types.
 pub(crate) trait MountProbe {
-    /// `path` includes the namespace. The call limits its own duration.
+    /// Returns the state of the mount at `path`, which includes the OpenBao namespace. The
+    /// implementation applies its own timeout.
     fn mount_state<'a>(
         &'a self,
         pod: &'a Pod,

@@ -81,8 +81,8 @@ pub trait BaoNodes {
     /// [`PortError::Invalid`] if the token can do neither.
     async fn touch(&self, leader: &Pod) -> Result<(), PortError>;
 
-    /// Like `touch`, but through a standby, which must forward the write to the leader. Health
-    /// checks, member lists and reads succeed even if forwarding is broken.
+    /// Sends the write of `touch` to a standby, to test that the standby forwards writes to the
+    /// leader. Health checks, member lists and reads succeed even if forwarding is broken.
     async fn forward(&self, standby: &Pod, leader: &Pod) -> Result<(), PortError>;
 
     /// Downloads a Raft snapshot from the leader, verifies each entry of the archive, and stores it
@@ -105,6 +105,6 @@ pub trait BaoNodes {
     /// Returns the certificate that this server presents, and which of `pods` it does not cover.
     async fn certificate(&self, pod: &Pod, pods: &[PodName]) -> Fact<ServerCertificate>;
 
-    /// Requests sent so far.
+    /// Returns the number of requests sent so far.
     fn requests(&self) -> u64;
 }

@@ -1,4 +1,4 @@
-//! What a repair needs beyond the ports of an upgrade.
+//! The Kubernetes and OpenBao operations that only a repair needs.
 
 use std::fs::File;
 
@@ -14,7 +14,7 @@ use crate::model::{
     workload::Pod,
 };
 
-/// The content of the run annotation.
+/// The records stored in the run annotation: an unfinished repair, an unfinished upgrade, or both.
 pub(crate) struct Recorded {
     pub(crate) repair: Option<Repair>,
     /// The unfinished upgrade, which a repair keeps inside its own record.
@@ -26,20 +26,20 @@ pub(crate) struct Recorded {
 pub(crate) enum RecordWrite<'a> {
     /// Stores the record, and pauses the operator.
     Store(&'a Repair),
-    /// Removes the record, and puts the upgrade's record back.
+    /// Removes the repair's record, and restores the upgrade's record that it contained.
     Finish,
-    /// Removes both records.
+    /// Removes the repair's record and the upgrade's record.
     FinishWithRun,
 }
 
-/// One run of a helper pod.
+/// A file operation for a helper pod to perform on a server's volume.
 pub(crate) struct HelperTask<'a> {
     pub(crate) statefulset: &'a str,
     pub(crate) volume: &'a Volume,
-    /// The subdirectory for the old files.
+    /// The subdirectory of the Raft path that receives the old files.
     pub(crate) directory: &'a str,
     pub(crate) operation: &'a FileOperation,
-    /// `None` selects the image of the pod template.
+    /// The helper pod's image. `None` selects the image of the StatefulSet's pod template.
     pub(crate) image: Option<&'a str>,
 }
 
@@ -55,7 +55,7 @@ pub(crate) enum HelperState {
 /// What to do with a server's process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Signal {
-    /// Only checks that it can be signalled.
+    /// Only checks that the process can be signalled.
     Probe,
     Terminate,
 }
@@ -63,14 +63,14 @@ pub(crate) enum Signal {
 pub(crate) trait RepairKube {
     async fn recorded(&self) -> Result<Recorded, PortError>;
 
-    /// Fails unless the stored repair is `previous`.
+    /// Applies `write`, but only if the stored repair still equals `previous`.
     async fn write_repair(
         &self,
         previous: Option<&Repair>,
         write: RecordWrite<'_>,
     ) -> Result<(), PortError>;
 
-    /// The details of the servers that were read last.
+    /// Returns the configuration details from the most recent read of the servers.
     fn details(&self) -> Vec<ServerDetails>;
 
     /// Whether the operator gives its first pod `initialize` stanzas.
@@ -80,7 +80,7 @@ pub(crate) trait RepairKube {
 
     async fn show_self_init(&self) -> Result<(), PortError>;
 
-    /// `None` if the claim does not exist.
+    /// Returns the state of a PersistentVolumeClaim, or `None` if it does not exist.
     async fn claim_state(&self, claim: &str) -> Result<Option<ClaimState>, PortError>;
 
     /// Creates the helper pod of a server, on that server's node.
@@ -90,7 +90,7 @@ pub(crate) trait RepairKube {
 
     async fn delete_helper(&self, server: &PodName) -> Result<(), PortError>;
 
-    /// Deletes a server's pod, through the admission lock.
+    /// Deletes a server's pod, which is a write that the operator's admission lock guards.
     async fn delete_server(&self, pod: &PodRef, mode: WriteMode) -> Result<(), PortError>;
 
     async fn signal(&self, pod: &PodName, signal: Signal) -> Result<(), PortError>;
@@ -100,11 +100,12 @@ pub(crate) trait RepairKube {
 #[derive(Clone)]
 pub(crate) struct TemporaryRoot {
     pub(crate) token: SecretString,
-    /// A new Shamir seal always has another key than the snapshot.
+    /// Whether the temporary cluster has the snapshot's seal key. A new Shamir seal never does.
     pub(crate) seal: SealKey,
 }
 
-/// In these calls, `root` replaces the user's token.
+/// The requests that a repair sends to OpenBao servers. If `root` is given, it is used instead of
+/// the user's token.
 pub(crate) trait RepairNodes {
     /// Asks an empty server to join. `advertised` is the leader's `api_addr`.
     async fn join(
@@ -126,7 +127,8 @@ pub(crate) trait RepairNodes {
 
     async fn has_marker(&self, pod: &Pod, marker: &Marker) -> Result<bool, PortError>;
 
-    /// Success means that the leader has accepted the snapshot. It applies it afterwards.
+    /// Sends a snapshot to the leader. Success only means that the leader has accepted it; the
+    /// leader applies it afterwards.
     async fn upload(
         &self,
         leader: &Pod,

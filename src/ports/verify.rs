@@ -4,7 +4,7 @@ use std::{fmt::Debug, io};
 
 use crate::model::verification::VerifyContext;
 
-/// Starts the command.
+/// The user's `--verify` command, which can be started repeatedly.
 pub(crate) trait VerifyCommand: Debug {
     /// Starts one execution and returns without waiting for it.
     fn start(&self, context: &VerifyContext) -> io::Result<Box<dyn Execution>>;
@@ -12,7 +12,7 @@ pub(crate) trait VerifyCommand: Debug {
 
 /// A command that was started. Dropping it kills every process that it started.
 pub(crate) trait Execution: Debug {
-    /// `None` while the command runs. The error describes how it failed.
+    /// Returns the result, or `None` while the command runs. An error describes how it failed.
     fn result(&mut self) -> Option<Result<(), String>>;
 
     /// Kills the command, and returns its last lines of output, safe to display.
