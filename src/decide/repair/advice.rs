@@ -10,7 +10,8 @@ use crate::model::{
     repair::{Goal, Method, Repair, Report, SealKey, ServerRow, SetAside, Step, StepRow},
 };
 
-/// Swaps the current Raft files with those in the subdirectory `$2` of `$1`.
+/// A shell script that moves the current Raft files in `$1` to `$1/$2-replaced`, and moves the old
+/// ones back from `$1/$2`.
 const SWAP: &str = r#"cd "$1" && mkdir "$2-replaced" && mv vault.db raft $(ls node-id 2>/dev/null) "$2-replaced" && mv "$2"/* ."#;
 
 pub(crate) fn to_continue(repair: &Repair, cluster: &ClusterRef) -> Vec<NextStep> {
@@ -21,7 +22,8 @@ pub(crate) fn to_continue(repair: &Repair, cluster: &ClusterRef) -> Vec<NextStep
     steps
 }
 
-/// `before` is the view that the plan was made from.
+/// Builds the report of a repair's servers and steps. `before` is the view from which the repair
+/// was planned.
 pub(crate) fn report(repair: Option<&Repair>, before: &View) -> Report {
     let servers = before.whole.servers.iter().map(|server| ServerRow {
         pod: server.pod.clone(),
@@ -55,7 +57,7 @@ pub(crate) fn report(repair: Option<&Repair>, before: &View) -> Report {
     }
 }
 
-/// The directories that hold old files now.
+/// The directories in which the repair has set Raft files aside and not put them back.
 fn kept(repair: &Repair) -> Vec<SetAside> {
     let is_put_back = |pod: &PodName| {
         repair
@@ -133,7 +135,7 @@ pub(crate) fn after_success(
             let blocked = "A server whose log says that vault.db is a directory is still blocked. Start another repair for it, with --accept-data-loss";
             steps.extend((!kept.is_empty()).then(|| NextStep::note(blocked)));
             steps.push(NextStep::run("To see the state of the cluster", Command::baoctl("status", cluster)));
-            // What is set aside can be the only copy, so its removal is not suggested.
+            // Do not suggest removing the data that was set aside: it can be the only copy.
             return (message, steps);
         }
         _ if kept.is_empty() => {}

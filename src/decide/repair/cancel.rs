@@ -9,8 +9,8 @@ use crate::{
     },
 };
 
-/// Puts the data back unless the cluster has continued without it. It deletes no pod whose server
-/// runs on the original data.
+/// Plans the cancellation of `stored`. The plan puts the old data back, unless the cluster may have
+/// continued without it. It deletes no pod whose server runs on the original data.
 pub(super) fn cancellation(stored: &Repair, view: &View) -> Result<Plan, Refusal> {
     let reached = |is_it: fn(&Step) -> bool| stored.reached().any(is_it);
     let blocked = stored.reached().filter_map(|step| match step {
@@ -51,7 +51,8 @@ pub(super) fn cancellation(stored: &Repair, view: &View) -> Result<Plan, Refusal
             if reached(|it| matches!(it, Step::Unblock { .. })) {
                 steps.push(Step::Discard { pod: first.clone() });
             }
-            // The pods can have the image that the restore was for.
+            // Recreate the pods from the template, because they may still have the image that was
+            // set for the restore.
             steps.push(Step::Replace {
                 pods: blocked.clone(),
             });
@@ -66,7 +67,7 @@ pub(super) fn cancellation(stored: &Repair, view: &View) -> Result<Plan, Refusal
     if stored.steps.contains(&Step::HideSelfInit) {
         steps.push(Step::ShowSelfInit);
     }
-    // The old steps stay in the record, because they tell where data remains.
+    // Keep the old steps in the record, because they show where data was set aside.
     let interrupted = stored
         .step()
         .filter(|it| matches!(it, Step::SetAside { .. } | Step::Recover { .. }));

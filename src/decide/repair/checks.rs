@@ -26,7 +26,8 @@ use crate::{
 /// An empty server creates two files of 16 MiB, and needs room to receive a snapshot.
 const LEAST_FREE_KIB: u64 = 64 << 10;
 
-/// Refuses a cluster that something else is changing.
+/// Refuses a cluster that cannot be repaired now: it does not use Raft, another operation is
+/// changing it, or part of its state is unknown.
 pub(super) fn cluster(cluster: &Cluster, view: &View) -> Result<(), Refusal> {
     let name = &cluster.reference;
     let lock = cluster.status.operation_lock.as_ref();
@@ -65,7 +66,8 @@ pub(super) fn cluster(cluster: &Cluster, view: &View) -> Result<(), Refusal> {
     }
 }
 
-/// Read replicas would keep serving the history that the voters have left.
+/// Refuses a cluster with read replicas, because they would keep serving the old data after the
+/// voters' data is replaced.
 pub(super) fn no_read_replicas(view: &View) -> Result<(), Refusal> {
     match view.observed.read_replicas.known().and_then(Option::as_ref) {
         Some(set) if set.replicas > 0 => Err(Refusal::new(format!(
@@ -84,7 +86,8 @@ fn server<'a>(pod: &PodName, view: &'a View) -> Result<&'a Server, Refusal> {
     })
 }
 
-/// The volume of a server, if its next pod finds the same files.
+/// Returns the location of a server's Raft files. Refuses unless they are on one
+/// PersistentVolumeClaim, and a recreated pod would use the same location.
 pub(super) fn volume(pod: &PodName, view: &View) -> Result<Volume, Refusal> {
     let Server { running, next, .. } = server(pod, view)?;
     let location = next.data_location().ok_or_else(|| {
@@ -122,8 +125,9 @@ pub(super) fn volume(pod: &PodName, view: &View) -> Result<Volume, Refusal> {
     }
 }
 
-/// Refuses to empty a server that would then create a cluster of its own (`docs/facts/openbao.md`
-/// O25). The operator's stanzas are hidden instead.
+/// Refuses to empty a server that has `initialize` stanzas, because it would then create a cluster
+/// of its own (`docs/facts/openbao.md` O25). Stanzas that the operator adds are allowed, because
+/// the repair hides them.
 pub(super) fn starts_empty(pod: &PodName, view: &View, request: &Request) -> Result<(), Refusal> {
     if view
         .details(pod)
@@ -152,7 +156,7 @@ pub(super) fn initializes_itself(pod: &PodName) -> Refusal {
     .hint("Remove them from the chart's values and run helm upgrade. Only a cluster's first start uses them, and no pod needs a restart")
 }
 
-/// The image that a pod gets if it is deleted.
+/// The image that a pod would be recreated with. A pod below the partition gets the old one.
 pub(super) fn next_image<'a>(pod: &PodName, set: &'a Workload) -> Option<&'a String> {
     let UpdateStrategy::RollingUpdate { partition, .. } = set.strategy else {
         return set.image.as_ref();
@@ -168,8 +172,8 @@ pub(super) fn next_image<'a>(pod: &PodName, set: &'a Workload) -> Option<&'a Str
     held.map_or(set.image.as_ref(), |it| it.image.as_ref())
 }
 
-/// Refuses to recreate a pod on another image than `reference` runs. If that pod became the leader,
-/// it would upgrade the cluster without checks or consent.
+/// Refuses to recreate a pod with an image other than that of the pod `reference`. If the new pod
+/// became the leader, it would upgrade the cluster without checks or consent.
 pub(super) fn keeps_image(pod: &PodName, reference: &Pod, set: &Workload) -> Result<(), Refusal> {
     let next = next_image(pod, set);
     if next == reference.image.as_ref() {
@@ -184,7 +188,7 @@ pub(super) fn keeps_image(pod: &PodName, reference: &Pod, set: &Workload) -> Res
     .hint(format!("Set the image of the pod template to {now} first")))
 }
 
-/// Like [`keeps_image`], unless an upgrade to that image has begun.
+/// Like [`keeps_image`], but also allows an image that belongs to an unfinished upgrade.
 pub(super) fn rejoins(
     pod: &PodName,
     reference: &Pod,
@@ -211,7 +215,8 @@ pub(super) fn rejoins(
     }
 }
 
-/// Refuses a snapshot that this version could not lead with (`docs/facts/openbao.md` O1).
+/// Refuses a snapshot if a server of `version` could not become leader with its data, because a
+/// newer version has written to it (`docs/facts/openbao.md` O1).
 pub(super) fn version_fits(version: &Version, contents: &Contents) -> Result<(), Refusal> {
     match &contents.version {
         Some(newest) if versions::is_one_way(version, newest) => Err(Refusal::new(format!(
@@ -243,7 +248,7 @@ pub(super) fn keeps_address(pod: &PodName, view: &View) -> Result<(), Refusal> {
     }
 }
 
-/// Refuses a snapshot that the next pod of this server could not use.
+/// Refuses a snapshot that does not fit the version or seal that this pod would restart with.
 pub(super) fn snapshot_fits(
     pod: &PodName,
     set: &Workload,
@@ -252,7 +257,8 @@ pub(super) fn snapshot_fits(
 ) -> Result<(), Refusal> {
     let version = next_version(set, view);
     version.map_or(Ok(()), |version| version_fits(&version, contents))?;
-    // A plugin's seal can be stored under another name than the configuration gives it.
+    // Compare only whether each seal is Shamir: the snapshot can name a plugin's seal differently
+    // from the configuration.
     match (server(pod, view)?.next_seal(), contents.seal.as_deref()) {
         (Some(next), Some(stored)) if (next == SHAMIR) != (stored == SHAMIR) => {
             Err(Refusal::new(format!(
@@ -281,7 +287,8 @@ pub(super) fn keeps_seal(pod: &PodName, view: &View) -> Result<(), Refusal> {
     }
 }
 
-/// Whether a claim has a volume that a helper pod can mount.
+/// Returns true if the claim is bound, and false if it has no volume yet. Refuses a claim that a
+/// helper pod cannot mount.
 pub(crate) fn check_claim(volume: &Volume, state: Option<ClaimState>) -> Result<bool, Refusal> {
     let Volume { pod, claim, .. } = volume;
     match state {
@@ -296,8 +303,8 @@ pub(crate) fn check_claim(volume: &Volume, state: Option<ClaimState>) -> Result<
     }
 }
 
-/// Refuses a volume that cannot hold new files beside the old ones. `least_kib` is what is known
-/// of the new data's size.
+/// Refuses a volume that cannot hold new files beside the old ones. `least_kib` is a lower bound
+/// for the size of the new data.
 pub(crate) fn check_room(volume: &Volume, usage: &Usage, least_kib: u64) -> Result<(), Refusal> {
     let needed = usage.used_kib.max(least_kib).max(LEAST_FREE_KIB);
     if usage.free_kib >= needed {
@@ -335,7 +342,8 @@ pub(crate) fn token_paths(repair: &Repair) -> Vec<(&'static str, &'static str)> 
     paths.collect()
 }
 
-/// A path that could not be checked passes, because its request fails before it changes anything.
+/// Refuses a token that lacks one of the `needed` (path, capability) pairs. A path that could not
+/// be checked passes, because a denied request changes nothing.
 pub(crate) fn check_token(login: &Login, needed: &[(&str, &str)]) -> Result<(), Refusal> {
     let is_denied = |(path, capability): &&(&str, &str)| {
         let mut found = login.capabilities.iter();

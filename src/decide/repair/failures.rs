@@ -1,4 +1,5 @@
-//! The messages for failures that arise outside the rules.
+//! The refusals for failures that the planning and step rules do not detect, such as timeouts and
+//! failed requests.
 
 use crate::{
     decide::run_choice::Refusal,
@@ -46,7 +47,8 @@ impl Refusal {
         }
     }
 
-    /// No command is suggested, because the volume can hold the only copy of the data.
+    /// The refusal for a volume that a helper pod cannot inspect. It suggests no command, because
+    /// the volume can hold the only copy of the data.
     pub(crate) fn unreachable_volume(volume: &Volume, error: &str) -> Self {
         Self::new(format!("cannot inspect claim {}: {error}", volume.claim))
             .hint("If the servers' image has no shell, pass one that has with --helper-image")

@@ -35,7 +35,7 @@ use crate::model::{
 pub(crate) struct View {
     /// The observation, without the responses of the `foreign` servers.
     pub(crate) observed: Observation,
-    /// The servers that report another cluster ID than the one whose data is kept.
+    /// The servers that belong to a cluster other than the one whose data the repair keeps.
     pub(crate) foreign: Vec<PodName>,
     /// The assessment of `observed`.
     pub(crate) assessment: Assessment,
@@ -45,15 +45,17 @@ pub(crate) struct View {
     pub(crate) details: Vec<ServerDetails>,
     /// Whether the operator gives its first pod `initialize` stanzas.
     pub(crate) has_self_init: Fact<bool>,
-    /// The members by the best other source, if the leader gave no list: the leader's log, or
-    /// without a leader a survivor's own list.
+    /// The fallback if the leader returned no member list: the members from the leader's log or, if
+    /// there is no leader, from a survivor's own list.
     pub(crate) other_list: Option<Membership>,
-    /// Whether each unsealed server has the repair's marker.
+    /// Whether each unsealed server still has the marker, a token that the repair creates before a
+    /// restore. A server without it has applied the snapshot.
     pub(crate) markers: BTreeMap<PodName, Fact<bool>>,
 }
 
 impl View {
-    /// The leader. Until the others have joined, no majority of the pods can confirm it.
+    /// The only server that claims to be the leader. No majority has to confirm it, because the
+    /// other servers may not have joined yet.
     pub(crate) fn leader(&self) -> Option<&Pod> {
         leadership::sole_claimant(&self.observed)
     }
@@ -100,7 +102,7 @@ impl View {
         reported.or(self.other_list.as_ref())
     }
 
-    /// The member that is this pod, also if Raft lists it by its IP address.
+    /// The Raft member for this pod, matched by name or else by IP address.
     fn peer(&self, pod: &PodName) -> Option<&Peer> {
         let list = self.list()?;
         list.peer(pod).or_else(|| {

@@ -20,9 +20,9 @@ use crate::{
     },
 };
 
-/// How long an accepted request may take to show before it is sent again.
+/// How long to wait for an accepted request to take effect, before repeating it or failing.
 const SETTLE: Duration = Duration::from_secs(60);
-/// How often an empty server is initialized. Each attempt leaves its files on the volume.
+/// The limit on attempts to initialize an empty server. Each leaves its files on the volume.
 const BOOTSTRAPS: usize = 8;
 
 /// A write. The engine performs it, and observes again.
@@ -46,13 +46,13 @@ pub(crate) enum Act {
 pub(crate) enum Decision {
     /// The step is complete.
     Done,
-    /// The step is complete once this has succeeded.
+    /// Perform this write. The step is complete if it succeeds.
     Finish(Act),
     Act(Act),
     /// Store this record, and continue with it.
     Store(Box<Repair>),
     Wait(String),
-    /// A server waits for the key holders, which can take longer than any other wait.
+    /// Wait for the key holders to unseal a server, which can take longer than any other wait.
     WaitForKeys(String, NextStep),
     Fail(Refusal),
 }
@@ -65,16 +65,17 @@ pub(crate) struct Attempt {
     pub(crate) age: Duration,
 }
 
-/// What only this process knows.
+/// State that is not stored in the record, and is lost if another process continues the repair.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Memory {
     pub(crate) last: Option<Attempt>,
-    /// If it holds a temporary root token: whether that cluster's seal key is the snapshot's.
+    /// Set while this process holds the root token of a temporary cluster. The value says whether
+    /// that cluster has the snapshot's seal key.
     pub(crate) temporary: Option<SealKey>,
     /// The leader's commit index in the previous pass.
     pub(crate) committed: Option<u64>,
     pub(crate) contents: Contents,
-    /// It has saved the current data itself.
+    /// Whether this process has saved a snapshot of the current data.
     pub(crate) has_saved: bool,
     /// `--skip-unreachable`.
     pub(crate) skips_unreachable: bool,
@@ -181,14 +182,15 @@ struct Pass<'a> {
 }
 
 impl<'a> Pass<'a> {
-    /// Stores what the current step has learned.
+    /// Replaces the current step in the record with `step`, to store values found while it runs.
     fn with_step(self, step: Step) -> Decision {
         let mut repair = self.repair.clone();
         repair.steps[repair.done] = step;
         store(repair)
     }
 
-    /// Waits for a server, or for the lower pod that its creation waits for.
+    /// Waits for a server. If its pod does not exist because a pod with a lower ordinal is not
+    /// Ready, waits for that pod instead.
     fn wait_for(self, pod: &PodName) -> Decision {
         let observed = &self.view.observed;
         let set = observed.set_of(pod).filter(|_| observed.pod(pod).is_none());
@@ -229,7 +231,7 @@ impl<'a> Pass<'a> {
         )
     }
 
-    /// Sends a request, unless the same one was accepted a moment ago.
+    /// Sends a request, or waits if the same one was accepted less than `SETTLE` ago.
     fn request(self, act: Act, waiting: String) -> Decision {
         match self.memory.since(&act) {
             Some(age) if age < SETTLE => Decision::Wait(waiting),
@@ -237,7 +239,8 @@ impl<'a> Pass<'a> {
         }
     }
 
-    /// `None` if the reason for taking this server away still holds.
+    /// Checks again that this server may be stopped or removed. Returns `None` if so, and otherwise
+    /// the decision to wait or fail.
     fn may_disturb(self, pod: &PodName) -> Option<Decision> {
         match &self.repair.goal {
             Goal::Member { .. } => plan::may_remove(pod, self.view).err().map(Decision::Wait),
@@ -257,7 +260,8 @@ impl<'a> Pass<'a> {
         }
     }
 
-    /// The pods of the current step that still exist, once the record lists them.
+    /// The pods that the current step has yet to replace. The first call returns `Err` with the
+    /// decision to record the current pods, so that later passes can tell them from new ones.
     fn old_pods(self, names: &[PodName]) -> Result<Vec<&'a Pod>, Decision> {
         let pods = names.iter().filter_map(|name| self.view.observed.pod(name));
         if let Some(old) = &self.repair.replacing {
@@ -290,7 +294,8 @@ impl<'a> Pass<'a> {
                 Decision::Wait(format!("{} is terminating", pod.pod.name))
             }
             (_, None) => Decision::Done,
-            // A running server keeps its open files, and still counts until it is deleted.
+            // Check again before deleting: a running server keeps using its open files after they
+            // are set aside, so it still counts towards quorum.
             (_, Some(pod)) => {
                 let obstacle = self.may_disturb(&pod.name).filter(|_| !is_recovered);
                 obstacle.unwrap_or(Decision::Act(Act::Delete(running)))
@@ -302,14 +307,16 @@ impl<'a> Pass<'a> {
         if let Some(decision) = self.may_disturb(pod) {
             return decision;
         }
-        // A copied volume can hold the ID of another pod's server.
+        // Match by node ID only if no other pod uses that ID, because a copied volume can hold the
+        // ID of another pod's server.
         let id = self.repair.volume(pod).and_then(|it| it.node_id.as_ref());
         let mut peers = self.view.list().into_iter().flat_map(|list| &list.peers);
         let peer = peers.find(|peer| match &peer.pod {
             Some(name) => name == pod,
             None => Some(&peer.id) == id && !self.is_another_pod(&peer.id, pod),
         });
-        // A server whose volume was new has no block, and can have joined by itself.
+        // Do not remove a server that has already rejoined. If its volume was new, nothing blocked
+        // it from starting and joining automatically.
         let has_rejoined = self.view.is_unsealed(pod) && self.view.peer(pod).is_some();
         match peer.filter(|_| !has_rejoined) {
             Some(peer) => self.request(
@@ -338,7 +345,7 @@ impl<'a> Pass<'a> {
         {
             return Decision::Fail(checks::initializes_itself(name));
         }
-        // The helper pod must run on the node that has the volume.
+        // Wait until the pod is scheduled, because the helper pod must run on the same node.
         let Some(pod) = view
             .observed
             .pod(name)
@@ -346,7 +353,8 @@ impl<'a> Pass<'a> {
         else {
             return self.wait_for(name);
         };
-        // The operator ran in the meantime, and this pod can have the stanzas.
+        // The operator has restored its `initialize` stanzas in the meantime, so this pod may have
+        // them. Hide them again, and replace the pod.
         if pod.ordinal == 0 && view.has_self_init.known() == Some(&true) {
             let again = [
                 Step::HideSelfInit,
@@ -359,10 +367,11 @@ impl<'a> Pass<'a> {
         Decision::Finish(Act::Files(name.clone(), FileOperation::Unblock))
     }
 
-    /// Whether a server is Ready, has no problem, and has what the leader had in the previous pass.
+    /// Whether a server is Ready, has no problem, and has reached the leader's commit index of the
+    /// previous pass.
     fn is_healthy(self, pod: &PodName) -> bool {
         let view = self.view;
-        // The unfinished upgrade replaces a pod that is too old to lead.
+        // Tolerate a server whose version is too old to lead: the unfinished upgrade replaces it.
         let version = |pod: &PodName| view.health(pod)?.version.as_ref();
         let pair = version(pod).zip(view.leader().and_then(|it| version(&it.pod.name)));
         let awaits_upgrade = pair.is_some_and(|(own, leader)| versions::is_one_way(own, leader));
@@ -422,7 +431,9 @@ impl<'a> Pass<'a> {
         };
         if is_voter && !peer.voter {
             let waiting = format!("autopilot has not promoted {pod} yet");
-            // An ID stays on that list when its server is removed (`docs/facts/openbao.md` O24).
+            // Autopilot never promotes an ID on its list of permanent non-voters, and the ID stays
+            // there when its server is removed (`docs/facts/openbao.md` O24). Promote it
+            // explicitly.
             let is_held = list
                 .autopilot
                 .as_ref()
@@ -455,14 +466,16 @@ impl<'a> Pass<'a> {
         )
     }
 
-    /// A server that applies a snapshot with another seal key seals itself.
+    /// Whether a quorum of the voters is sealed after a restore with another seal key. That shows
+    /// the restore succeeded, because a server seals itself when it applies such a snapshot.
     fn is_sealed_by_restore(self) -> bool {
         let voters: Vec<PodName> = self.view.observed.possible_voters().collect();
         let sealed = voters.iter().filter(|pod| self.view.is_sealed(pod)).count();
         self.is_forced() && self.repair.marker.is_some() && sealed >= quorum(voters.len())
     }
 
-    /// `None` if that is unknown, or there is no marker that still proves anything.
+    /// Whether a server still has the marker, and so has not applied the snapshot. `None` if that
+    /// is unknown, or if the repair has no unexpired marker.
     fn has_marker(self, pod: &PodName) -> Option<bool> {
         let marker = self
             .repair
@@ -472,7 +485,8 @@ impl<'a> Pass<'a> {
         marker.and(self.view.markers.get(pod)?.known().copied())
     }
 
-    /// Uploads the snapshot to a leader, until its marker is gone.
+    /// Creates a marker, uploads the snapshot, and waits until the marker is gone, which shows that
+    /// the leader has applied the snapshot.
     fn restore_on(self, leader: &PodName) -> Decision {
         let is_marked = self
             .repair
@@ -510,7 +524,8 @@ impl<'a> Pass<'a> {
             plan::may_upload(self.view),
         ) {
             (Decision::Act(_), Err(why)) => Decision::Wait(why),
-            // The cluster has accepted writes since an earlier process saved its data.
+            // Save the data again before the upload: an earlier process made the last backup, and
+            // the cluster has accepted writes since.
             (Decision::Act(_), _) if !self.memory.has_saved => store(Repair {
                 marker: None,
                 ..self.repair.preceded_by([Step::Save])
@@ -521,8 +536,9 @@ impl<'a> Pass<'a> {
 
     fn replicate(self, index: Option<u64>, previous_cluster_id: &str) -> Decision {
         let (view, pods) = (self.view, self.view.all_pods());
-        // With another cluster's Raft TLS key, a restarted server cannot reach those that still
-        // have the old one (`docs/facts/openbao.md` O35).
+        // Replaces the rolling restart with a restart of all pods at once. A snapshot of another
+        // cluster brings its own Raft TLS key, so a restarted server could not reach those that
+        // still use the old key (`docs/facts/openbao.md` O35).
         let together = || {
             let mut repair = self.repair.advanced();
             for step in repair
@@ -579,7 +595,8 @@ impl<'a> Pass<'a> {
         let Some(leader) = self.view.leader() else {
             return self.no_leader();
         };
-        // An old standby may serve badly, which its restart corrects. It only has to keep its vote.
+        // A server that has not restarted yet only needs to be unsealed, so that it can vote. It
+        // may serve requests incorrectly, but its restart fixes that.
         let is_old = |name: &PodName| old.iter().any(|it| it.pod.name == *name && !it.terminating);
         let is_up =
             |name: &&PodName| self.is_healthy(name) || is_old(name) && self.view.is_unsealed(name);
@@ -617,13 +634,15 @@ impl<'a> Pass<'a> {
             .last
             .as_ref()
             .is_some_and(|it| it.act == initialize && !it.has_succeeded);
-        // Clients may already use a restore that another process sent. Keys are needed to look.
+        // An earlier process may have restored the snapshot, and clients may already use it, so
+        // wait until the marker can be read. Do not wait if that needs unseal keys.
         let may_be_restored =
             self.repair.marker.is_some() && self.has_marker(pod).is_none() && health.keys.is_none();
         match memory.temporary {
             Some(_) if is_leader => self.restore_on(pod),
             Some(_) => Decision::Wait(format!("{pod} is not the leader yet")),
-            // An interrupted initialization leaves a server that is not initialized, and refuses another.
+            // After a failed attempt, start again instead: an interrupted initialization leaves a
+            // server that is uninitialized but refuses to be initialized.
             None if !health.initialized && !has_failed => Decision::Act(initialize),
             None if health.initialized && may_be_restored && !self.is_forced() => {
                 self.wait_for(pod)
@@ -632,7 +651,8 @@ impl<'a> Pass<'a> {
         }
     }
 
-    /// Nothing can use a temporary cluster whose root token was lost.
+    /// Discards the temporary cluster, which is unusable without its root token, and empties the
+    /// server for another attempt.
     fn start_again(self, pod: &PodName) -> Decision {
         let discard = Step::Discard { pod: pod.clone() };
         if self
@@ -692,7 +712,8 @@ impl<'a> Pass<'a> {
             }
             (_, None) => self.wait_for(name),
             (Restart::Undecided, Some(pod)) => decided(Restart::After(pod.restarts)),
-            // A deleted pod would not be recreated while a lower one is not Ready.
+            // Restart the process instead of deleting the pod. The StatefulSet would not recreate
+            // the pod while one with a lower ordinal is not Ready.
             (Restart::After(before), Some(pod)) if before == pod.restarts => {
                 self.request(Act::Terminate(name.clone()), waiting)
             }

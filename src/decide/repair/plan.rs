@@ -51,7 +51,8 @@ pub(crate) fn kept_cluster(
     }
 }
 
-/// `cluster_id` is the result of [`kept_cluster`].
+/// Plans a new repair, or continues or cancels the `stored` one. `cluster_id` is the result of
+/// [`kept_cluster`].
 pub(crate) fn plan(
     request: &Request,
     stored: Option<&Repair>,
@@ -150,7 +151,8 @@ pub(crate) fn plan(
     })
 }
 
-/// What the user states about the seal key can change until the snapshot is restored.
+/// Whether `goal` continues the stored repair. The goals must be equal, except that the user may
+/// add or drop `--different-seal-key` until the snapshot is restored.
 fn continues(stored: &Repair, goal: &Goal) -> bool {
     let is_restored = stored
         .completed()
@@ -168,7 +170,8 @@ fn continues(stored: &Repair, goal: &Goal) -> bool {
     }
 }
 
-/// The answer to `repair quorum` without a survivor. It never starts a recovery.
+/// The refusal of `repair quorum` without `--survivor`. It suggests a survivor if there is one, but
+/// the user must name it.
 pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
     let status = Command::baoctl("status", cluster);
     let mut leaders = leadership::claimants(&view.observed).map(|it| &it.pod.name);
@@ -183,7 +186,8 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
     let candidates = voters.iter().filter(|pod| {
         view.index(pod).is_some() && view.condition(pod) != Some(ProblemId::SeveralClusters)
     });
-    // Of equals, the oldest version that can lead keeps a rollback possible.
+    // Prefer the highest index. On a tie, prefer the oldest version that can still lead, which
+    // keeps a rollback possible.
     let rank = |pod: &&PodName| {
         let (observed, version) = (
             &view.observed,
@@ -241,7 +245,7 @@ impl<'a> Draft<'a> {
         )
     }
 
-    /// Refuses a risk, or else warns of it.
+    /// Refuses a risk of data loss. With `--accept-data-loss`, only warns about it.
     fn risk(&mut self, why: String, remedy: Option<String>) -> Result<(), Refusal> {
         if self.request.options.accepts_data_loss {
             self.warnings.push(why);
@@ -251,13 +255,14 @@ impl<'a> Draft<'a> {
         Err(refusal.hint(ACCEPT))
     }
 
-    /// Adds a volume that will be emptied.
+    /// Adds this pod's volume to the plan, and checks that its server may safely start empty.
     fn empties(&mut self, pod: &PodName) -> Result<(), Refusal> {
         self.volumes.push(checks::volume(pod, self.view)?);
         checks::starts_empty(pod, self.view, self.request)
     }
 
-    /// Starts a blocked server. Its pod is replaced first, which ends its restart backoff.
+    /// The steps that start a server empty and join it, after its data was set aside. The pod is
+    /// replaced first, which ends its restart backoff.
     fn rebuilds(&self, pod: &PodName) -> [Step; 3] {
         [
             replace(pod),
@@ -268,7 +273,8 @@ impl<'a> Draft<'a> {
 
     fn join(&self, pod: &PodName) -> Step {
         let view = self.view;
-        // Without a leader, only the survivor's list shows who had no vote.
+        // Keep a former non-voter as a non-voter. Without a leader, only the survivor's member list
+        // shows which servers those were.
         let had_no_vote = view.other_list.as_ref().is_some_and(|list| {
             list.voters().count() >= 3 && list.peer(pod).is_some_and(|it| !it.voter)
         });
@@ -312,7 +318,8 @@ impl<'a> Draft<'a> {
         checks::rejoins(pod, leader, self.set, view)?;
         self.empties(pod)?;
         let name = || pod.clone();
-        // A stopped server can neither be the leader nor join again while it is removed.
+        // Stop the server before removing it from Raft, so that it can neither become the leader
+        // nor join again in the meantime.
         Ok(vec![
             Step::SetAside { pod: name() },
             replace(pod),
@@ -431,13 +438,13 @@ impl<'a> Draft<'a> {
             pod: it.pod.name.clone(),
         });
         let mut steps = Vec::from_iter(save);
-        // An empty server would join any leader that still runs, so all stop first.
+        // Stop all servers first, because an empty server would join any leader that still runs.
         steps.extend(pods.iter().map(|pod| Step::SetAside { pod: pod.clone() }));
         steps.extend([
             Step::Replace { pods: pods.clone() },
             Step::Unblock { pod: name() },
             Step::Bootstrap { pod: name() },
-            // Until it restarts, the server keeps the Raft TLS key of the temporary cluster.
+            // Restart the server, because until then it keeps the temporary cluster's Raft TLS key.
             replace(first),
             Step::Unseal { pod: name() },
         ]);
@@ -500,7 +507,8 @@ impl<'a> Draft<'a> {
             )
         })?;
         let mut steps = vec![Step::TrySave { pod: name.clone() }];
-        // Returning members could elect a leader on the old history, and depose the survivor.
+        // Stop the other servers first. If they returned, they could elect a leader with the old
+        // data and depose the survivor.
         steps.extend(others.iter().map(|pod| Step::SetAside { pod: pod.clone() }));
         steps.extend((!others.is_empty()).then(|| Step::Replace {
             pods: others.clone(),
@@ -545,7 +553,8 @@ impl<'a> Draft<'a> {
         }
     }
 
-    /// Refuses a survivor if another server may have more, or no recovery is needed.
+    /// Refuses a survivor that may lack data which another server has, and a recovery when enough
+    /// voters are unsealed for an election. `--accept-data-loss` makes these warnings.
     fn compare(&mut self, survivor: &PodName, lost: &[PodName]) -> Result<(), Refusal> {
         let view = self.view;
         let own = view.health(survivor).and_then(|it| it.cluster_id.as_ref());
@@ -598,7 +607,8 @@ fn replace(pod: &PodName) -> Step {
     }
 }
 
-/// The address that a server advertises now. Raft can list an earlier one.
+/// The Raft address that a server advertises now. Prefers the configuration, because the member
+/// list can hold an outdated address.
 fn raft_address(pod: &Pod, view: &View) -> Option<String> {
     let config = view
         .server(&pod.pod.name)
@@ -629,7 +639,8 @@ pub(super) fn may_remove<'a>(pod: &PodName, view: &'a View) -> Result<&'a Pod, S
     if let Some(why) = view.observed.membership.unknown() {
         return Err(format!("cannot read the Raft configuration: {why}"));
     }
-    // The leader's list counts, because after a recovery it has fewer voters than there are pods.
+    // Count the voters in the Raft configuration, not the pods: after a recovery, there are fewer
+    // voters than pods.
     let voters: Vec<_> = view
         .list()
         .into_iter()
@@ -650,8 +661,9 @@ pub(super) fn may_remove<'a>(pod: &PodName, view: &'a View) -> Result<&'a Pod, S
     Ok(leader)
 }
 
-/// The leader, if every server would receive a snapshot from it. One that missed it could return
-/// with the old data, and with a Raft TLS key that the others no longer accept.
+/// The leader, if every server is healthy enough to receive a restored snapshot from it. A server
+/// that missed the snapshot could return with the old data, and with a Raft TLS key that the others
+/// no longer accept.
 pub(super) fn may_upload(view: &View) -> Result<&Pod, String> {
     let mut problems = view.whole.problems.iter();
     match problems.find(|it| !it.pods.is_empty() && it.id != ProblemId::NonVoter) {
