@@ -79,7 +79,8 @@ fn new_restart(beginning: &Beginning<'_>) -> Result<RunChoice, Refusal> {
         "To apply the template, which also restarts the pods",
         Command::baoctl("upgrade rolling", &beginning.cluster.reference),
     );
-    // The version in the status is only the image's tag.
+    // Prefer the version that a server reports. On a chart cluster, the version in the status is
+    // only taken from the image's tag.
     let observed = beginning.observed;
     let reported = observed.nodes.values().find_map(NodeView::version);
     let mut run = restart::begun(beginning, reported, apply)?;
@@ -88,7 +89,8 @@ fn new_restart(beginning: &Beginning<'_>) -> Result<RunChoice, Refusal> {
     Ok(RunChoice::new_run(run))
 }
 
-/// The template changed during the restart, and a later command may already have applied it.
+/// Whether the template has changed since the restart began. A later command may already have
+/// retargeted the run to that template.
 fn has_become_an_upgrade(run: &RunRecord, beginning: &Beginning<'_>) -> bool {
     let voters = beginning.observed.voters.known();
     run.from != run.target.version

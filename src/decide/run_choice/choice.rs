@@ -26,7 +26,8 @@ pub enum RunChoice {
 }
 
 impl RunChoice {
-    /// There is nothing to do, unless a server reports another version than the spec or the tag.
+    /// The result when no change is pending: `Nothing`, or a refusal with `remedy` if a server
+    /// reports a version other than `version`.
     pub(super) fn there_already(
         beginning: &Beginning<'_>,
         version: &Version,
@@ -48,7 +49,7 @@ impl RunChoice {
         Err(refusal.steps([remedy]))
     }
 
-    /// The same choice for a run whose record was built from the cluster and is not stored yet.
+    /// Marks the run as new, because its record was built from the cluster and is not stored yet.
     pub(super) fn unrecorded(self) -> Self {
         match self {
             Self::Run { run, .. } => Self::Run {
@@ -59,8 +60,9 @@ impl RunChoice {
         }
     }
 
-    /// An upgrade to the declared version ends the user's pause even if it has nothing to do,
-    /// so that a sync without a version change does not leave the operator paused.
+    /// Turns `Nothing` into ending the user's pause, if there is one. An upgrade to the declared
+    /// version does this so that a GitOps sync without a version change does not leave the operator
+    /// paused.
     pub(super) fn or_end_pause(self, beginning: &Beginning<'_>) -> Self {
         let Self::Nothing(why) = self else {
             return self;
@@ -72,7 +74,8 @@ impl RunChoice {
         }
     }
 
-    /// A risk that the user accepted for one version is not accepted for another.
+    /// Drops the version-specific waivers if the run has a new target, because the user accepted
+    /// those risks for another version.
     pub(super) fn with_waivers_that_apply(mut self, stored: Option<&RunRecord>) -> Self {
         let (Self::Run { run, .. }, Some(stored)) = (&mut self, stored) else {
             return self;
@@ -84,7 +87,8 @@ impl RunChoice {
             run.waivers.retain(|waiver| match waiver {
                 Waiver::AcceptOneWay => false,
                 Waiver::AllowNoSnapshot => !is_irreversible,
-                // A later release may have stored an id that this one does not know.
+                // Match by prefix, because a later release may have stored an id that this one
+                // lacks.
                 Waiver::IgnoreCheck(id) => !id.starts_with("version."),
                 Waiver::AllowDowntime | Waiver::WaitForUnseal | Waiver::NoToken => true,
             });

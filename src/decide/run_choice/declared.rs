@@ -14,7 +14,7 @@ use crate::{
     },
 };
 
-/// How far an upgrade without a run record has come.
+/// The progress of an upgrade that has no run record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Stage {
     /// The spec names a new version or image, and nothing has acted on it.
@@ -23,12 +23,14 @@ pub(crate) enum Stage {
     Started,
 }
 
-/// Returns `None` if the cluster is idle, has a run record, or has no operator.
+/// The stage of an upgrade that baoctl has not recorded. Returns `None` if the cluster is idle, has
+/// a run record, or has no operator.
 pub(crate) fn stage(cluster: &Cluster, observed: &Observation) -> Option<Stage> {
     if cluster.chart.is_some() || cluster.run != Fact::Known(None) {
         return None;
     }
-    // A change of image alone leaves no trace in the status.
+    // Also compare the pods with the template: the status does not show a rollout that changes only
+    // the image.
     let is_rolling_out =
         !cluster.spec.blue_green && observed.voters.known().is_some_and(has_pod_of_other_image);
     if cluster.operator_upgrade().is_some() || is_rolling_out || cluster.is_locked_for_upgrade() {
@@ -74,13 +76,14 @@ fn has_new_image(cluster: &Cluster, observed: &Observation) -> bool {
     if !spec.blue_green {
         return voters.image.as_deref().is_some_and(is_other);
     }
-    // The operator may write spec.image into blue's template, so only the pods show it.
+    // Compare the pods' images, because the operator may already have written `spec.image` into
+    // blue's template.
     let revision = cluster.declared_revision();
     let mut images = voters.pods.iter().filter_map(|pod| pod.image.as_deref());
     cluster.status.blue_revision() != Some(&revision) && images.any(is_other)
 }
 
-/// `spec.image`, if the spec already declares `version` as a change.
+/// Returns `spec.image` if the spec declares an upgrade to `version` that is not finished.
 pub(super) fn image(
     cluster: &Cluster,
     observed: &Observation,
@@ -90,7 +93,8 @@ pub(super) fn image(
     cluster.spec.image.clone().filter(|_| is_declared)
 }
 
-/// The image that the cluster ran before its spec named `target`.
+/// The image that the cluster ran on version `from`, before its spec named version `to` and the
+/// image `target`.
 pub(super) fn previous_image(
     observed: &Observation,
     from: &Version,

@@ -67,14 +67,14 @@ pub enum ColourGoal {
         version: Version,
         /// `--image`.
         image: Option<String>,
-        /// The other flags.
+        /// The flags other than `--to` and `--image`.
         options: ColourOptions,
     },
     /// `upgrade bluegreen` without `--to`: to the version that the spec declares.
     Declared {
         /// `--image`.
         image: Option<String>,
-        /// The other flags.
+        /// The flags other than `--image`.
         options: ColourOptions,
     },
     /// `upgrade promote`.
@@ -102,7 +102,7 @@ pub struct ColourOptions {
 }
 
 impl ColourOptions {
-    /// No flag was given.
+    /// The options when no flag is given.
     pub(crate) const DEFAULT: Self = Self {
         until: None,
         soak: Duration::ZERO,

@@ -44,7 +44,8 @@ pub fn choose(goal: &Goal, beginning: &Beginning<'_>) -> Result<RunChoice, Refus
     choose_with(goal, goal.driver_change(), beginning)
 }
 
-/// The same for a command that may take over the operator's upgrade.
+/// Like `choose`, but with an explicit `driver_change`, so that commands other than `resume` can
+/// take over the operator's upgrade.
 pub(crate) fn choose_with(
     goal: &Goal,
     driver_change: DriverChange,

@@ -70,8 +70,8 @@ impl Beginning<'_> {
         parse("status.currentVersion", current)
     }
 
-    /// The target of a command without `--to`. An unfinished run keeps its own, because a spec
-    /// that changed under it must stop it, not redirect it.
+    /// The target of a command without `--to`: `spec.version`, or the unfinished run's target. A
+    /// change to the spec during a run must halt the run, not retarget it.
     pub(super) fn declared_version(&self, stored: Option<&RunRecord>) -> Result<Version, Refusal> {
         match stored {
             Some(run) => Ok(run.target.version.clone()),
@@ -79,7 +79,8 @@ impl Beginning<'_> {
         }
     }
 
-    /// The image of `version`: the given one, the declared one, or one derived from the current.
+    /// The target image: `given` (`--image`), else the one that the spec declares, else one derived
+    /// from the current image. Empty if there is none.
     pub(super) fn image(&self, given: Option<&str>, from: &Version, version: &Version) -> String {
         let image = given.map(ToOwned::to_owned);
         let image = image.or_else(|| declared::image(self.cluster, self.observed, version));
@@ -103,8 +104,9 @@ impl Beginning<'_> {
             && image.is_none()
             && at_rest_with(self.cluster, &from.to_string())
             && declared::stage(self.cluster, self.observed).is_none();
-        // The status can name the target although the image never contained it. The checks of an
-        // irreversible upgrade depend on the version that really runs.
+        // Prefer the version that the voters run, because the checks of an irreversible upgrade
+        // depend on it. The status can name the target even if the image never contained that
+        // version.
         let running = image_version::of_voters(self.observed);
         let running = running.filter(|it| from == *version && *it != version && image.is_some());
         Ok((!there).then(|| running.cloned().unwrap_or(from)))

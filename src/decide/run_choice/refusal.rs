@@ -17,7 +17,7 @@ pub struct Refusal {
     pub message: String,
     /// The next steps, as lines of text.
     pub hints: Vec<String>,
-    /// The same hints as steps.
+    /// The next steps in structured form. `hints` is their text.
     pub next_steps: Vec<NextStep>,
     /// Whether this is a usage error, caused by the command line rather than the cluster.
     pub is_usage: bool,
@@ -101,7 +101,8 @@ pub(super) fn remove_record(cluster: &Cluster) -> Command {
     command.arg(format!("{}-", RunRecord::ANNOTATION))
 }
 
-/// A finished upgrade has no record, so its earlier version and its snapshot are unknown.
+/// Refuses a rollback when no upgrade is unfinished. The restore steps use placeholders, because a
+/// finished upgrade leaves no record of its earlier version or its snapshot.
 pub(super) fn nothing_to_roll_back(cluster: &ClusterRef, has_operator: bool) -> Refusal {
     let steps = restore_path::next_steps(&"the earlier version", None, cluster, has_operator);
     Refusal::new("this cluster has no unfinished upgrade to roll back")

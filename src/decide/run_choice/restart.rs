@@ -24,8 +24,9 @@ pub(super) fn require(run: &RunRecord, cluster: &ClusterRef) -> Result<(), Refus
     }
 }
 
-/// The record of a new restart. Every pod must match its template, because the restart would
-/// otherwise apply a change; `if_changed` is the remedy. `version` overrides the status.
+/// Builds the record of a new restart. Every pod must match its template, because the restart would
+/// otherwise apply a change; `if_changed` is the next step to suggest if one does not. If `version`
+/// is given, it is used instead of the version in the status.
 pub(super) fn begun(
     beginning: &Beginning<'_>,
     version: Option<&Version>,

@@ -26,7 +26,7 @@ use crate::{
     },
 };
 
-/// The record of the upgrade that [`declared::stage`] finds.
+/// Builds a record for the unrecorded upgrade that [`declared::stage`] finds.
 ///
 /// # Errors
 /// If the versions or the serving StatefulSet cannot be determined.
@@ -39,7 +39,8 @@ pub(crate) fn record(beginning: &Beginning<'_>) -> Result<RunRecord, Refusal> {
         None => beginning.current_version()?,
     };
     let to = parse("spec.version", &cluster.spec.version)?;
-    // With a stale digest, the status names a version that the servers have never run.
+    // Start from the oldest running version if the status is wrong. If the image is pinned to an
+    // old digest, the status names a version that the servers have never run.
     let running = image_version::of_responding_voters(observed);
     let is_stale = from == to || running.clone().all(|version| *version != from);
     let oldest = running.min().filter(|oldest| is_stale && **oldest < from);
@@ -56,7 +57,8 @@ pub(crate) fn record(beginning: &Beginning<'_>) -> Result<RunRecord, Refusal> {
     }
 }
 
-/// If the spec was set back to the old version, the upgrade is a rollback.
+/// Completes the record of a rolling upgrade. If the spec was set back to the old version, marks
+/// the run as a rollback.
 fn rolling(mut run: RunRecord, beginning: &Beginning<'_>) -> RunRecord {
     if run.target.version == run.from {
         let upgrade = beginning.cluster.status.upgrade.as_ref();
@@ -89,7 +91,8 @@ fn blue_green(mut run: RunRecord, beginning: &Beginning<'_>) -> Result<RunRecord
         return Ok(reverted(run, colours, beginning));
     }
     if colours.blue == colours.green {
-        // The operator stopped after it had renamed green to blue.
+        // The operator stopped after it had recorded green as the new blue, so compute the old
+        // blue's revision from the old version and image.
         let image = run.from_image.as_deref().unwrap_or_default();
         colours.blue = Revision::of(&run.from.to_string(), image, spec.replicas);
     }
@@ -109,8 +112,9 @@ fn blue_green(mut run: RunRecord, beginning: &Beginning<'_>) -> Result<RunRecord
     Ok(run)
 }
 
-/// The spec was set back and the operator forgot green. It keeps its lock and leaves the new
-/// image in `status.blueGreen.blueImage`, which is the only remaining hint of green's name.
+/// Builds the rollback of an upgrade whose spec was set back, after which the operator dropped
+/// green from the status. The operator keeps its lock and leaves the new image in
+/// `status.blueGreen.blueImage`, so green's name is derived from that image.
 fn reverted(mut run: RunRecord, mut colours: BlueGreenRun, beginning: &Beginning<'_>) -> RunRecord {
     let status = beginning.cluster.status.blue_green.as_ref();
     let image = status.and_then(|status| status.blue_image.as_deref());
@@ -119,7 +123,7 @@ fn reverted(mut run: RunRecord, mut colours: BlueGreenRun, beginning: &Beginning
         .unwrap_or_default();
     let version = image_version::by_tag(image, beginning.observed);
     let version = version.unwrap_or_else(|| run.from.clone());
-    // Without an image and replicas, the name belongs to no object.
+    // If green's image is unknown, use 0 replicas to get a name that matches no real object.
     let replicas = if image.is_empty() {
         0
     } else {
@@ -132,7 +136,8 @@ fn reverted(mut run: RunRecord, mut colours: BlueGreenRun, beginning: &Beginning
     run
 }
 
-/// The spec changed after green was created, so green's own pods show what it runs.
+/// Sets the run's target from the image of green's StatefulSet, because the spec has changed since
+/// green was created.
 fn aim_at_green(run: &mut RunRecord, green: &Revision, beginning: &Beginning<'_>) {
     let Beginning {
         cluster, observed, ..

@@ -54,12 +54,14 @@ pub(super) fn derive(
             .known()
             .and_then(|voters| voters.image.clone())
     })?;
-    // The spec may already name another version, with its image.
+    // If the tag is not `from`, try `spec.version`: the spec may already name a newer version and
+    // its image.
     let declared = || swap_tag(&present, &cluster.spec.version.parse().ok()?, to);
     swap_tag(&present, from, to).or_else(declared)
 }
 
-/// Returns `None` if OpenBao does not publish such an image for the target.
+/// Replaces the version `from` in an image's tag with `to`. Returns `None` if the image has a
+/// digest, its tag is not `from`, or the result is invalid or not published by OpenBao.
 pub(crate) fn swap_tag(image: &str, from: &Version, to: &Version) -> Option<String> {
     if image.contains('@') {
         return None;

@@ -18,8 +18,9 @@ use crate::{
     },
 };
 
-/// Chooses the run from the template and any unfinished run. `asked` is the version of the
-/// template's image, for when its tag does not show it.
+/// Chooses the run from the template and any unfinished run. `asked` is the value of `--to`: it
+/// must not contradict the image's tag, and supplies the version if the tag shows none. `image` is
+/// the value of `--image`, which is refused.
 pub(super) fn chosen(
     asked: Option<&Version>,
     image: Option<&str>,
@@ -64,15 +65,15 @@ pub(super) fn chosen(
             let remedy = beginning.change_to(&target.version);
             return RunChoice::there_already(beginning, &target.version, remedy);
         }
-        // Do not report that there is nothing to do while a pod is missing or unready: it may never
-        // recover.
+        // Start a run even though no pod is outdated. A pod is missing or not Ready and may never
+        // recover, so "nothing to do" would be misleading.
         None => (target.version.clone(), voters.image.clone()),
     };
     let run = begun((from, from_image), target, beginning);
     Ok(RunChoice::new_run(run))
 }
 
-/// The StatefulSet, once its controller has seen its template.
+/// The voters' StatefulSet. Refuses if its controller has not processed the latest template.
 pub(super) fn voters<'a>(beginning: &Beginning<'a>) -> Result<&'a Workload, Refusal> {
     let voters = match &beginning.observed.voters {
         Fact::Known(voters) => voters,

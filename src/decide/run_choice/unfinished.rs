@@ -23,7 +23,7 @@ use crate::{
     },
 };
 
-/// Chooses based on who started the unfinished upgrade and who should finish it.
+/// Chooses what to resume, based on who started the unfinished upgrade and who should finish it.
 pub(super) fn chosen(
     driver_change: DriverChange,
     end_pause: bool,
@@ -63,7 +63,7 @@ pub(super) fn chosen(
         return Err(Refusal::new(why).run("To finish it with baoctl", line));
     }
     let is_started = declared::stage(cluster, beginning.observed) == Some(Stage::Started);
-    // When the pause ends, the operator continues its own upgrade.
+    // Ending a pause comes first, and needs no take-over: the operator then continues its upgrade.
     match pause_to_end(cluster, beginning.user, end_pause)? {
         Some(request) => Ok(RunChoice::EndPause(request)),
         None if is_started && driver_change == DriverChange::ToOperator => Ok(RunChoice::Nothing(

@@ -8,8 +8,8 @@ use crate::{
 /// The rollback of a rolling upgrade.
 pub(super) fn rolled_back(run: &RunRecord, image: Option<&str>, cluster: &Cluster) -> RunRecord {
     let mut back = turned_back(run, image);
-    // This waiver was needed only because the operator refused to render the target. It does render
-    // the old version, and admission may require the digest that it pins.
+    // Drop the waiver that bypassed the operator, which refused to render the target's template.
+    // The operator does render the old version, and admission may require the digest that it pins.
     if rendering::is_refused(run, cluster) {
         back.waivers.retain(|waiver| *waiver != rendering::waiver());
     }

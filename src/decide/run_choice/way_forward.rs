@@ -31,15 +31,17 @@ pub(super) fn turned_forward(
     }
     let mut changed = run.clone();
     changed.abandoned = None;
-    // Starting the rollback withdrew the consent to an irreversible upgrade. The logs may still
-    // show that the point of no return has passed, so that none is needed.
+    // Starting the rollback withdrew the consent to an irreversible upgrade, so require it again.
+    // It is not needed if the point of no return is known to have passed, which the servers' logs
+    // may still show.
     if goes.is_none() && !is_too_late {
         changed.waivers.retain(|it| *it != Waiver::AcceptOneWay);
     }
     changed.target.version = version.clone();
     let image = given_up(run, version, beginning);
     changed.target.ask_for(image.unwrap_or_default());
-    // The rollback dropped this waiver, but the operator still renders nothing for the target.
+    // Restore the waiver that the rollback dropped, because the operator still refuses to render a
+    // pod template for the target.
     let is_refused = colours.is_none() && rendering::is_refused(&changed, beginning.cluster);
     if is_refused && !rendering::is_waived(&changed) {
         changed.waivers.push(rendering::waiver());
