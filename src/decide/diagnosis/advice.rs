@@ -61,7 +61,7 @@ pub(crate) fn explanation(halt: &Halt, assessment: Assessment) -> Option<Problem
             .pod
             .as_ref()
             .is_none_or(|pod| problem.pods.contains(pod));
-        // The new version can be what keeps a server from leading.
+        // Skip these problems: the new version itself can cause them, so a rollback may clear them.
         let is_cause = !matches!(
             problem.id,
             ProblemId::CannotLead | ProblemId::NamespaceSealed
@@ -73,7 +73,8 @@ pub(crate) fn explanation(halt: &Halt, assessment: Assessment) -> Option<Problem
 /// A run that has halted, and what was observed afterwards.
 pub(crate) struct Halted<'a> {
     pub halt: &'a Halt,
-    /// Nothing points to another container or to the server's environment as the cause.
+    /// Whether the OpenBao image may be the cause, because nothing points to another container or
+    /// to the server's environment.
     pub image_in_question: bool,
     pub cluster: &'a ClusterRef,
     pub run: &'a RunRecord,
@@ -85,14 +86,15 @@ impl Halted<'_> {
     pub(crate) fn after_repair(&self, cause: Problem) -> Vec<NextStep> {
         let mut steps = cause.next_steps;
         steps.push(self.to_resume("When the cluster is healthy, run"));
-        // Removing green also removes its problem.
+        // Also offer the blue/green rollback, because removing green removes a problem in green.
         if self.run.kind().changes_membership() {
             steps.extend(self.rollback());
         }
         steps
     }
 
-    /// Repairs and the command that continues come first, then alternatives, then diagnosis.
+    /// The next steps after the halt, in this order: the fixes and the command to continue, the
+    /// alternatives, and the diagnostic commands.
     pub(crate) fn next_steps(&self, start_timeout: Duration) -> Vec<NextStep> {
         let Self {
             halt,
@@ -205,8 +207,8 @@ impl Halted<'_> {
                 } else {
                     "When the image is correct and available, run"
                 })];
-                // In a blue/green upgrade, another image needs another green. Without a leader,
-                // only a rollback replaces a pod.
+                // Suggest another image only if it can help. A blue/green upgrade would need a new
+                // green, and without a leader only a rollback replaces a pod.
                 let keeps_image = run.kind().changes_membership() || run.is_restart();
                 if !keeps_image && run.abandoned.is_none() && self.has_leader() {
                     steps.push(another_target::with_another_image(run, cluster));
@@ -235,7 +237,7 @@ impl Halted<'_> {
                 ),
             ],
             HaltReason::CannotLead => then(self.restarts(), THEN),
-            // When the pod exits, leadership moves as it does in a step-down.
+            // Suggest a restart: when the leader's pod exits, leadership moves as in a step-down.
             HaltReason::StepDownIgnored | HaltReason::StepDownFailed => {
                 let is_ignored = halt.reason == HaltReason::StepDownIgnored;
                 match pod.filter(|_| is_ignored || !self.has_leader()) {
@@ -389,7 +391,7 @@ impl Halted<'_> {
         }
     }
 
-    /// Restarts the servers that cannot lead, one at a time because each is a voter.
+    /// The steps to restart the servers that cannot lead, one at a time because each is a voter.
     fn restarts(&self) -> Vec<NextStep> {
         let first = self.halt.pod.as_ref();
         let others =
@@ -435,8 +437,8 @@ impl Halted<'_> {
         steps
     }
 
-    /// The steps for a cluster in which every server is old, and none can lead because a new one
-    /// has led before.
+    /// The steps for an outage in which every server runs the old version, and none can become
+    /// leader because a server of the new version has already led.
     fn no_old_leader(&self) -> Vec<NextStep> {
         let Self {
             halt,
@@ -459,7 +461,8 @@ impl Halted<'_> {
         let Some(pod) = pod.filter(|_| halt.reason == HaltReason::NoLeader) else {
             return Vec::new();
         };
-        // The chart's StatefulSet must stay at OnDelete.
+        // On a Helm chart cluster, delete the pod instead of setting a partition, because the
+        // StatefulSet must stay at `OnDelete`.
         let replace = if run.kind().uses_partition() {
             let held = json!({ "spec": { "updateStrategy": {
                 "type": "RollingUpdate", "rollingUpdate": { "partition": pod.ordinal },
@@ -523,7 +526,7 @@ impl Halted<'_> {
         let is_too_late = irreversible::shut_by(&run.from, run, observed).is_some()
             || (run.blue_green.as_ref().zip(status))
                 .is_some_and(|(colours, status)| status.removes_blue(&colours.green));
-        // Without a leader, only a pod that another image could fix is replaced.
+        // Without a leader, a rollback can only replace a pod that another image could fix.
         let is_replaced = matches!(
             halt.reason,
             HaltReason::ImagePullFailed | HaltReason::CrashLoop
@@ -531,7 +534,8 @@ impl Halted<'_> {
         let is_possible = (self.has_leader() || is_replaced && self.image_in_question)
             && !is_too_late
             && run.from != run.target.version;
-        // A rollback recreates the pod too, so it would meet the same problem.
+        // If the cause is not the image, it must be fixed first: a rollback also recreates the pod,
+        // and would hit the same problem.
         let would_recur =
             halt.reason.is_of_the_surroundings() || is_replaced && !self.image_in_question;
         let when = if would_recur && run.kind().replaces_pods() {
@@ -543,7 +547,7 @@ impl Halted<'_> {
             .then(|| another_target::back(run, self.cluster, when))
     }
 
-    /// Commands that only read.
+    /// The read-only commands that help to find the cause.
     fn diagnosis(&self) -> Vec<NextStep> {
         let Self {
             halt,

@@ -33,7 +33,7 @@ fn is_template_the_users(run: &RunRecord) -> bool {
     run.kind().target_source() == TargetSource::Template
 }
 
-/// Continues at the same version with another image.
+/// The step that continues the run to the same version with another image.
 pub(crate) fn with_another_image(run: &RunRecord, cluster: &ClusterRef) -> NextStep {
     if is_template_the_users(run) {
         let description = "To use another image, change it in the template, then run";
@@ -46,7 +46,7 @@ pub(crate) fn with_another_image(run: &RunRecord, cluster: &ClusterRef) -> NextS
     )
 }
 
-/// Rolls back. `when` is added to the description.
+/// The step that rolls the run back. `when` follows "To roll back" in its description.
 pub(crate) fn back(run: &RunRecord, cluster: &ClusterRef, when: &str) -> NextStep {
     let from = &run.from;
     if is_template_the_users(run) {
@@ -54,7 +54,8 @@ pub(crate) fn back(run: &RunRecord, cluster: &ClusterRef, when: &str) -> NextSte
             format!("To roll back{when}, set the template's image back to {from}, then run");
         return NextStep::run(description, run.resume_command(cluster));
     }
-    // Chart clusters refuse `upgrade rollback`, and a take-over may not be recorded yet.
+    // Suggest `upgrade rolling --to` if `upgrade rollback` could be refused: on a chart cluster, or
+    // after a take-over, which may not be recorded yet.
     let command = if run.blue_green.is_none() && (run.template_image.is_some() || run.took_over) {
         rolling(run, cluster, from)
     } else {
@@ -63,7 +64,7 @@ pub(crate) fn back(run: &RunRecord, cluster: &ClusterRef, when: &str) -> NextSte
     NextStep::run(format!("To roll back{when}"), command)
 }
 
-/// Finishes the upgrade that a rollback gave up. Empty if the run is not a rollback.
+/// The step that abandons a rollback and finishes the upgrade. Empty if the run is not a rollback.
 pub(crate) fn forward(run: &RunRecord, cluster: &ClusterRef) -> Vec<NextStep> {
     let step = |left: &Version| {
         if is_template_the_users(run) {

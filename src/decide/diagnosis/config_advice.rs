@@ -34,7 +34,8 @@ pub(crate) fn steps(
         (_, None) => "Check that the Service's selector and target port match the leader's pod",
     };
     let mut steps = vec![NextStep::note(fix)];
-    // A run cannot replace a pod that is not Ready, or one that matches its template.
+    // The user must delete the pod: a run cannot replace one that is not Ready or that already
+    // matches its template.
     steps.extend(halt.pod.iter().map(|pod| {
         let command = Command::kubectl(&cluster.namespace, "delete pod").arg(pod);
         NextStep::run("After the fix, recreate the pod", command)

@@ -16,7 +16,8 @@ use crate::{
     },
 };
 
-/// What to fix before an unfinished run can continue. `about` is a pod that was already reported.
+/// What to fix before an unfinished run can continue. The pod `about` is left out of the failing
+/// pods, because the caller already reports it.
 pub(crate) fn obstacles(
     about: Option<&PodName>,
     run: &RunRecord,
