@@ -88,7 +88,7 @@ pub(crate) fn outline(
 struct Draft<'a> {
     run: &'a RunRecord,
     observed: &'a Observation,
-    /// Whether the incoming side already has the leader.
+    /// Whether the leader is already in the target StatefulSet: green, or blue in a rollback.
     led: bool,
     colours: &'a BlueGreenRun,
     replicas: Option<&'a Workload>,
@@ -281,7 +281,8 @@ impl<'a> Draft<'a> {
         self.rest();
     }
 
-    /// Claims are replaced only if green has no StatefulSet and no Raft member.
+    /// Adds the step that deletes the claims of an earlier green. The run deletes them only if
+    /// green has no StatefulSet and no Raft member.
     fn delete_leftover_claims(&mut self) {
         let green = &self.colours.green;
         let pods = green.pods(self.cluster, self.run.target.replicas);
@@ -308,7 +309,7 @@ impl<'a> Draft<'a> {
         }
     }
 
-    /// The claims that are not being deleted already.
+    /// The claims in the list that `of` selects, except those that are already being deleted.
     fn volumes(&self, of: fn(&ColourParts) -> &Vec<Volume>) -> Vec<&'a Volume> {
         let parts = self.observed.colour_parts.known().and_then(Option::as_ref);
         let volumes = parts.into_iter().flat_map(of);

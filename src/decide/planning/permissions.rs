@@ -26,11 +26,11 @@ pub struct Access {
     pub ca_from_secret: bool,
     /// Leaders are stepped down by the operator's Job.
     pub step_down_job: bool,
-    /// The snapshot is saved to the local disk.
+    /// Whether snapshot files are kept on the local disk. False in a rehearsal.
     pub keeps_files: bool,
     /// Why the servers' certificates cannot be verified. If set, the servers are not contacted.
     pub no_trust: Option<String>,
-    /// Another token is used if the login is refused.
+    /// Whether another token is available in case the JWT login is refused.
     pub has_spare_token: bool,
 }
 
@@ -64,8 +64,8 @@ pub(crate) fn permissions_with(
     let needs = NEEDS
         .iter()
         .filter(|need| need.purposes.contains(&purpose) && need.only.iter().all(holds))
-        // On a Helm chart cluster, this permission only serves to rule out an OpenBaoCluster of the
-        // same name.
+        // Do not require access to OpenBaoClusters on a Helm chart cluster, where it only serves to
+        // rule out one of the same name.
         .filter(|need| need.object != Object::Cluster || holds(&Condition::Operated));
     let mut list: Vec<Permission> = Vec::new();
     for need in needs {

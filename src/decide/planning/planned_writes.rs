@@ -110,7 +110,7 @@ fn of_pool(run: &RunRecord, observed: &Observation, pool: Pool) -> Vec<Action> {
             hold: Hold::OnDelete,
         });
     }
-    // If the operator pinned a digest, admission may deny the tag.
+    // Skip the image write if the operator pinned a digest, because admission may deny the tag.
     let is_pinned =
         run.target.admitted_image.is_some() && run.target.admitted_image == workload.image;
     if !is_pinned && rendering::due(run, observed, DriverChange::None).is_none() {
