@@ -3,7 +3,8 @@
 use super::{Preflight, Supplement};
 use crate::model::{check_id, command::Command, finding::Finding, version_data::Feature};
 
-/// A server without a working audit device cannot become leader.
+/// Checks for audit formats that the target removes. A server without a working audit device cannot
+/// become leader.
 pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     const ID: &str = check_id::VERSION_REMOVED_AUDIT;
     let (from, to) = (&preflight.run.from, &preflight.run.target.version);

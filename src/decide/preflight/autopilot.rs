@@ -116,9 +116,9 @@ fn health(preflight: &Preflight<'_>) -> Finding {
     }
 }
 
-/// Neither removing a member nor wiping its volume takes its ID off the list of permanent
-/// non-voters. The next server with that ID joins but is never promoted (`docs/facts/openbao.md`
-/// O24).
+/// Checks autopilot's list of permanent non-voters for current voters and for former members.
+/// Neither removing a member nor wiping its volume takes its ID off the list, so the next server
+/// with that ID joins but is never promoted (`docs/facts/openbao.md` O24).
 fn non_voter_list(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::RAFT_NON_VOTER_LIST;
     if let Some(finding) = deferred(preflight, ID) {

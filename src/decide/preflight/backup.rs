@@ -39,8 +39,9 @@ pub(super) fn check(
     findings.push(space(preflight));
 }
 
-/// A snapshot download blocks every step-down until it finishes (`docs/facts/openbao.md` O10). The
-/// run waits for the operator's backups, but cannot detect other downloads.
+/// Warns about running operator Jobs, because a snapshot download blocks every step-down until it
+/// finishes (`docs/facts/openbao.md` O10). The run waits for the operator's backups, but cannot
+/// detect other downloads.
 fn in_progress(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::RAFT_SNAPSHOT_IN_PROGRESS;
     let jobs = &preflight.survey.observed.active_jobs;
@@ -105,7 +106,7 @@ fn further_snapshot(
 
 fn snapshot(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = SNAPSHOT;
-    // The spec requires a snapshot before an upgrade, and a rollback is not one.
+    // `preUpgradeSnapshot` applies only to upgrades, so a rollback ignores it.
     let demanded = preflight.run.abandoned.is_none()
         && preflight
             .survey
@@ -119,7 +120,8 @@ fn snapshot(preflight: &Preflight<'_>) -> Finding {
             });
     let waived = preflight.intent.waives(&Waiver::AllowNoSnapshot)
         || preflight.run.waivers.contains(&Waiver::AllowNoSnapshot);
-    // The path is not taken from the run record: the user who resumes must specify it again.
+    // A run that started with `--snapshot` still needs one. The user who resumes must pass the flag
+    // again, because the path is not taken from the run record.
     let begun_with = preflight.run.snapshot_wanted.is_some();
     let demand = if demanded {
         "spec.upgrade.preUpgradeSnapshot requires a snapshot"
@@ -207,8 +209,8 @@ fn last_backup(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     Finding::pass(ID, message)
 }
 
-/// Estimates the snapshot's size from the operator's last backup. A full disk is also detected
-/// during the download, before anything is disrupted.
+/// Checks the free disk space against the size of the operator's last backup. A full disk is also
+/// detected during the download, before anything is disrupted.
 fn space(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::BACKUP_SPACE;
     let cluster = preflight.survey.observed.cluster.known();

@@ -19,7 +19,7 @@ const INDEPENDENT: &[&str] = &[
     check_id::BACKUP_SPACE,
 ];
 
-/// Checks that need the voters' StatefulSet, in addition to those of each server.
+/// Checks that need the voters' StatefulSet, in addition to `check_id::OF_SERVERS`.
 const NEED_VOTERS: &[&str] = &[
     check_id::WORKLOAD_REPLICAS_READY,
     check_id::WORKLOAD_REVISIONS_CLEAN,
@@ -59,7 +59,7 @@ const NEED_LEADER: &[&str] = &[
     check_id::COLOURS_CERTIFICATE,
 ];
 
-/// Checks that need a login, in addition to those of the token.
+/// Checks that need a login, in addition to `check_id::OF_TOKEN`.
 const NEED_LOGIN: &[&str] = &[
     check_id::BAO_STANDBY_FORWARDS,
     check_id::RAFT_VOTERS_ARE_PODS,
@@ -121,7 +121,7 @@ fn unreachable_servers(preflight: &Preflight<'_>, findings: &[Finding]) -> Optio
         return Some(check_id::BAO_TLS);
     }
     nodes::silent(preflight)?;
-    // If a server is also sealed, `bao.unsealed` reports only that.
+    // If another server is sealed, `bao.unsealed` reports only that, so use `bao.tls` as the cause.
     let reports_it =
         |it: &Finding| it.id == check_id::BAO_UNSEALED && it.verdict == Verdict::Unknown;
     Some(if findings.iter().any(reports_it) {
@@ -147,7 +147,7 @@ fn link_to(
         return;
     };
     let root = found.blocked_by.as_ref().unwrap_or(&found.id).clone();
-    // A cause is never blocked itself, so there are no chains.
+    // Never mark a finding as blocked if it is itself a cause, so that links do not form chains.
     let linked = findings.iter().filter_map(|it| it.blocked_by.clone());
     let causes: Vec<String> = linked.chain([root.clone()]).collect();
     for finding in findings {
@@ -161,7 +161,8 @@ fn link_to(
     }
 }
 
-/// `raft.autopilot` never stops an upgrade, so it only warns if it cannot be evaluated.
+/// Whether a check could not be evaluated. For `raft.autopilot`, which never stops an upgrade, that
+/// shows as a warning instead of `Unknown`.
 fn is_unevaluated(preflight: &Preflight<'_>, finding: &Finding) -> bool {
     finding.verdict == Verdict::Unknown
         || (finding.id == check_id::RAFT_AUTOPILOT

@@ -12,7 +12,7 @@ enum Scope {
 
 use Scope::{All, Operator};
 
-/// In the order of the report.
+/// The ID, platforms and description of each check, in the order of the report.
 #[rustfmt::skip]
 const CATALOG: &[(&str, Scope, &str)] = &[
     (check_id::KUBE_REACHABLE, All, "the Kubernetes API server responds"),

@@ -42,7 +42,8 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
         if cluster.status.initialized {
             Finding::pass(check_id::CLUSTER_INITIALIZED, "status.initialized")
         } else if preflight.resuming && nodes.any(is_initialized) {
-            // The status was cleared, and a paused operator does not rewrite it.
+            // Only warn: the status was cleared during the run, and a paused operator does not
+            // rewrite it.
             Finding::warn(
                 check_id::CLUSTER_INITIALIZED,
                 "status.initialized is not true, but the servers report that they are initialized",

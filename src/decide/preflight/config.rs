@@ -26,7 +26,8 @@ pub(in crate::decide) fn to_be_replaced<'a>(
     servers.iter().filter(|server| !is_new(server)).collect()
 }
 
-/// Evaluates a check on the servers to be replaced, of which there is at least one.
+/// Evaluates `check` on the servers that are still to be replaced. Skips it if there are none, so
+/// `check` never gets an empty list.
 pub(super) fn judge_replaced(
     preflight: &Preflight<'_>,
     id: &str,
@@ -48,8 +49,9 @@ pub(super) fn judge_replaced(
 
 /// The result of a check that needs an unknown part of the configuration.
 ///
-/// With three or more voters, a wrong setting costs one standby: the run halts at the first
-/// new pod. A lack of access is then only a warning, and so is any gap during a rollback.
+/// With three or more voters, a wrong setting affects only one standby, because the run halts at
+/// the first new pod. It is then only a warning if baoctl lacks access to the configuration, or if
+/// the run is a rollback.
 pub(super) fn unverified(preflight: &Preflight<'_>, id: &str, what: &str, gap: &Gap) -> Finding {
     let message = format!("cannot verify {what}: {gap}");
     let is_tolerated = matches!(gap, Gap::Inaccessible(_)) || preflight.run.abandoned.is_some();
@@ -63,7 +65,8 @@ pub(super) fn unverified(preflight: &Preflight<'_>, id: &str, what: &str, gap: &
     ))
 }
 
-/// Shows what the new pods do differently. The other checks refuse the dangerous changes.
+/// Warns about each setting that differs in the new pods. Other checks refuse the dangerous
+/// changes.
 pub(super) fn differences(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::CONFIG_CHANGES;
     judge_replaced(preflight, ID, |servers| {

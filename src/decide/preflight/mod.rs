@@ -94,7 +94,8 @@ pub(crate) struct Supplement {
     pub(crate) record: RecordSupplement,
     pub(crate) evidence: Evidence,
     pub(crate) servers: Vec<ServerDetails>,
-    /// `None` if it was not needed, or the token may not read it.
+    /// Autopilot's settings for removing dead servers. `None` if they were not needed, or the token
+    /// may not read them.
     pub(crate) cleanup: Option<Fact<Cleanup>>,
     pub(crate) start_timeout: Duration,
     pub(crate) versions: VersionData,

@@ -22,7 +22,7 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     })
 }
 
-/// Returns `None` if the server keeps its ID.
+/// The finding for one server, or `None` if no change of its node ID is found.
 fn of_server(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
     let members = preflight.survey.observed.membership.known();
     let peer = members
@@ -34,17 +34,20 @@ fn of_server(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
     let now_is_generated = running.is_some_and(|it| it.gap.is_none() && it.node_id.is_none());
     let next = server.next.node_id.as_deref();
     if let (None, Some(gap)) = (next, &server.next.gap) {
-        // `workload.storage` reports the same gap, and each new server's ID is verified.
+        // Skip rather than fail: `workload.storage` already reports the unreadable configuration,
+        // and the run verifies each new server's ID.
         return Some(Finding::skipped(
             ID,
             format!("the new node ID is unknown: {gap}"),
         ));
     }
-    // A placeholder that baoctl cannot resolve can only be compared with the same placeholder.
+    // If the new ID contains an unresolved placeholder, compare it with the running configuration
+    // instead of the ID that Raft lists.
     let listed = listed.filter(|_| next.is_none_or(|id| !id.contains(['$', '<'])));
     let keeps = match (next, listed) {
         (Some(next), Some(listed)) => next == listed,
-        // A configured ID is never written to the volume, so the server would generate one.
+        // Without a configured ID, the server keeps its ID only if it generated that ID itself: a
+        // configured one is never written to the volume.
         (None, Some(listed)) => now != Some(listed) && (now_is_generated || is_uuid(listed)),
         (_, None) if now.is_some() || now_is_generated => next == now,
         (_, None) => {
@@ -67,7 +70,8 @@ fn of_server(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
         shown(listed.or(now)),
         shown(next),
     );
-    // Without the member list, this may be the pod whose wrong ID the user is reverting.
+    // Only warn on resume. Without the member list, the running ID may be the wrong one, which the
+    // user is now reverting.
     if preflight.resuming && listed.is_none() && preflight.run.target.replicas > 1 {
         return Some(Finding::warn(ID, message));
     }

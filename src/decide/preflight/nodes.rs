@@ -253,8 +253,8 @@ fn one_cluster_id(preflight: &Preflight<'_>) -> Finding {
     }
 }
 
-/// A standby proves that its setup succeeded by serving a read itself. If standby reads are
-/// disabled, every standby appears unable to lead (O20).
+/// Checks that standby reads are enabled. A standby proves that it can lead by serving a read
+/// itself, so with reads disabled, every standby appears unable to lead (O20).
 fn standby_reads(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = STANDBY_READS_CHECK;
     let run = preflight.run;
@@ -288,8 +288,8 @@ fn standby_reads(preflight: &Preflight<'_>) -> Finding {
     ))
 }
 
-/// A standby that cannot reach its leader reports a healthy status, but client writes through it
-/// fail (openbao#3676, openbao#3899).
+/// Checks that each standby forwarded a test write. A standby that cannot reach its leader reports
+/// a healthy status, but client writes through it fail (openbao#3676, openbao#3899).
 fn standby_forwards(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::BAO_STANDBY_FORWARDS;
     if let Some(finding) = deferred(preflight, ID) {

@@ -89,7 +89,8 @@ fn template(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     Finding::pass(CHECK, message)
 }
 
-/// Passes unless baoctl itself writes a new image to a cluster that verifies images.
+/// Returns a passing finding, or `None` if baoctl itself would write a new image to a cluster that
+/// verifies images.
 fn without_unverified_write(
     id: &str,
     preflight: &Preflight<'_>,
@@ -159,8 +160,9 @@ fn pinned(preflight: &Preflight<'_>, cluster: &Cluster, policy: ImageFailurePoli
             "{image} has no digest. The operator would pin one after the run, which changes the \
              pod template again"
         );
-        // Warn makes the digest optional, unless pinning it starts a rollout that the user has
-        // not accepted. Green's StatefulSet has `OnDelete`.
+        // With `failurePolicy: Warn`, the digest is optional, unless pinning it later would start a
+        // rollout that the user has not accepted. Green's StatefulSet has `OnDelete`, so it never
+        // rolls out.
         let is_harmless = preflight.run.kind() == RunKind::BlueGreen || is_waived(preflight);
         let verdict = if policy == ImageFailurePolicy::Warn && is_harmless {
             Verdict::Warn

@@ -78,7 +78,8 @@ fn list_mounts() -> [NextStep; 2] {
     ]
 }
 
-/// After the point of no return, a refusal would only leave the upgrade unfinished.
+/// Whether a rollback is still possible. If not, this check only warns, because a refusal would
+/// just leave the upgrade unfinished.
 fn is_reversible(preflight: &Preflight<'_>) -> bool {
     let run = preflight.run;
     irreversible::shut_by(&run.from, run, &preflight.survey.observed).is_none()
@@ -113,7 +114,8 @@ fn affected(
         })
     };
     let mounts = backends.mounted.iter().filter(|mount| {
-        // A mount without a pinned version loads the catalog entry without a version.
+        // A mount keeps working if it already uses an external plugin, or if the catalog has an
+        // unversioned entry, which a mount without a pinned version loads.
         let is_served = mount.external || registered(mount).contains(&"");
         removed.contains(&(&mount.plugin.kind, &mount.plugin.name))
             && (!is_served || is_dropped(mount))

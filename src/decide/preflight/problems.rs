@@ -24,7 +24,7 @@ const fn check_of(id: ProblemId) -> Option<&'static str> {
         ProblemId::StaleAddress => check_id::RAFT_ADDRESSES,
         ProblemId::NotReplicating => check_id::RAFT_IN_SYNC,
         ProblemId::VoterWithoutPod => check_id::RAFT_NO_STRANGERS,
-        // The corresponding checks already report these.
+        // The existing findings already describe these problems, so there is nothing to add.
         ProblemId::Unavailable | ProblemId::NamespaceSealed => return None,
     })
 }
@@ -46,7 +46,8 @@ pub(super) fn explain(
             *finding = Finding::new(&finding.id, verdict, messages.join("; ")).steps(steps);
         }
     }
-    // Any other remedy would treat the clusters as one, and could destroy the only copy of the data.
+    // If the servers form several clusters, remove the remedies of the Raft and token checks. They
+    // assume one cluster, and could destroy the only copy of the data.
     if assessment
         .problems
         .iter()
@@ -64,7 +65,7 @@ pub(super) fn explain(
     }
 }
 
-/// The verdict of a check that has a problem. `None` leaves the finding as it is.
+/// The new verdict for a finding that `problem` explains. `None` leaves the finding unchanged.
 fn verdict(preflight: &Preflight<'_>, finding: &Finding, problem: &Problem) -> Option<Verdict> {
     let is_unfinished = preflight.resuming || preflight.intent.take_over;
     match (finding.verdict, problem.id) {
@@ -73,7 +74,7 @@ fn verdict(preflight: &Preflight<'_>, finding: &Finding, problem: &Problem) -> O
             (verdict == Verdict::Warn).then_some(verdict)
         }
         (Verdict::Unknown, ProblemId::SeveralClusters) if is_unfinished => None,
-        // Replacing the pod may fix it, and an unfinished run must stay able to roll back.
+        // Only warn: replacing the pod may fix it, and an unfinished run must be able to roll back.
         (Verdict::Pass | Verdict::Warn | Verdict::Skipped, ProblemId::CannotLead) => {
             Some(Verdict::Warn)
         }

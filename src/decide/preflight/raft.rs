@@ -243,7 +243,8 @@ fn compare(preflight: &Preflight<'_>, membership: &Membership, workload: &Worklo
     )
 }
 
-/// A voter without a pod counts towards quorum but never responds, so waiting cannot help.
+/// Fails if a Raft voter has no pod. Such a voter counts towards quorum but never responds, so
+/// waiting cannot help.
 fn no_strangers(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::RAFT_NO_STRANGERS;
     if let Some(finding) = deferred(preflight, ID) {
@@ -280,7 +281,8 @@ fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
             let node = observed.node(&pod.pod.name);
             node.is_some_and(NodeView::is_unsealed)
         };
-        // During a blue/green upgrade, the voters can be in either StatefulSet.
+        // Count the serving voters from the Raft configuration, because during a blue/green upgrade
+        // they can be in either StatefulSet.
         let serving = match observed.membership.known() {
             Some(members) if members.voters().next().is_some() => {
                 quorum::alive(members, observed).count()

@@ -14,8 +14,8 @@ use crate::{
     },
 };
 
-/// The first 2.6 release that works under an older leader. Its listener is the same as before,
-/// and the operator accepts an upgrade from it.
+/// The version to upgrade to first: the earliest 2.6 release that works under an older leader. It
+/// needs no new listener configuration, and the operator accepts an upgrade from it.
 const INTERMEDIATE: Version = Version::new(2, 6, 3);
 
 pub(super) fn finding(preflight: &Preflight<'_>, cluster: &Cluster, reason: Reason) -> Finding {
@@ -61,8 +61,8 @@ pub(super) fn finding(preflight: &Preflight<'_>, cluster: &Cluster, reason: Reas
     Finding::fail(CHECK, message).steps(steps)
 }
 
-/// A step in which baoctl sets the image. If the cluster verifies images, the user verifies and
-/// pins the image in the operator's place.
+/// The step that upgrades without the operator rendering the template. If the cluster verifies
+/// images, the step tells the user to verify and pin the image, as the operator would have.
 fn without_operator(mut run: RunRecord, cluster: &Cluster, description: &str) -> NextStep {
     let image = run.target.image.clone();
     let description = if !cluster.spec.verifies_images {
@@ -99,7 +99,7 @@ fn to_intermediate(run: &RunRecord) -> RunRecord {
 fn from_intermediate(run: &RunRecord) -> RunRecord {
     let mut second = run.clone();
     second.took_over = false;
-    // baoctl does not overwrite the snapshot of the first step.
+    // Use another file name, because baoctl refuses to overwrite the first upgrade's snapshot.
     let file = run.snapshot_wanted.as_ref();
     second.snapshot_wanted = file.map(|file| format!("{file}.{INTERMEDIATE}"));
     second

@@ -29,7 +29,7 @@ pub(super) fn removed(preflight: &Preflight<'_>, data: &VersionData) -> Finding 
     judge_replaced(preflight, ID, |servers| {
         let next = &servers[0].next;
         let seal = servers.iter().find_map(|server| server.next_seal());
-        // The server also sets up a disabled seal, to migrate from it.
+        // Include the disabled seals: the server sets them up too, to migrate from them.
         let mut used = seal
             .into_iter()
             .chain(next.disabled_seals.iter().map(String::as_str));
@@ -58,13 +58,14 @@ pub(super) fn removed(preflight: &Preflight<'_>, data: &VersionData) -> Finding 
     })
 }
 
-/// Changing the seal is a migration, in which every server is unsealed manually.
+/// Checks that the seal's type and key stay the same. Changing the seal is a migration, in which
+/// every server is unsealed manually.
 pub(super) fn unchanged(preflight: &Preflight<'_>, details: &[ServerDetails]) -> Finding {
     const ID: &str = check_id::CONFIG_SEAL;
     judge_replaced(preflight, ID, |servers| {
         match servers.iter().find_map(|server| change(server)) {
             None => {
-                // The configuration of a sealed server may be the one with the wrong key.
+                // Compare only unsealed servers: a sealed one may be running with the wrong key.
                 let observed = &preflight.survey.observed;
                 let unsealed = servers
                     .iter()
@@ -113,13 +114,14 @@ fn change(server: &Server) -> Option<(&str, &str)> {
         .filter(|config| config.gap.is_none());
     let configured = configured.map(|config| config.seal.as_deref().unwrap_or(SHAMIR));
     let from = server.reported_seal().or(configured)?;
-    // The user names a plugin freely, and the server reports the plugin's own type.
+    // A KMS plugin under another name is not a change: the user names a plugin freely, but the
+    // server reports the plugin's own type.
     let is_renamed = from != SHAMIR && server.next.declares("kms", to);
     (from != to && !is_renamed).then_some((from, to))
 }
 
-/// A server holds the key of a namespace only in memory, and gets it from the leader after a
-/// restart (`docs/facts/openbao.md` O33).
+/// Warns if namespaces with their own seal need their key holders. A server holds a namespace's key
+/// only in memory, and gets it from the leader after a restart (`docs/facts/openbao.md` O33).
 pub(super) fn namespaces(preflight: &Preflight<'_>, seals: &NamespaceSeals) -> Finding {
     const ID: &str = check_id::BAO_NAMESPACE_SEALS;
     let namespaces = &seals.found;

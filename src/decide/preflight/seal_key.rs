@@ -57,8 +57,8 @@ fn static_keys(running: &ConfigDetails, next: &ConfigDetails) -> Option<Finding>
                 let message = format!("{change}, so the new pods would not unseal");
                 return Some(Finding::fail(ID, message).remedy(keep(id)));
             }
-            // The leader encrypts the root key again only if there is a recovery key
-            // (`docs/facts/openbao.md` O34).
+            // The previous key is being dropped. Without a recovery key, the leader never
+            // re-encrypts the root key, so that key is still needed (`docs/facts/openbao.md` O34).
             (None, _) if running.initializes_itself || next.initializes_itself => {
                 let message = format!(
                     "{change}, but a cluster that initialized itself has no recovery keys, so it still needs key {id}"
@@ -125,7 +125,8 @@ fn external_key(running: &ConfigDetails, next: &ConfigDetails) -> Option<Finding
             "Restore the previous key for this upgrade. If the key service can still decrypt with it, pass --ignore-check {ID}"
         )));
     }
-    // An unset value can be a default, or come from a Secret.
+    // Only warn about the other changes: a setting that appears unset may have a default, or come
+    // from a Secret.
     (!settings.is_empty()).then(|| {
         Finding::warn(
             ID,

@@ -21,7 +21,8 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
     findings.push(not_ready_addresses(preflight.survey));
 }
 
-/// Whether a permission is used only to verify the Services. Older Roles lack it.
+/// Whether the run can do without this permission, because it is used only to verify the Services.
+/// Roles from older releases lack it.
 pub(super) fn is_optional(preflight: &Preflight<'_>, permission: &Permission) -> bool {
     is_used(permission)
         && (permission.resource == "services" || preflight.run.kind().replaces_pods())
@@ -48,8 +49,9 @@ fn selectors(preflight: &Preflight<'_>) -> Finding {
         missing_label(tracked, service, server?)
     });
     if let Some(message) = doubt {
-        // Something other than the template can add labels, so only a new pod proves this.
-        // With one or two servers, that pod can already be the leader.
+        // Only warn, because something other than the template may add the label, and the run
+        // checks the first new pod. With one or two servers, fail: that pod can already be the
+        // leader.
         let finding = if downtime::is_unavoidable(preflight.run) {
             Finding::fail(CHECK, message)
         } else {
@@ -140,7 +142,7 @@ pub(in crate::decide) fn sent_to_sealed_pods(survey: &Survey) -> Option<String> 
             && reaches_a_server(service, survey)
     });
     let names: Vec<&str> = services.map(|service| service.name.as_str()).collect();
-    // With one server, there is no other pod to send them to.
+    // Do not warn about a single server, because clients have no other pod to use.
     (!names.is_empty() && survey.observed.voters.known()?.replicas > 1).then(|| {
         format!(
             "some requests through Service {} fail until each new pod is unsealed, because \

@@ -60,7 +60,8 @@ fn data_loss(server: &Server) -> Option<Finding> {
         .running
         .as_ref()
         .and_then(ServerConfig::data_location);
-    // This is not Raft if the server uses Raft only as `ha_storage`.
+    // Compare with the storage type that the server reports. It is not Raft if the server uses Raft
+    // only as `ha_storage`.
     let storage = server
         .reported
         .as_ref()
@@ -82,7 +83,7 @@ fn data_loss(server: &Server) -> Option<Finding> {
     ))
 }
 
-/// Why the data does not outlive the pod.
+/// Why the data would be lost with the pod, or `None` if it is on persistent storage.
 fn ephemeral(config: &ServerConfig) -> Option<String> {
     if let Some(at) = config.data_location() {
         return (!at.backing.is_persistent()).then(|| format!("keeps its Raft data at {at}"));

@@ -22,8 +22,9 @@ const AUTOPILOT: &str = "sys/storage/raft/autopilot/state";
 const CONFIGURATION: &str = "sys/storage/raft/configuration";
 const SNAPSHOT: &str = "sys/storage/raft/snapshot";
 
-/// Runs in the pod. `bao login -token-only` prompts without echo and stores nothing. The CLI talks
-/// to its own container, whose certificate is often not valid for 127.0.0.1.
+/// A shell script, run in the pod, that creates baoctl's policy and a token. `bao login
+/// -token-only` prompts without echo and stores nothing. TLS verification is off because the CLI
+/// connects to its own container, whose certificate is often not valid for 127.0.0.1.
 const CREATE: &str = "export BAO_SKIP_VERIFY=true; BAO_TOKEN=$(bao login -token-only) && export BAO_TOKEN && \
     bao write sys/policies/acl/baoctl policy=\"$0\" && bao token create -policy=baoctl -ttl=4h -field=token";
 
@@ -68,7 +69,8 @@ fn login(preflight: &Preflight<'_>, failure: Option<&LoginFailure>) -> Finding {
             finding(ID, format!("{FAILED}: {failure}")).steps(login_advice::steps(failure))
         }
     };
-    // Only the operator provides a login, so the user of a chart may not have a token yet.
+    // On a Helm chart cluster, also explain how to create a token. Only the operator provides a
+    // login, so the user may not have one yet.
     if preflight.run.kind().is_on_chart() {
         finding.steps(creation(preflight))
     } else {
@@ -126,8 +128,8 @@ fn capabilities(preflight: &Preflight<'_>) -> Finding {
         if unverified.is_empty() {
             return Finding::pass(ID, "the token has the required capabilities");
         }
-        // A denial is safe: the snapshot comes before every change, and the step-down is the first
-        // planned leader change.
+        // Only warn, because a later denial is safe: the snapshot comes before every change, and
+        // the step-down is the first planned leader change.
         let paths = unverified.join(" and ");
         Finding::warn(
             ID,
@@ -144,7 +146,8 @@ fn is_needed(preflight: &Preflight<'_>, login: &Login, need: &PathNeed) -> bool 
         STEP_DOWN => {
             preflight.run.target.replicas > 1 && preflight.intent.step_down != StepDownVia::Job
         }
-        // Either path lists the voters.
+        // The autopilot state is needed only if the token cannot read the Raft configuration,
+        // because either lists the voters.
         AUTOPILOT => !PATHS
             .iter()
             .any(|it| it.path == CONFIGURATION && grants(login, it) == Some(true)),
@@ -155,7 +158,7 @@ fn is_needed(preflight: &Preflight<'_>, login: &Login, need: &PathNeed) -> bool 
     }
 }
 
-/// `None` if the path could not be checked.
+/// Whether the token has the capabilities in `need`. `None` if it may not list its capabilities.
 fn grants(login: &Login, need: &PathNeed) -> Option<bool> {
     let of = |wanted: &str| login.capabilities.iter().find(|(path, _)| path == wanted);
     let Some((_, granted)) = of(need.path) else {
@@ -175,7 +178,7 @@ fn idle_entry(preflight: &Preflight<'_>) -> Finding {
         if *can {
             return Finding::pass(ID, "the token can commit a no-op Raft entry");
         }
-        // An unfinished run has made progress without it.
+        // Only warn on resume, because the run has already made progress without this write.
         let finding = if preflight.resuming {
             Finding::warn
         } else {
@@ -224,7 +227,7 @@ fn lifetime(preflight: &Preflight<'_>) -> Finding {
             let soak = run.blue_green.as_ref().map_or(0, |it| it.soak_s);
             let expected =
                 expected_seconds(run.kind().changes_membership(), pods).saturating_add(soak);
-            // The estimate assumes that pods start within seconds.
+            // Require twice the estimate, which assumes that pods start within seconds.
             if left >= expected.saturating_mul(2) {
                 return Finding::pass(ID, format!("the token is valid for {left} s"));
             }

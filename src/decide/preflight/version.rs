@@ -203,7 +203,7 @@ fn image_tag(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
         )
         .remedy("Specify the image of the target version with --image");
     }
-    // The user may have built this image.
+    // Only warn about an image that OpenBao does not publish, because the user may have built it.
     if let Some((message, instead)) = discontinued(image) {
         return Finding::warn(ID, message).remedy(instead);
     }
@@ -354,7 +354,7 @@ pub(super) fn is_not_waived_by_id(
             let to = &preflight.run.target.version;
             irreversible::shut_by(to, preflight.run, &preflight.survey.observed).is_some()
         }
-        // A run that cannot tell whose claims these are could delete the wrong ones.
+        // If a resumed run cannot tell which claims are its own, it could delete the wrong ones.
         check_id::COLOURS_VOLUMES => preflight.resuming && finding.verdict == Verdict::Unknown,
         check_id::BACKUP_SNAPSHOT | check_id::CLUSTER_PAUSED_BY | check_id::CLUSTER_MIGRATION => {
             true

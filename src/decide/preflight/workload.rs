@@ -32,7 +32,8 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
         let allowed = preflight.intent.waives(&Waiver::AllowDowntime)
             || preflight.run.waivers.contains(&Waiver::AllowDowntime);
         match (workload.replicas, allowed) {
-            // Green takes over before blue is removed.
+            // Blue/green needs no downtime at any size, because green takes over before blue is
+            // removed.
             _ if preflight.run.kind().changes_membership() => {
                 Finding::pass(check_id::WORKLOAD_DOWNTIME, "the cluster stays available")
             }
@@ -242,8 +243,9 @@ fn grace(_: &Preflight<'_>, workload: &Workload) -> Finding {
     }
 }
 
-/// A drain during an upgrade would remove pods at the same time as the run. Also, a pod whose
-/// volume is bound to a cordoned node cannot be rescheduled.
+/// Checks for evictions, and for nodes that are cordoned or not Ready. A drain would remove pods at
+/// the same time as the run, and a pod whose volume is bound to a cordoned node cannot be
+/// rescheduled.
 fn node_drain(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::WORKLOAD_NODE_DRAIN;
     let survey = preflight.survey;
@@ -303,8 +305,8 @@ fn node_drain(preflight: &Preflight<'_>) -> Finding {
     })
 }
 
-/// A claim that was deleted while its pod runs disappears with the pod, so the replacement pod
-/// starts without data.
+/// Checks that each pod's claim outlives the pod. A claim that was deleted while its pod runs
+/// disappears with the pod, so the replacement pod starts without data.
 fn volumes(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::WORKLOAD_VOLUMES;
     let survey = preflight.survey;
@@ -367,8 +369,9 @@ fn lists_claims(permission: &Permission) -> bool {
     permission.verb == "list" && permission.resource == "persistentvolumeclaims"
 }
 
-/// Returns `None` if skipping the check cannot lose data: other voters have a copy, and a
-/// server that restarts empty must catch up before the next pod is replaced.
+/// Why the run must be able to list the claims. Returns `None` if skipping that check cannot lose
+/// data: other voters have a copy, and a server that restarts empty must catch up before the next
+/// pod is replaced.
 fn why_claims_are_required(preflight: &Preflight<'_>) -> Option<&'static str> {
     if preflight.run.kind().changes_membership() {
         return Some("a blue/green upgrade must not start servers on leftover volumes");
