@@ -87,3 +87,36 @@ fn every_page_is_requested_and_a_forbidden_kind_is_a_warning() {
         (&json!(0), Some(1))
     );
 }
+
+#[test]
+fn an_unfinished_run_is_listed_when_every_pod_of_a_chart_cluster_is_up_to_date() {
+    let api = MockApi::start("list-current", |request| {
+        let labels = json!({ "component": "server" });
+        let set = json!({ "apiVersion": "apps/v1", "kind": "StatefulSet",
+            "metadata": { "namespace": "a", "name": "prod", "uid": "u", "resourceVersion": "1", "generation": 2 },
+            "spec": { "replicas": 3, "serviceName": "prod-internal", "selector": { "matchLabels": labels },
+                "template": { "spec": { "containers": [{ "name": "openbao", "image": "openbao/openbao:2.7.2" }] } } },
+            "status": { "observedGeneration": 2, "replicas": 3, "updatedReplicas": 3 } });
+        let released = include_str!("fixtures/released/a8f8254/records/chart.yaml");
+        let released: Value = serde_yaml::from_str(released).expect("YAML");
+        let run = &released["record"];
+        match request.line.as_str() {
+            line if line.contains("/statefulsets") => Reply::Json(
+                json!({ "apiVersion": "v1", "kind": "List", "metadata": {}, "items": [set] }),
+            ),
+            line if line.contains("/leases/") => Reply::Json(
+                json!({ "apiVersion": "coordination.k8s.io/v1", "kind": "Lease",
+                    "metadata": { "annotations": { "baoctl.openbao.org/run": run } } }),
+            ),
+            _ => Reply::Status(404),
+        }
+    });
+    let output = command("status -A -o json")
+        .env("KUBECONFIG", api.kubeconfig("{token: t}"))
+        .output()
+        .expect("it runs");
+    let list: Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    let cluster = &list["clusters"][0];
+    assert_eq!(cluster["currentVersion"], "2.7.2", "{output:?}");
+    assert_eq!(cluster["unfinished"]["by"], "baoctl", "{cluster}");
+}

@@ -69,8 +69,9 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-/// Builds the cluster for a listing. Its pods and Lease are read only if the StatefulSet reports
-/// outdated pods, so that an idle cluster costs no request.
+/// Builds the cluster for a listing. Its pods are read only if the StatefulSet reports outdated
+/// ones. The Lease is always read, because a run or a repair can be unfinished while every pod is
+/// up to date.
 pub(crate) async fn listed(
     client: &Client,
     set: &StatefulSet,
@@ -81,30 +82,33 @@ pub(crate) async fn listed(
         status.observed_generation == set.metadata.generation
             && status.updated_replicas.unwrap_or_default() >= status.replicas
     });
-    if is_current {
-        let mut cluster = cluster_of(set, chart, reference, (&[], &Notes::new()))?;
-        cluster.status.current_version = Some(cluster.spec.version.clone());
-        return Ok(cluster);
-    }
-    let pods = Api::<core::v1::Pod>::namespaced(client.clone(), &reference.namespace);
-    let pods = pods
-        .list(&ListParams::default().labels(&chart.selector))
-        .await;
-    let pods = pods.map_err(|error| port_error("pods", error))?;
-    let pods = statefulsets::parse(set, &pods.items)?.pods;
+    let pods = if is_current {
+        Vec::new()
+    } else {
+        let pods = Api::<core::v1::Pod>::namespaced(client.clone(), &reference.namespace);
+        let pods = pods
+            .list(&ListParams::default().labels(&chart.selector))
+            .await;
+        let pods = pods.map_err(|error| port_error("pods", error))?;
+        statefulsets::parse(set, &pods.items)?.pods
+    };
     let leases = Api::<Lease>::namespaced(client.clone(), &reference.namespace);
-    match leases.get_opt(&lease_name(&reference.name)).await {
+    let mut cluster = match leases.get_opt(&lease_name(&reference.name)).await {
         Ok(lease) => {
             let notes = lease
                 .and_then(|it| it.metadata.annotations)
                 .unwrap_or_default();
-            cluster_of(set, chart, reference, (&pods, &notes))
+            cluster_of(set, chart, reference, (&pods, &notes))?
         }
-        Err(error) => Ok(Cluster {
+        Err(error) => Cluster {
             run: Fact::Unknown(port_error("the Lease", error).to_string()),
             ..cluster_of(set, chart, reference, (&pods, &Notes::new()))?
-        }),
+        },
+    };
+    if is_current {
+        cluster.status.current_version = Some(cluster.spec.version.clone());
     }
+    Ok(cluster)
 }
 
 /// Builds the cluster from a StatefulSet of the chart.
