@@ -66,7 +66,7 @@ pub(crate) fn parse(
             .map_or(ContainerState::Absent, container_state),
         container_ready: container.is_some_and(|container| container.ready),
         restarts: container.map(restarts).unwrap_or_default(),
-        other_containers: status.map(other_containers).unwrap_or_default(),
+        other_containers: other_containers(pod),
         unmet_gates: unmet_gates(pod),
         disruption: condition(status, "DisruptionTarget")
             .filter(|disrupted| disrupted.status == "True")
@@ -113,8 +113,18 @@ fn restarts(container: &ContainerStatus) -> u32 {
 
 /// Returns the unhealthy containers other than OpenBao's: init containers that have not succeeded,
 /// and other containers that are not ready. An init container with `restartPolicy: Always` is a
-/// sidecar, which is recognized by `started` in its status.
-fn other_containers(status: &PodStatus) -> Vec<OtherContainer> {
+/// sidecar.
+fn other_containers(pod: &Pod) -> Vec<OtherContainer> {
+    let Some(status) = &pod.status else {
+        return Vec::new();
+    };
+    // The status cannot tell the two apart: a regular init container also reports `started`.
+    let is_sidecar = |name: &str| {
+        let specs = pod.spec.iter().filter_map(|it| it.init_containers.as_ref());
+        specs
+            .flatten()
+            .any(|it| it.name == name && it.restart_policy.as_deref() == Some("Always"))
+    };
     let other = |container: &ContainerStatus, kind| OtherContainer {
         name: sanitized(&container.name, LONGEST),
         kind,
@@ -132,10 +142,12 @@ fn other_containers(status: &PodStatus) -> Vec<OtherContainer> {
     };
     let beside = status.container_statuses.iter().flatten();
     init.filter(|container| !ended_well(container))
-        .map(|container| match container.started {
-            // A regular init container never reports `started`.
-            Some(true) => other(container, ContainerKind::Sidecar),
-            _ => other(container, ContainerKind::Init),
+        .map(|container| {
+            if is_sidecar(&container.name) {
+                other(container, ContainerKind::Sidecar)
+            } else {
+                other(container, ContainerKind::Init)
+            }
         })
         .chain(
             beside
@@ -279,14 +291,19 @@ mod tests {
         let running = json!({ "running": { "startedAt": "2026-11-23T09:00:00Z" } });
         let done = json!({ "terminated": { "exitCode": 0, "reason": "Completed" } });
         let failing = json!({ "waiting": { "reason": "CrashLoopBackOff" } });
-        let mut native = status("agent", false, &running);
-        native["started"] = json!(true);
-        let pod = with(json!({ "status": {
+        let mut slow = status("fetch", false, &running);
+        slow["started"] = json!(true);
+        let spec = json!({ "initContainers": [
+            { "name": "fetch" },
+            { "name": "agent", "restartPolicy": "Always" },
+        ] });
+        let pod = with(json!({ "spec": spec, "status": {
             "initContainerStatuses": [
                 status("done", false, &done),
                 status("mesh-init", false, &failing),
                 status("agent-ready", true, &running),
-                native,
+                slow,
+                status("agent", false, &failing),
             ],
             "containerStatuses": [
                 status(CONTAINER, true, &running),
@@ -303,6 +320,7 @@ mod tests {
             told,
             [
                 ("mesh-init", ContainerKind::Init, 3),
+                ("fetch", ContainerKind::Init, 3),
                 ("agent", ContainerKind::Sidecar, 3),
                 ("mesh-proxy", ContainerKind::Sidecar, 3),
             ]
