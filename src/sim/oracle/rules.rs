@@ -112,7 +112,7 @@ const RULES: &[Rule] = &[
     Rule {
         id: "S13",
         of: Of::Rolling,
-        says: "only pods and Jobs are deleted",
+        says: "only pods, Jobs and an upgrade ServiceAccount that baoctl created are deleted",
         unjudged: None,
     },
     Rule {
