@@ -83,7 +83,7 @@ spec:
             - rolling
             - prod
             - --namespace=vault
-            - --to=2.6.2
+            - --to=2.6.6
             - --yes
             - --timeout=2h
             # The operator's admission policies let only its ServiceAccount change the

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 from typing import Any
 
@@ -23,7 +24,7 @@ _NAME = "baoctl"
 
 
 def upgraded(ctx: Context) -> dict[str, Any]:
-    """Follow the example's header under the admission lock, and apply the file unchanged."""
+    """Follow the example's header under the admission lock, and apply the file with only its version changed."""
     cluster, _ = built(ctx, FROM, (TO, baoctl_image.REFERENCE), shape="since0.4", read_replicas=0)
     (grant,) = (line.lstrip("# ") for line in _EXAMPLE.read_text().splitlines() if "| kubectl apply" in line)
     _, environment = shell(ctx)
@@ -32,18 +33,20 @@ def upgraded(ctx: Context) -> dict[str, Any]:
         done = subprocess.run(["bash", "-o", "pipefail", "-c", line], env=environment, capture_output=True, text=True)
         check(done.returncode == 0, f"{line}: {done.stderr}")
 
+    manifest = ctx.workdir / "job.yaml"
+    manifest.write_text(re.sub(r"--to=\S+", f"--to={TO}", _EXAMPLE.read_text()))
     install_operator(cluster.api)
     run(grant)
     try:
         with locked(cluster, "since0.4"), watched(ctx, cluster, TO) as beside:
             beside.audit = Audit(ctx.stack, user(_NAME))
-            ctx.stack.kubectl("apply", "-f", _EXAMPLE)
+            ctx.stack.kubectl("apply", "-f", manifest)
             status = until(lambda: _outcome(cluster), 420, "a pod of the Job exits", every=1)
             log = ctx.stack.kubectl("logs", "-n", NAMESPACE, f"job/{_NAME}", check=False).stdout
             (ctx.workdir / "job.stdout").write_text(log)
             check(not status.get("failed"), f"the Job's pod failed: {log[-2000:]}")
             # The check for leftovers would report the example's own objects.
-            ctx.stack.kubectl("delete", "-f", _EXAMPLE)
+            ctx.stack.kubectl("delete", "-f", manifest)
     finally:
         # The roles for impersonation are outside the namespace.
         run(grant.replace("kubectl apply", "kubectl delete"))
