@@ -38,7 +38,8 @@ const LONGER: Duration = Duration::from_secs(30 * 60);
 const AFTER_THE_FIX: &str = "Fix the error above, then run";
 const THEN: &str = "Then run";
 
-/// Whether a halt reports a symptom, whose cause an assessment may find.
+/// Whether a halt reason is only a symptom, so that checking the servers' health may find its
+/// cause.
 pub(crate) const fn may_be_explained(reason: HaltReason) -> bool {
     matches!(
         reason,
@@ -54,7 +55,8 @@ pub(crate) const fn may_be_explained(reason: HaltReason) -> bool {
     )
 }
 
-/// The problem that explains a halt. It must be one that neither waiting nor a rollback clears.
+/// The first problem that could have caused a halt: it affects the halt's pod, if the halt names
+/// one, and neither waiting nor a rollback clears it.
 pub(crate) fn explanation(halt: &Halt, assessment: Assessment) -> Option<Problem> {
     assessment.problems.into_iter().find(|problem| {
         let is_related = halt
@@ -82,7 +84,8 @@ pub(crate) struct Halted<'a> {
 }
 
 impl Halted<'_> {
-    /// The steps that fix the cause of the halt, and the command that continues afterwards.
+    /// The steps that fix the cause of the halt, then the command to resume. A blue/green run also
+    /// gets its rollback, if that could help.
     pub(crate) fn after_repair(&self, cause: Problem) -> Vec<NextStep> {
         let mut steps = cause.next_steps;
         steps.push(self.to_resume("When the cluster is healthy, run"));
@@ -102,7 +105,8 @@ impl Halted<'_> {
             observed,
             ..
         } = *self;
-        // These obstacles would stop the next run, whatever the reason for this halt.
+        // List what else would stop the next run, unless this run has lost its lock, Lease or
+        // record, or the cluster is gone.
         let mut steps = if halt.is_by_another() {
             Vec::new()
         } else {
@@ -140,8 +144,8 @@ impl Halted<'_> {
         steps
     }
 
-    /// The command that continues the run. If the record was removed, it starts the upgrade again,
-    /// because `resume` would exit 0 and do nothing.
+    /// The command that continues the run. If the cluster has no run record, the command starts the
+    /// upgrade again, because `resume` would exit 0 and do nothing.
     fn resume(&self) -> Command {
         let stored = self.observed.cluster.known().map(|cluster| &cluster.run);
         if matches!(stored, Some(Fact::Known(None))) {
@@ -171,7 +175,8 @@ impl Halted<'_> {
         leadership::leader(self.observed).is_ok()
     }
 
-    /// Whether the old version leads, and a step-down would let the new one take over.
+    /// Whether the upgrade can still be rolled back, but the leader's step-down could make it
+    /// irreversible by electing a server of the new version.
     fn is_at_point_of_no_return(&self) -> bool {
         leadership::leader(self.observed).is_ok_and(|leader| {
             let node = leader.pod.pod.clone();
@@ -180,7 +185,7 @@ impl Halted<'_> {
         })
     }
 
-    /// What fixes the cause, and the command that continues afterwards.
+    /// The steps that address this halt reason: usually a fix, then the command to resume.
     #[expect(clippy::too_many_lines, reason = "one arm for each halt reason")]
     fn repair(&self) -> Vec<NextStep> {
         let Self {
@@ -208,7 +213,8 @@ impl Halted<'_> {
                     "When the image is correct and available, run"
                 })];
                 // Suggest another image only if it can help. A blue/green upgrade would need a new
-                // green, and without a leader only a rollback replaces a pod.
+                // green StatefulSet, a restart or rollback keeps its image, and without a leader
+                // only a rollback replaces a pod.
                 let keeps_image = run.kind().changes_membership() || run.is_restart();
                 if !keeps_image && run.abandoned.is_none() && self.has_leader() {
                     steps.push(another_target::with_another_image(run, cluster));
@@ -271,7 +277,8 @@ impl Halted<'_> {
                             "If {pod} was removed from the cluster, it can rejoin only with an empty volume"
                         )));
                     }
-                    // In a blue/green upgrade, only the awaited pod is known to need a promotion.
+                    // Suggest a promotion only in a blue/green run. For other runs, `obstacles`
+                    // already lists the non-voters to promote.
                     run.kind().changes_membership().then(|| promotion(pod, members))
                 });
                 then(step.into_iter().collect(), THEN)
@@ -437,8 +444,9 @@ impl Halted<'_> {
         steps
     }
 
-    /// The steps for an outage in which every server runs the old version, and none can become
-    /// leader because a server of the new version has already led.
+    /// The steps for a `NoLeader` halt that an irreversible upgrade may have caused: once a server
+    /// of the new version has been the leader, no server of the old version can be. Empty for any
+    /// other halt.
     fn no_old_leader(&self) -> Vec<NextStep> {
         let Self {
             halt,
@@ -505,7 +513,7 @@ impl Halted<'_> {
                 | HaltReason::Sealed
                 | HaltReason::CannotLead
         );
-        // A faulty green can be removed, whatever is wrong with it.
+        // A blue/green rollback removes the green servers, so it also clears these problems.
         let is_about_green = run.kind().changes_membership()
             && matches!(
                 halt.reason,

@@ -20,7 +20,7 @@ pub(crate) fn is_on_the_way(run: &RunRecord, version: &Version) -> bool {
     version >= newest(run) || *version == run.from
 }
 
-/// `upgrade rolling` to this version, for a run that writes the template or the spec itself.
+/// The `upgrade rolling --to` command for `version`, with `--set-image` if the run uses it.
 fn rolling(run: &RunRecord, cluster: &ClusterRef, version: &Version) -> Command {
     let set_image = run.template_image.map(|_| "--set-image");
     Command::baoctl("upgrade rolling", cluster)
@@ -82,8 +82,8 @@ pub(crate) fn forward(run: &RunRecord, cluster: &ClusterRef) -> Vec<NextStep> {
     run.abandoned.iter().map(step).collect()
 }
 
-/// The rollback step, if the spec now names the run's original version and that version can still
-/// lead.
+/// The rollback step, if `spec.version` was set back to the run's original version and servers of
+/// that version can still become leader.
 pub(crate) fn as_asked_for(
     run: &RunRecord,
     observed: &Observation,

@@ -6,7 +6,7 @@ use crate::model::{
     next_step::NextStep,
 };
 
-/// How to fix the cause, and how to continue without fixing it.
+/// The steps that fix the cause. If a login failed, the last step suggests passing a token instead.
 pub(crate) fn steps(failure: &LoginFailure) -> Vec<NextStep> {
     let mut steps = match failure {
         LoginFailure::InvalidToken { .. } => {

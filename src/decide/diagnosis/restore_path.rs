@@ -13,8 +13,8 @@ use crate::{
     },
 };
 
-/// The run without its snapshot, if that was written by a version whose data the old one cannot
-/// use. Advice must not offer such a snapshot as a way to return.
+/// Returns a copy of the run for use in restore advice. The copy has no snapshot if a newer version
+/// wrote it and the run's original version cannot use its data.
 pub(crate) fn restorable(run: &RunRecord, supplement: &RecordSupplement) -> RunRecord {
     let mut run = run.clone();
     let version = supplement.snapshot_version(&run);
@@ -48,7 +48,8 @@ pub(crate) fn next_steps(
     } else {
         file.to_owned()
     };
-    // The operator's admission policy forbids a lower version, so only the chart can return in place.
+    // Only a Helm chart cluster can be restored in place. The operator's admission policy forbids a
+    // lower version, so an operator cluster needs a new cluster.
     if !has_operator {
         return vec![
             NextStep::note(format!(
