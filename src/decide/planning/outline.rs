@@ -81,7 +81,8 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str, kept_claims: &[St
         .into_iter()
         .filter_map(|kind| Some((kind, observed.workload(kind)?)))
         .filter(|(_, workload)| {
-            // Once the image is set, the partition releases the pods, so it needs no hold.
+            // Plan no step to stop the rollout once the template has the target image, because the
+            // run is then already lowering the partition.
             let begun = run.target.is_image(workload.image.as_deref());
             workload.replicas > 0 && !is_held(workload) && !begun
         })
@@ -231,8 +232,9 @@ impl Draft<'_> {
         }
     }
 
-    /// Whether the run first moves leadership to ordinal 0. Once the target is in the spec, the
-    /// leader stays until it is the last old voter.
+    /// Whether the run first moves leadership to ordinal 0, which reverse-ordinal order replaces
+    /// last. Once the target is in the spec or the template, the leader stays until it is the last
+    /// old voter.
     fn leads_first(&self) -> bool {
         let run = self.run;
         let voters = self.observed.workload(Pool::Voters);
@@ -251,8 +253,10 @@ impl Draft<'_> {
         voters.is_some_and(|voters| self.stays(pod, voters))
     }
 
-    /// Whether a pod is not replaced. A rollback restores the template of the pods that the upgrade
-    /// has not reached. A chart's template can have other pending changes, which replace every pod.
+    /// Whether the run leaves a pod in place because it already runs the target. In a rollback,
+    /// that includes the pods that the upgrade has not reached, because their template is restored.
+    /// A Helm chart cluster is the exception: its template can have other pending changes, which
+    /// replace every pod.
     fn stays(&self, pod: &Pod, workload: &Workload) -> bool {
         let run = self.run;
         let is_set_back = run.abandoned.is_some()
@@ -337,9 +341,10 @@ impl Draft<'_> {
         }
     }
 
-    /// Whether a voter is replaced by eviction rather than by the partition. That applies to voters
-    /// below the old leader and, in an irreversible upgrade, to the leader itself, because upgraded
-    /// pods below it must not be recreated at the old version.
+    /// Whether a voter is replaced by eviction rather than by lowering the partition. That applies
+    /// to voters with a lower ordinal than a leader of the old version. In an irreversible upgrade,
+    /// it also applies to that leader, unless its ordinal is 0, because upgraded pods below it must
+    /// not be recreated at the old version.
     fn is_passed_over(&self, ordinal: u32) -> bool {
         let one_way = is_one_way(&self.run.from, &self.run.target.version);
         let passes = |leader: &&Pod| {
@@ -366,8 +371,8 @@ impl Draft<'_> {
         ordinals
     }
 
-    /// Adds the step that moves leadership to the new version before the last old voter is
-    /// replaced.
+    /// Marks the point of no return of an irreversible upgrade, and adds the step that moves
+    /// leadership off the last old voter. A single server has no such step.
     fn last_voter(&mut self, pod: &PodName, alone: bool) {
         let one_way = is_one_way(&self.run.from, &self.run.target.version);
         if one_way {

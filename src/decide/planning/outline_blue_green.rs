@@ -281,8 +281,9 @@ impl<'a> Draft<'a> {
         self.rest();
     }
 
-    /// Adds the step that deletes the claims of an earlier green. The run deletes them only if
-    /// green has no StatefulSet and no Raft member.
+    /// Adds the step that deletes the volume claims left by an earlier green StatefulSet. That
+    /// requires `--delete-leftover-volumes`, or a status that shows that this upgrade created them.
+    /// Green must also have no StatefulSet and no Raft member.
     fn delete_leftover_claims(&mut self) {
         let green = &self.colours.green;
         let pods = green.pods(self.cluster, self.run.target.replicas);

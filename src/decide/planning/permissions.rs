@@ -16,7 +16,8 @@ use crate::model::{
     reason = "independent switches of the command line"
 )]
 pub struct Access {
-    /// Writes that the admission lock guards impersonate this `(namespace, name)` ServiceAccount.
+    /// The `(namespace, name)` of the ServiceAccount to impersonate for writes that the operator's
+    /// admission policy would otherwise deny (`--as-operator`).
     pub as_operator: Option<(String, String)>,
     /// The servers are reached by port-forward.
     pub port_forward: bool,
@@ -26,7 +27,8 @@ pub struct Access {
     pub ca_from_secret: bool,
     /// Leaders are stepped down by the operator's Job.
     pub step_down_job: bool,
-    /// Whether snapshot files are kept on the local disk. False in a rehearsal.
+    /// Whether snapshot files are saved to the local disk. False with `baoctl rehearse`, which uses
+    /// a simulated cluster.
     pub keeps_files: bool,
     /// Why the servers' certificates cannot be verified. If set, the servers are not contacted.
     pub no_trust: Option<String>,
@@ -64,8 +66,8 @@ pub(crate) fn permissions_with(
     let needs = NEEDS
         .iter()
         .filter(|need| need.purposes.contains(&purpose) && need.only.iter().all(holds))
-        // Do not require access to OpenBaoClusters on a Helm chart cluster, where it only serves to
-        // rule out one of the same name.
+        // On a Helm chart cluster, do not require access to OpenBaoClusters. baoctl uses it there
+        // only to check that no OpenBaoCluster has the same name.
         .filter(|need| need.object != Object::Cluster || holds(&Condition::Operated));
     let mut list: Vec<Permission> = Vec::new();
     for need in needs {

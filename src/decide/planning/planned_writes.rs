@@ -65,9 +65,10 @@ pub fn writes(run: &RunRecord, observed: &Observation) -> Vec<Action> {
     writes
 }
 
-/// The write that sets the target in the spec. If admission accepts that only after
-/// `ResetProgress`, returns the reset instead, because a dry run stores nothing. A version below
-/// `status.currentVersion` is never admitted, and its dry run shows that.
+/// The write that sets the target in the spec. If admission would accept it only after
+/// `ResetProgress` has reset `status.upgrade`, returns that reset instead: a dry run does not store
+/// the reset, so the spec write would be denied. A version below `status.currentVersion` is never
+/// admitted, so its spec write is kept to show the denial.
 fn declaration(run: &RunRecord, observed: &Observation) -> Action {
     let is_admitted_after_reset = |cluster: &Cluster| {
         let current = cluster.status.current_version.as_deref();
@@ -121,7 +122,8 @@ fn of_pool(run: &RunRecord, observed: &Observation, pool: Pool) -> Vec<Action> {
     writes
 }
 
-/// The write that releases one pod for replacement, if the StatefulSet has a pod.
+/// The write that makes Kubernetes replace one pod: an eviction or deletion for a voter, or a
+/// partition change for a read replica. `None` if every pod is missing or terminating.
 fn release(
     run: &RunRecord,
     observed: &Observation,
