@@ -1,4 +1,5 @@
-//! Checks of what the user may do in Kubernetes.
+//! Checks of the Kubernetes API: connectivity, clock skew, the user's permissions, and admission of
+//! the planned writes.
 
 use crate::model::{
     check_id,
@@ -155,8 +156,8 @@ fn admission(preflight: &Preflight<'_>) -> Finding {
     )
 }
 
-/// Describes the two ways to pass the operator's admission lock, with the minimum permissions for
-/// each (`docs/facts/operator.md` P14).
+/// Describes the flags that get a write past the operator's admission policy, with the minimum
+/// permissions for each (`docs/facts/operator.md` P14). Omits a flag that the user already passed.
 fn ways_through(preflight: &Preflight<'_>) -> String {
     let mut ways = Vec::new();
     if !preflight.as_operator {

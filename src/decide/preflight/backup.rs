@@ -121,7 +121,7 @@ fn snapshot(preflight: &Preflight<'_>) -> Finding {
     let waived = preflight.intent.waives(&Waiver::AllowNoSnapshot)
         || preflight.run.waivers.contains(&Waiver::AllowNoSnapshot);
     // A run that started with `--snapshot` still needs one. The user who resumes must pass the flag
-    // again, because the path is not taken from the run record.
+    // again, because a path stored in the cluster must not decide where this machine writes.
     let begun_with = preflight.run.snapshot_wanted.is_some();
     let demand = if demanded {
         "spec.upgrade.preUpgradeSnapshot requires a snapshot"

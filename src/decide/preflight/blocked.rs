@@ -68,8 +68,9 @@ const NEED_LOGIN: &[&str] = &[
     check_id::RAFT_NON_VOTER_LIST,
 ];
 
-/// Sets `blocked_by`, before waivers change any verdict. The most fundamental cause comes
-/// first, and a finding keeps the first cause that applies to it.
+/// Sets `blocked_by` on each check that could not be evaluated. Call this before waivers change any
+/// verdict. The most fundamental cause comes first, and a finding keeps the first cause that
+/// applies to it.
 pub(super) fn link(preflight: &Preflight<'_>, findings: &mut [Finding]) {
     let survey = preflight.survey;
     let observed = &survey.observed;
@@ -106,7 +107,7 @@ pub(super) fn link(preflight: &Preflight<'_>, findings: &mut [Finding]) {
     if survey.login.known().is_some_and(Login::is_root) {
         block(check_id::AUTH_NOT_ROOT, &needs_login);
     }
-    // Even with a leader and a login, these two checks need a response from the standbys.
+    // These two checks need a response from the standbys, even if the leader and the login work.
     if let Some(cause) = servers.filter(|_| survey.idle_entry.known().is_some()) {
         block(cause, &|id: &str| id == check_id::BAO_STANDBY_FORWARDS);
     }

@@ -93,8 +93,8 @@ fn not_overruled(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Fi
     ))
 }
 
-/// Counts the outdated pods, and warns if some already run the new template. Once the template
-/// changes, any deleted pod is recreated from it, and may already be the leader
+/// Counts the outdated pods, and warns if some already run the new template before the run starts.
+/// Once the template changes, any deleted pod is recreated from it, and may already be the leader
 /// (`docs/facts/chart.md` H2).
 fn behind(preflight: &Preflight<'_>, set: &Workload) -> Finding {
     const ID: &str = check_id::CHART_BEHIND;

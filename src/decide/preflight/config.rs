@@ -26,8 +26,8 @@ pub(in crate::decide) fn to_be_replaced<'a>(
     servers.iter().filter(|server| !is_new(server)).collect()
 }
 
-/// Evaluates `check` on the servers that are still to be replaced. Skips it if there are none, so
-/// `check` never gets an empty list.
+/// Evaluates `check` on the servers that are still to be replaced. `check` is not called if there
+/// are none, or if their configuration could not be read.
 pub(super) fn judge_replaced(
     preflight: &Preflight<'_>,
     id: &str,
@@ -47,11 +47,12 @@ pub(super) fn judge_replaced(
     }
 }
 
-/// The result of a check that needs an unknown part of the configuration.
+/// The result of a check that needs an unknown part of the configuration. The verdict is normally
+/// `Unknown`, which stops the run.
 ///
-/// With three or more voters, a wrong setting affects only one standby, because the run halts at
-/// the first new pod. It is then only a warning if baoctl lacks access to the configuration, or if
-/// the run is a rollback.
+/// It is only a warning if the run needs no downtime, and either baoctl lacks access to the
+/// configuration or the run is a rollback. A wrong setting then affects only one standby, because
+/// the run halts at the first new pod.
 pub(super) fn unverified(preflight: &Preflight<'_>, id: &str, what: &str, gap: &Gap) -> Finding {
     let message = format!("cannot verify {what}: {gap}");
     let is_tolerated = matches!(gap, Gap::Inaccessible(_)) || preflight.run.abandoned.is_some();

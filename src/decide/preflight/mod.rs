@@ -1,5 +1,5 @@
 //! The checks that run before the first change. Every check runs, even if another fails. A check
-//! that cannot be evaluated counts as failed.
+//! with the verdict `Unknown` could not be evaluated, and stops the run as a failure does.
 
 mod access;
 mod audit;
@@ -69,9 +69,11 @@ pub struct Preflight<'a> {
     pub resuming: bool,
     /// The data gathered from the cluster.
     pub survey: &'a Survey,
-    /// Whether writes that the admission lock guards impersonate the operator (`--as-operator`).
+    /// Whether baoctl impersonates the operator for writes that the operator's admission policy
+    /// would otherwise deny (`--as-operator`).
     pub as_operator: bool,
-    /// Whether those writes carry the maintenance annotation (`--maintenance-override`).
+    /// Whether baoctl adds the maintenance annotation to get writes past the operator's admission
+    /// policy (`--maintenance-override`).
     pub maintenance: bool,
     /// The user who runs the command.
     pub invoker: Invoker<'a>,
@@ -86,7 +88,8 @@ pub struct Invoker<'a> {
     pub asked: bool,
 }
 
-/// Further inputs of the checks. [`Preflight`] is public, so it cannot gain fields.
+/// Further inputs of the checks. They are separate because adding fields to the public
+/// [`Preflight`] would break its callers.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Supplement {
     pub(crate) image_failure_policy: ImageFailurePolicy,
@@ -157,7 +160,8 @@ fn is_before_point_of_no_return(preflight: &Preflight<'_>) -> bool {
     irreversible::is_ahead(preflight.run, &preflight.survey.observed)
 }
 
-/// Whether nothing stops the upgrade but checks that could not be evaluated.
+/// Whether at least one finding stops the upgrade, and all that do are checks that could not be
+/// evaluated.
 #[must_use]
 pub fn only_unknown(findings: &[Finding]) -> bool {
     let stopping = || findings.iter().filter(|finding| finding.verdict.stops());
@@ -187,8 +191,8 @@ fn is_waited_for(finding: &Finding) -> bool {
     }
 }
 
-/// Skips a check if logging in first requires creating the ServiceAccount. The check runs again
-/// after the run has begun, before its first change.
+/// Returns a skipped finding if baoctl cannot log in until it has created the login's
+/// ServiceAccount. The check runs again after the run has begun, before its first change.
 fn deferred(preflight: &Preflight<'_>, id: &str) -> Option<Finding> {
     preflight.survey.login_deferred.then(|| {
         Finding::skipped(

@@ -70,8 +70,8 @@ fn of_server(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
         shown(listed.or(now)),
         shown(next),
     );
-    // Only warn on resume. Without the member list, the running ID may be the wrong one, which the
-    // user is now reverting.
+    // Only warn if a run with several servers is resumed and the ID that Raft lists is unavailable.
+    // The running ID may be the wrong one, which the user is now reverting.
     if preflight.resuming && listed.is_none() && preflight.run.target.replicas > 1 {
         return Some(Finding::warn(ID, message));
     }

@@ -1,4 +1,5 @@
-//! Checks for restores, claims and policy reconciliation, which also control the cluster.
+//! Checks for operator features that can conflict with a run: a restore, management of the cluster
+//! by a claim resource, and reconciliation of OpenBao policies.
 
 use crate::model::{check_id, cluster::Cluster, command::Command, finding::Finding};
 

@@ -1,6 +1,6 @@
 //! Merges an error that several pods share.
 
-/// Replaces the pod's own name in an error that is otherwise the same for several pods.
+/// The placeholder for the pod's name in an error that is otherwise the same for several pods.
 const POD: &str = "<pod>";
 
 struct Group {

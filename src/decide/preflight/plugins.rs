@@ -79,7 +79,7 @@ fn list_mounts() -> [NextStep; 2] {
 }
 
 /// Whether a rollback is still possible. If not, this check only warns, because a refusal would
-/// just leave the upgrade unfinished.
+/// leave the upgrade unfinished.
 fn is_reversible(preflight: &Preflight<'_>) -> bool {
     let run = preflight.run;
     irreversible::shut_by(&run.from, run, &preflight.survey.observed).is_none()

@@ -1,4 +1,5 @@
-//! Adds causes and remedies from the cluster's assessment to the findings of the health checks.
+//! Adds the causes and remedies that `baoctl status` would report to the findings of the health
+//! checks.
 
 use super::Preflight;
 use crate::model::{

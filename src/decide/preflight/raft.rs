@@ -131,8 +131,9 @@ fn addresses(preflight: &Preflight<'_>, details: &[ServerDetails]) -> Finding {
     })
 }
 
-/// Finds servers that Raft addresses by pod IP. Raft never updates a member's address, so the
-/// leader cannot reach a server that restarts with another IP. A single server needs no address.
+/// Reports the servers that are still to be replaced and whose Raft address is a pod IP. Raft never
+/// updates a member's address, so the leader cannot reach a server that restarts with another IP. A
+/// single server needs no address.
 fn short_lived(
     preflight: &Preflight<'_>,
     workload: &Workload,

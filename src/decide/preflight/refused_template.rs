@@ -25,7 +25,8 @@ pub(super) fn finding(preflight: &Preflight<'_>, cluster: &Cluster, reason: Reas
         "the operator must render the pod template because it {reason}, but this operator \
          release renders nothing for an upgrade from {from} to {to}"
     );
-    // After the point of no return, neither an intermediate version nor a rollback can lead.
+    // Once a server of the target version has been the leader, no older version can be, so the only
+    // option is to finish the upgrade.
     if irreversible::shut_by(from, run, &preflight.survey.observed).is_some() {
         let step = without_operator(waiving(run.clone(), CHECK), cluster, "Finish the upgrade");
         return Finding::fail(CHECK, message).steps([step]);

@@ -65,7 +65,8 @@ pub(super) fn unchanged(preflight: &Preflight<'_>, details: &[ServerDetails]) ->
     judge_replaced(preflight, ID, |servers| {
         match servers.iter().find_map(|server| change(server)) {
             None => {
-                // Compare only unsealed servers: a sealed one may be running with the wrong key.
+                // Compare the keys only for unsealed servers: a sealed one may be running with the
+                // wrong key.
                 let observed = &preflight.survey.observed;
                 let unsealed = servers
                     .iter()

@@ -22,7 +22,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
 }
 
 /// Whether the run can do without this permission, because it is used only to verify the Services.
-/// Roles from older releases lack it.
+/// The Roles that older baoctl releases printed lack it.
 pub(super) fn is_optional(preflight: &Preflight<'_>, permission: &Permission) -> bool {
     is_used(permission)
         && (permission.resource == "services" || preflight.run.kind().replaces_pods())
@@ -50,8 +50,8 @@ fn selectors(preflight: &Preflight<'_>) -> Finding {
     });
     if let Some(message) = doubt {
         // Only warn, because something other than the template may add the label, and the run
-        // checks the first new pod. With one or two servers, fail: that pod can already be the
-        // leader.
+        // checks the first new pod. With one or two servers, fail instead, because that pod can
+        // become the leader before it is checked.
         let finding = if downtime::is_unavoidable(preflight.run) {
             Finding::fail(CHECK, message)
         } else {

@@ -128,8 +128,8 @@ fn capabilities(preflight: &Preflight<'_>) -> Finding {
         if unverified.is_empty() {
             return Finding::pass(ID, "the token has the required capabilities");
         }
-        // Only warn, because a later denial is safe: the snapshot comes before every change, and
-        // the step-down is the first planned leader change.
+        // Only warn, because a later denial is safe: the snapshot is taken before any change, and a
+        // denied step-down leaves the same leader in place.
         let paths = unverified.join(" and ");
         Finding::warn(
             ID,
@@ -147,13 +147,13 @@ fn is_needed(preflight: &Preflight<'_>, login: &Login, need: &PathNeed) -> bool 
             preflight.run.target.replicas > 1 && preflight.intent.step_down != StepDownVia::Job
         }
         // The autopilot state is needed only if the token cannot read the Raft configuration,
-        // because either lists the voters.
+        // because both list the voters.
         AUTOPILOT => !PATHS
             .iter()
             .any(|it| it.path == CONFIGURATION && grants(login, it) == Some(true)),
         SNAPSHOT => preflight.intent.snapshot.is_some(),
-        // Only blue/green needs the other paths. A cluster initialized with RollingUpdate does not
-        // grant them.
+        // Only blue/green needs the other paths. On a cluster that the operator initialized with
+        // the RollingUpdate strategy, the policy does not grant them.
         _ => preflight.run.kind().changes_membership(),
     }
 }
@@ -227,7 +227,8 @@ fn lifetime(preflight: &Preflight<'_>) -> Finding {
             let soak = run.blue_green.as_ref().map_or(0, |it| it.soak_s);
             let expected =
                 expected_seconds(run.kind().changes_membership(), pods).saturating_add(soak);
-            // Require twice the estimate, which assumes that pods start within seconds.
+            // Require twice the estimated duration, because the estimate assumes that pods start
+            // within seconds.
             if left >= expected.saturating_mul(2) {
                 return Finding::pass(ID, format!("the token is valid for {left} s"));
             }
@@ -246,7 +247,7 @@ fn lifetime(preflight: &Preflight<'_>) -> Finding {
 }
 
 /// The steps to create a suitable token, which need only `kubectl exec` and an administrator's
-/// token.
+/// token. Empty if there is no leader to run the command on.
 fn creation(preflight: &Preflight<'_>) -> Vec<NextStep> {
     let Ok(leader) = leadership::leader(&preflight.survey.observed) else {
         return Vec::new();

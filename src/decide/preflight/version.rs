@@ -48,8 +48,8 @@ pub(super) fn check(
     let first = findings.len();
     let run = preflight.run;
     let (from, to) = (&run.from, &run.target.version);
-    // A rollback to the run's original version is allowed as long as no server of the newer version
-    // has been active.
+    // Whether the run is a rollback to its original version. That is allowed unless an irreversible
+    // upgrade has already passed its point of no return.
     let back = run.abandoned.is_some() && from == to;
     findings.push(Finding::pass(
         check_id::VERSION_SEMVER,
@@ -217,9 +217,10 @@ fn image_tag(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
     }
 }
 
-/// Handles an irreversible upgrade that only the `--version-data` file describes. A run delays and
-/// records only the built-in irreversible steps, and a `resume` without the file would not know
-/// about this one. So a run that could cross it in either direction is refused.
+/// Handles an upgrade that is irreversible only according to the `--version-data` file. A run
+/// tracks the point of no return only for the built-in data, and a `resume` without the file would
+/// not know about this one. So the check refuses to start such an upgrade, and to roll it back once
+/// the new version has led. If the new version has led, finishing the upgrade gives only a warning.
 fn added_irreversible_step(preflight: &Preflight<'_>, data: &VersionData) -> Option<Finding> {
     const ID: &str = check_id::VERSION_ONE_WAY_PAIR;
     let run = preflight.run;
@@ -310,7 +311,7 @@ fn one_way(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
     }
 }
 
-/// The options after the point of no return: finish the upgrade, or restore a snapshot.
+/// The next steps for a rollback that comes too late: finish the upgrade, or restore a snapshot.
 fn after_point_of_no_return(
     preflight: &Preflight<'_>,
     supplement: &RecordSupplement,

@@ -90,7 +90,7 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
         )
         .remedy("Wait for the scaling to finish");
     }
-    // Without the operator, pods are replaced only by eviction, one at a time, so the policy does
+    // On a Helm chart cluster, baoctl evicts the pods one at a time, so `podManagementPolicy` does
     // not matter.
     if !workload.ordered_ready && preflight.run.kind().replaces_operator() {
         return Finding::fail(
@@ -228,7 +228,8 @@ fn revisions_clean(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
 fn grace(_: &Preflight<'_>, workload: &Workload) -> Finding {
     const ID: &str = check_id::WORKLOAD_TERMINATION_GRACE;
     // A server that has stepped down can take 10 s to exit after SIGTERM (`docs/facts/openbao.md`
-    // O6). baoctl waits out that time, so a shorter grace period is not dangerous in itself.
+    // O6). baoctl waits that long after a step-down before it replaces the pod, so a short grace
+    // period is only a warning.
     if workload.grace_seconds >= 30 {
         Finding::pass(ID, format!("{} s", workload.grace_seconds))
     } else {
@@ -305,8 +306,8 @@ fn node_drain(preflight: &Preflight<'_>) -> Finding {
     })
 }
 
-/// Checks that each pod's claim outlives the pod. A claim that was deleted while its pod runs
-/// disappears with the pod, so the replacement pod starts without data.
+/// Checks that each pod's PersistentVolumeClaim is bound and outlives the pod. A claim that was
+/// deleted while its pod runs disappears with the pod, so the replacement pod starts without data.
 fn volumes(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::WORKLOAD_VOLUMES;
     let survey = preflight.survey;
@@ -360,7 +361,8 @@ fn volumes(preflight: &Preflight<'_>) -> Finding {
     })
 }
 
-/// Whether the run is safe without this permission, which the Role of release 001a41e lacks.
+/// Whether this is the permission to list PersistentVolumeClaims, and the run is safe without it.
+/// The Role that baoctl release 001a41e printed lacks it.
 pub(super) fn is_optional(preflight: &Preflight<'_>, permission: &Permission) -> bool {
     lists_claims(permission) && why_claims_are_required(preflight).is_none()
 }
@@ -370,8 +372,8 @@ fn lists_claims(permission: &Permission) -> bool {
 }
 
 /// Why the run must be able to list the claims. Returns `None` if skipping that check cannot lose
-/// data: other voters have a copy, and a server that restarts empty must catch up before the next
-/// pod is replaced.
+/// data: either the only server is already replaced, or other voters have a copy and a server that
+/// restarts empty must catch up before the next pod is replaced.
 fn why_claims_are_required(preflight: &Preflight<'_>) -> Option<&'static str> {
     if preflight.run.kind().changes_membership() {
         return Some("a blue/green upgrade must not start servers on leftover volumes");
