@@ -10,7 +10,8 @@ use crate::{
 };
 
 /// Plans the cancellation of `stored`. The plan puts the old data back, unless the cluster may have
-/// continued without it. It deletes no pod whose server runs on the original data.
+/// continued without it. It deletes running pods only if a restore has already reached the step
+/// that replaces them.
 pub(super) fn cancellation(stored: &Repair, view: &View) -> Result<Plan, Refusal> {
     let reached = |is_it: fn(&Step) -> bool| stored.reached().any(is_it);
     let blocked = stored.reached().filter_map(|step| match step {

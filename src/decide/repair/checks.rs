@@ -23,7 +23,8 @@ use crate::{
     },
 };
 
-/// An empty server creates two files of 16 MiB, and needs room to receive a snapshot.
+/// The minimum free space on a volume. An empty server creates two files of 16 MiB, and needs space
+/// to receive a snapshot.
 const LEAST_FREE_KIB: u64 = 64 << 10;
 
 /// Refuses a cluster that cannot be repaired now: it does not use Raft, another operation is
@@ -127,7 +128,8 @@ pub(super) fn volume(pod: &PodName, view: &View) -> Result<Volume, Refusal> {
 
 /// Refuses to empty a server that has `initialize` stanzas, because it would then create a cluster
 /// of its own (`docs/facts/openbao.md` O25). Stanzas that the operator adds are allowed, because
-/// the repair hides them.
+/// the repair removes them temporarily. Also refuses a configuration that cannot be read in full,
+/// unless `--allow-unread-config` is set.
 pub(super) fn starts_empty(pod: &PodName, view: &View, request: &Request) -> Result<(), Refusal> {
     if view
         .details(pod)
@@ -188,7 +190,8 @@ pub(super) fn keeps_image(pod: &PodName, reference: &Pod, set: &Workload) -> Res
     .hint(format!("Set the image of the pod template to {now} first")))
 }
 
-/// Like [`keeps_image`], but also allows an image that belongs to an unfinished upgrade.
+/// Like [`keeps_image`], but also allows an image that belongs to an unfinished upgrade. If that
+/// upgrade requested a snapshot, it must have been taken.
 pub(super) fn rejoins(
     pod: &PodName,
     reference: &Pod,
@@ -227,14 +230,16 @@ pub(super) fn version_fits(version: &Version, contents: &Contents) -> Result<(),
     }
 }
 
-/// The version of the pod template's image, if that is known.
+/// The OpenBao version of the pod template's image, from a server that runs it or else from its
+/// tag.
 pub(super) fn next_version(set: &Workload, view: &View) -> Option<Version> {
     let image = set.image.as_deref()?;
     let reported = image_version::by_server(image, &view.observed).cloned();
     reported.or_else(|| image_version::by_tag(image, &view.observed))
 }
 
-/// Refuses a server that the others could not reach after its pod is recreated.
+/// Refuses a server whose Raft address is its pod IP, because the others could not reach it after
+/// its pod is recreated.
 pub(super) fn keeps_address(pod: &PodName, view: &View) -> Result<(), Refusal> {
     let next = server(pod, view)?.next.cluster_address.as_deref();
     let listed = view
@@ -270,7 +275,7 @@ pub(super) fn snapshot_fits(
     }
 }
 
-/// Refuses a restart that would also change the seal's key.
+/// Refuses a restart that would also change the seal's settings, which select its key.
 pub(super) fn keeps_seal(pod: &PodName, view: &View) -> Result<(), Refusal> {
     let is_read = server(pod, view)?
         .running
@@ -287,8 +292,8 @@ pub(super) fn keeps_seal(pod: &PodName, view: &View) -> Result<(), Refusal> {
     }
 }
 
-/// Returns true if the claim is bound, and false if it has no volume yet. Refuses a claim that a
-/// helper pod cannot mount.
+/// Returns true if the claim is bound, and false if it is missing or pending. Refuses a claim that
+/// the helper pod, which moves the Raft files, cannot mount.
 pub(crate) fn check_claim(volume: &Volume, state: Option<ClaimState>) -> Result<bool, Refusal> {
     let Volume { pod, claim, .. } = volume;
     match state {

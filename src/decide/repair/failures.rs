@@ -1,5 +1,5 @@
-//! The refusals for failures that the planning and step rules do not detect, such as timeouts and
-//! failed requests.
+//! The errors that the repair engine reports, such as timeouts and failed requests, and the refusal
+//! to start while another repair is unfinished.
 
 use crate::{
     decide::run_choice::Refusal,

@@ -30,23 +30,25 @@ use crate::model::{
     workload::{Pod, Workload},
 };
 
-/// Everything that one pass of a repair observed.
+/// Everything that a repair observed in one poll of the cluster.
 #[derive(Debug, Clone)]
 pub(crate) struct View {
     /// The observation, without the responses of the `foreign` servers.
     pub(crate) observed: Observation,
     /// The servers that belong to a cluster other than the one whose data the repair keeps.
     pub(crate) foreign: Vec<PodName>,
-    /// The assessment of `observed`.
+    /// The servers' health and problems, computed from `observed` and so without the foreign
+    /// servers' responses.
     pub(crate) assessment: Assessment,
     /// The assessment that `status` shows, which includes the foreign servers.
     pub(crate) whole: Assessment,
     pub(crate) servers: Fact<Vec<Server>>,
     pub(crate) details: Vec<ServerDetails>,
-    /// Whether the operator gives its first pod `initialize` stanzas.
+    /// Whether the operator adds `initialize` stanzas to the configuration of pod 0, with which an
+    /// empty server creates a new cluster.
     pub(crate) has_self_init: Fact<bool>,
-    /// The fallback if the leader returned no member list: the members from the leader's log or, if
-    /// there is no leader, from a survivor's own list.
+    /// The Raft members, if the leader did not return them. They come from the leader's log or, if
+    /// there is no leader, from the server whose data `repair quorum` keeps.
     pub(crate) other_list: Option<Membership>,
     /// Whether each unsealed server still has the marker, a token that the repair creates before a
     /// restore. A server without it has applied the snapshot.
@@ -54,8 +56,8 @@ pub(crate) struct View {
 }
 
 impl View {
-    /// The only server that claims to be the leader. No majority has to confirm it, because the
-    /// other servers may not have joined yet.
+    /// The server that claims to be the leader, if exactly one does. No majority has to confirm it,
+    /// because the other servers may not have joined yet.
     pub(crate) fn leader(&self) -> Option<&Pod> {
         leadership::sole_claimant(&self.observed)
     }
@@ -72,7 +74,7 @@ impl View {
         self.observed.node(pod).is_some_and(NodeView::is_unsealed)
     }
 
-    /// Whether a server has data, and cannot read it.
+    /// Whether a server is initialized and sealed. An empty server does not count.
     fn is_sealed(&self, pod: &PodName) -> bool {
         self.health(pod)
             .is_some_and(|it| it.initialized && it.sealed)

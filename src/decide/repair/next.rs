@@ -25,7 +25,7 @@ const SETTLE: Duration = Duration::from_secs(60);
 /// The limit on attempts to initialize an empty server. Each leaves its files on the volume.
 const BOOTSTRAPS: usize = 8;
 
-/// A write. The engine performs it, and observes again.
+/// An action for the engine to perform before it observes the cluster again.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Act {
     HideSelfInit,
@@ -46,18 +46,18 @@ pub(crate) enum Act {
 pub(crate) enum Decision {
     /// The step is complete.
     Done,
-    /// Perform this write. The step is complete if it succeeds.
+    /// Perform this action. The step is complete if it succeeds.
     Finish(Act),
     Act(Act),
     /// Store this record, and continue with it.
     Store(Box<Repair>),
     Wait(String),
-    /// Wait for the key holders to unseal a server, which can take longer than any other wait.
+    /// Wait for the key holders to unseal a server. This may take longer than `--step-timeout`.
     WaitForKeys(String, NextStep),
     Fail(Refusal),
 }
 
-/// The last write of the current step.
+/// The last action of the current step.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Attempt {
     pub(crate) act: Act,
@@ -69,20 +69,21 @@ pub(crate) struct Attempt {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Memory {
     pub(crate) last: Option<Attempt>,
-    /// Set while this process holds the root token of a temporary cluster. The value says whether
-    /// that cluster has the snapshot's seal key.
+    /// Set while this process holds the root token of the temporary cluster, which it initialized
+    /// on an empty server to restore the snapshot. The value says whether that cluster has the
+    /// snapshot's seal key.
     pub(crate) temporary: Option<SealKey>,
-    /// The leader's commit index in the previous pass.
+    /// The leader's Raft index at the previous poll.
     pub(crate) committed: Option<u64>,
     pub(crate) contents: Contents,
     /// Whether this process has saved a snapshot of the current data.
     pub(crate) has_saved: bool,
-    /// `--skip-unreachable`.
+    /// Whether to skip a step whose operation on a volume's files failed (`--skip-unreachable`).
     pub(crate) skips_unreachable: bool,
 }
 
 impl Memory {
-    /// How long ago this write succeeded, if it was the last one.
+    /// How long ago this action succeeded. `None` if it failed or was not the last action.
     fn since(&self, act: &Act) -> Option<Duration> {
         let last = self.last.as_ref();
         last.filter(|it| it.has_succeeded && it.act == *act)
@@ -261,7 +262,7 @@ impl<'a> Pass<'a> {
     }
 
     /// The pods that the current step has yet to replace. The first call returns `Err` with the
-    /// decision to record the current pods, so that later passes can tell them from new ones.
+    /// decision to record the current pods, so that later polls can tell them from new ones.
     fn old_pods(self, names: &[PodName]) -> Result<Vec<&'a Pod>, Decision> {
         let pods = names.iter().filter_map(|name| self.view.observed.pod(name));
         if let Some(old) = &self.repair.replacing {
@@ -294,8 +295,8 @@ impl<'a> Pass<'a> {
                 Decision::Wait(format!("{} is terminating", pod.pod.name))
             }
             (_, None) => Decision::Done,
-            // Check again before deleting: a running server keeps using its open files after they
-            // are set aside, so it still counts towards quorum.
+            // Check again that the server may be stopped: it keeps using its open files after they
+            // are moved aside, so it still counts towards quorum.
             (_, Some(pod)) => {
                 let obstacle = self.may_disturb(&pod.name).filter(|_| !is_recovered);
                 obstacle.unwrap_or(Decision::Act(Act::Delete(running)))
@@ -367,8 +368,8 @@ impl<'a> Pass<'a> {
         Decision::Finish(Act::Files(name.clone(), FileOperation::Unblock))
     }
 
-    /// Whether a server is Ready, has no problem, and has reached the leader's commit index of the
-    /// previous pass.
+    /// Whether a server is Ready and unsealed, has no unexpected problem, and has reached the Raft
+    /// index that the leader had at the previous poll.
     fn is_healthy(self, pod: &PodName) -> bool {
         let view = self.view;
         // Tolerate a server whose version is too old to lead: the unfinished upgrade replaces it.
@@ -474,8 +475,8 @@ impl<'a> Pass<'a> {
         self.is_forced() && self.repair.marker.is_some() && sealed >= quorum(voters.len())
     }
 
-    /// Whether a server still has the marker, and so has not applied the snapshot. `None` if that
-    /// is unknown, or if the repair has no unexpired marker.
+    /// Whether a server still has the marker, a token created before the restore, and so has not
+    /// applied the snapshot. `None` if that is unknown, or if the repair has no unexpired marker.
     fn has_marker(self, pod: &PodName) -> Option<bool> {
         let marker = self
             .repair
@@ -634,15 +635,17 @@ impl<'a> Pass<'a> {
             .last
             .as_ref()
             .is_some_and(|it| it.act == initialize && !it.has_succeeded);
-        // An earlier process may have restored the snapshot, and clients may already use it, so
-        // wait until the marker can be read. Do not wait if that needs unseal keys.
+        // An earlier process may have restored the snapshot, and clients may already use it. So do
+        // not discard the data until the marker shows whether it did. Do not wait for that if the
+        // server needs unseal keys.
         let may_be_restored =
             self.repair.marker.is_some() && self.has_marker(pod).is_none() && health.keys.is_none();
         match memory.temporary {
             Some(_) if is_leader => self.restore_on(pod),
             Some(_) => Decision::Wait(format!("{pod} is not the leader yet")),
-            // After a failed attempt, start again instead: an interrupted initialization leaves a
-            // server that is uninitialized but refuses to be initialized.
+            // Initialize the server only if the last attempt did not fail. An interrupted
+            // initialization leaves a server that is uninitialized but refuses to be initialized,
+            // so it must be emptied again.
             None if !health.initialized && !has_failed => Decision::Act(initialize),
             None if health.initialized && may_be_restored && !self.is_forced() => {
                 self.wait_for(pod)

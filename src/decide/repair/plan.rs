@@ -31,7 +31,8 @@ pub(crate) struct Plan {
     pub(crate) warnings: Vec<String>,
 }
 
-/// The ID of the cluster whose data a new repair keeps.
+/// The ID of the OpenBao cluster whose data a new repair keeps, in case the servers belong to
+/// several. `None` for a restore or a cancellation, or if it cannot be determined.
 pub(crate) fn kept_cluster(
     request: &Request,
     observed: &Observation,
@@ -170,8 +171,8 @@ fn continues(stored: &Repair, goal: &Goal) -> bool {
     }
 }
 
-/// The refusal of `repair quorum` without `--survivor`. It suggests a survivor if there is one, but
-/// the user must name it.
+/// The refusal of `repair quorum` without `--survivor`, the server whose data the cluster keeps. It
+/// suggests a server if one is suitable, but the user must name it.
 pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
     let status = Command::baoctl("status", cluster);
     let mut leaders = leadership::claimants(&view.observed).map(|it| &it.pod.name);
@@ -245,7 +246,8 @@ impl<'a> Draft<'a> {
         )
     }
 
-    /// Refuses a risk of data loss. With `--accept-data-loss`, only warns about it.
+    /// Refuses the repair because it risks losing data. With `--accept-data-loss`, only adds a
+    /// warning.
     fn risk(&mut self, why: String, remedy: Option<String>) -> Result<(), Refusal> {
         if self.request.options.accepts_data_loss {
             self.warnings.push(why);
@@ -261,8 +263,8 @@ impl<'a> Draft<'a> {
         checks::starts_empty(pod, self.view, self.request)
     }
 
-    /// The steps that start a server empty and join it, after its data was set aside. The pod is
-    /// replaced first, which ends its restart backoff.
+    /// The steps that start a server empty and join it to the cluster, after its data was set
+    /// aside. The pod is replaced first, which ends its restart backoff.
     fn rebuilds(&self, pod: &PodName) -> [Step; 3] {
         [
             replace(pod),
@@ -273,8 +275,8 @@ impl<'a> Draft<'a> {
 
     fn join(&self, pod: &PodName) -> Step {
         let view = self.view;
-        // Keep a former non-voter as a non-voter. Without a leader, only the survivor's member list
-        // shows which servers those were.
+        // Keep a former non-voter as a non-voter if the cluster has at least three voters. Without
+        // a leader, only the survivor's member list shows which servers those were.
         let had_no_vote = view.other_list.as_ref().is_some_and(|list| {
             list.voters().count() >= 3 && list.peer(pod).is_some_and(|it| !it.voter)
         });
@@ -453,7 +455,8 @@ impl<'a> Draft<'a> {
         Ok(steps)
     }
 
-    /// The survivor's pod, if its server is unsealed and has no leader.
+    /// The survivor's pod. Refuses if any server claims to be the leader, or if the survivor is
+    /// missing or not unsealed.
     fn survivor(&self, name: &PodName) -> Result<&'a Pod, Refusal> {
         let view = self.view;
         if let Some(leader) = leadership::claimants(&view.observed).next() {
@@ -526,7 +529,8 @@ impl<'a> Draft<'a> {
         Ok(steps)
     }
 
-    /// Refuses a survivor whose version cannot lead, or makes an upgrade irreversible by leading.
+    /// Refuses a survivor whose version can no longer become leader. Also refuses one that would
+    /// make an upgrade irreversible by becoming leader, unless `--accept-data-loss` is set.
     fn may_lead(&mut self, survivor: &Pod) -> Result<(), Refusal> {
         let (observed, name) = (&self.view.observed, &survivor.pod.name);
         let Some(version) = image_version::of_pod(survivor, observed) else {
@@ -628,7 +632,8 @@ fn raft_address(pod: &Pod, view: &View) -> Option<String> {
     }
 }
 
-/// The leader, if the cluster keeps a caught-up quorum without this server.
+/// Returns the leader if `pod` may be removed: it is not the leader, and the other healthy,
+/// caught-up voters form a quorum that includes the leader. Otherwise returns the reason.
 pub(super) fn may_remove<'a>(pod: &PodName, view: &'a View) -> Result<&'a Pod, String> {
     let leader = view.leader().ok_or("the cluster has no leader")?;
     if leader.pod.name == *pod {
