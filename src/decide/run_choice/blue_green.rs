@@ -259,7 +259,7 @@ fn begun(
     })
 }
 
-/// The blue/green part of a new record, from the flags and the spec.
+/// The blue/green part of a new run record, from the flags and the OpenBaoCluster.
 pub(super) fn planned(
     green: Revision,
     options: ColourOptions,

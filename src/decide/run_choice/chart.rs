@@ -12,7 +12,8 @@ use crate::{
     },
 };
 
-/// Refuses a record of another cluster, and flags that need an operator.
+/// Refuses a run record that belongs to another cluster, and `--take-over` on a command that can
+/// start a run.
 pub(super) fn check(
     goal: &Goal,
     driver_change: DriverChange,
@@ -139,7 +140,8 @@ fn needs_operator(
     beginning: &Beginning<'_>,
 ) -> Refusal {
     let cluster = &beginning.cluster.reference;
-    // A user who asks for a rollback must not be told to continue past the point of no return.
+    // Use the unfinished run only for `abort` and `rollback`. Their users need rollback advice,
+    // because the default advice below could make the upgrade irreversible.
     let unfinished = stored.filter(|_| matches!(goal, ColourGoal::Abort | ColourGoal::Rollback));
     let why = format!("{cluster} uses the Helm chart, and this command requires the operator");
     let refusal = Refusal::new(why);

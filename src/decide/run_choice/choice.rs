@@ -60,9 +60,9 @@ impl RunChoice {
         }
     }
 
-    /// Turns `Nothing` into ending the user's pause, if there is one. An upgrade to the declared
-    /// version does this so that a GitOps sync without a version change does not leave the operator
-    /// paused.
+    /// Turns `Nothing` into `EndPause` if this user paused the cluster and may end the pause. An
+    /// upgrade without `--to` does this so that a GitOps sync without a version change does not
+    /// leave the operator paused.
     pub(super) fn or_end_pause(self, beginning: &Beginning<'_>) -> Self {
         let Self::Nothing(why) = self else {
             return self;
@@ -87,8 +87,8 @@ impl RunChoice {
             run.waivers.retain(|waiver| match waiver {
                 Waiver::AcceptOneWay => false,
                 Waiver::AllowNoSnapshot => !is_irreversible,
-                // Match by prefix, because a later release may have stored an id that this one
-                // lacks.
+                // Match by prefix, because a later baoctl release may have stored a check ID that
+                // this one does not know.
                 Waiver::IgnoreCheck(id) => !id.starts_with("version."),
                 Waiver::AllowDowntime | Waiver::WaitForUnseal | Waiver::NoToken => true,
             });

@@ -17,9 +17,9 @@ use crate::{
 /// The progress of an upgrade that has no run record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Stage {
-    /// The spec names a new version or image, and nothing has acted on it.
+    /// The spec names a new version or image, and the operator has not started the upgrade.
     Declared,
-    /// The operator has started it. Only `--take-over` continues or undoes it.
+    /// The operator has started the upgrade. baoctl continues or undoes it only with `--take-over`.
     Started,
 }
 
@@ -93,8 +93,9 @@ pub(super) fn image(
     cluster.spec.image.clone().filter(|_| is_declared)
 }
 
-/// The image that the cluster ran on version `from`, before its spec named version `to` and the
-/// image `target`.
+/// The image that the cluster ran on version `from`, before its spec changed to version `to` and
+/// image `target`. It comes from a pod that still runs `from`, or else from changing the tag of
+/// `target`.
 pub(super) fn previous_image(
     observed: &Observation,
     from: &Version,

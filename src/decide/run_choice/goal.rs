@@ -7,7 +7,7 @@ use crate::model::{blue_green_run::Until, intent::DriverChange, version::Version
 /// The goal that the user's command specifies.
 #[derive(Debug, Clone)]
 pub enum Goal {
-    /// `upgrade rolling --to`.
+    /// `upgrade rolling`, with or without `--to`.
     To {
         /// The target. `None` means the one that the spec or the template declares.
         version: Option<Version>,

@@ -36,7 +36,8 @@ pub struct Beginning<'a> {
 }
 
 impl Beginning<'_> {
-    /// A command for the unfinished upgrade, with `--take-over` if it has no run record.
+    /// The baoctl command for `subcommand`, with `--take-over` if the cluster has a pending or
+    /// started upgrade without a run record.
     pub(crate) fn command(&self, subcommand: &'static str) -> Command {
         let take_over = declared::stage(self.cluster, self.observed).map(|_| "--take-over");
         Command::baoctl(subcommand, &self.cluster.reference).args(take_over)
@@ -88,8 +89,8 @@ impl Beginning<'_> {
         image.unwrap_or_default()
     }
 
-    /// The version that the upgrade starts from. Returns `None` if the cluster is idle and already
-    /// at the requested version.
+    /// The version that the upgrade starts from. Returns `None` if no image is given, and the
+    /// cluster is idle and already at the requested version.
     pub(super) fn leaves(
         &self,
         version: &Version,
@@ -104,15 +105,16 @@ impl Beginning<'_> {
             && image.is_none()
             && at_rest_with(self.cluster, &from.to_string())
             && declared::stage(self.cluster, self.observed).is_none();
-        // Prefer the version that the voters run, because the checks of an irreversible upgrade
-        // depend on it. The status can name the target even if the image never contained that
-        // version.
+        // If the status already names the target but an image is given, start from the version that
+        // the voters run: the previous image may never have contained the target version. The
+        // checks for an irreversible upgrade depend on the real version.
         let running = image_version::of_voters(self.observed);
         let running = running.filter(|it| from == *version && *it != version && image.is_some());
         Ok((!there).then(|| running.cloned().unwrap_or(from)))
     }
 
-    /// The record of a new rolling upgrade.
+    /// The record of a new run, with the defaults of a rolling upgrade. Callers adapt it for other
+    /// kinds of run.
     pub(super) fn run(&self, from: Version, version: Version, image: String) -> RunRecord {
         let Self {
             cluster,
@@ -179,7 +181,7 @@ impl Beginning<'_> {
     }
 }
 
-/// The subcommand that upgrades a cluster of this strategy.
+/// The subcommand that matches the cluster's `spec.upgrade.strategy`.
 pub(crate) const fn upgrade_subcommand(cluster: &Cluster) -> &'static str {
     if cluster.spec.blue_green {
         "upgrade bluegreen"

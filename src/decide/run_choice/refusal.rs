@@ -58,7 +58,7 @@ impl Refusal {
     }
 }
 
-/// Refuses a command because the unfinished run uses a different upgrade strategy.
+/// Refuses a command that does not match the unfinished run's kind: rolling, blue/green or restart.
 pub(super) fn of_other_strategy(run: &RunRecord, cluster: &ClusterRef) -> Refusal {
     let strategy = if run.kind().changes_membership() {
         "blue/green"

@@ -36,8 +36,9 @@ pub(super) fn chosen(
     Ok(RunChoice::new_run(run))
 }
 
-/// Continues the run: to the same target, with a corrected image, back to the old version, or
-/// to a corrected version if no server runs the one it replaces.
+/// Continues the unfinished run with the same target, with another image, or as a rollback to its
+/// original version. It can also switch to a third version, but only if the previous target has
+/// never led and no responding server runs it.
 fn retarget(
     run: &RunRecord,
     version: &Version,

@@ -1,6 +1,7 @@
-//! Builds the record of an upgrade that has none, from what the cluster shows.
+//! Builds a run record from the cluster's state, for `--take-over` of an upgrade that baoctl did
+//! not start.
 //!
-//! The ordinary rules then finish, retarget or undo it, regardless of who started it.
+//! baoctl then finishes, retargets or rolls back that upgrade as it would one of its own.
 
 use super::{
     blue_green, declared,

@@ -7,8 +7,8 @@ use crate::model::{
 
 use super::goal::{ColourGoal, Goal};
 
-/// Adds the vendor suffix of `spec.version` to a target that names no image. The operator
-/// requires `spec.version` to match the image tag.
+/// If the goal has a version but no image, adds the vendor suffix of the current `spec.version` to
+/// that version. The operator requires `spec.version` to match the image tag.
 pub(super) fn in_current_variant(goal: &Goal, cluster: &Cluster) -> Goal {
     let mut goal = goal.clone();
     if let Goal::To {

@@ -219,8 +219,9 @@ fn serves_whole(voters: &Workload) -> bool {
     ready.count() == voters.replicas as usize
 }
 
-/// Retargets the unfinished run to the current template. The run's original version makes it a
-/// rollback. Any other version older than what the pods may already run is refused as a downgrade.
+/// Retargets the unfinished run to the current template. If the template has the run's original
+/// version, the run becomes a rollback. Any other version older than what the pods may already run
+/// is refused as a downgrade.
 pub(super) fn aimed_at(
     run: &RunRecord,
     target: PinnedTarget,

@@ -33,7 +33,7 @@ pub(super) fn chosen(
     let cluster = beginning.cluster;
     if let Some(run) = stored {
         let mut run = run.clone();
-        // A full take-over lifts the `--cr-only` restriction of the earlier run.
+        // `--take-over` without `--cr-only` lifts that restriction from the earlier run.
         run.cr_only &= driver_change != DriverChange::FromOperator;
         let asked = driver_change == DriverChange::FromOperatorLater;
         let is_recorded = cluster.run != Fact::Known(None);

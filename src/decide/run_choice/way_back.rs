@@ -8,8 +8,9 @@ use crate::{
 /// The rollback of a rolling upgrade.
 pub(super) fn rolled_back(run: &RunRecord, image: Option<&str>, cluster: &Cluster) -> RunRecord {
     let mut back = turned_back(run, image);
-    // Drop the waiver that bypassed the operator, which refused to render the target's template.
-    // The operator does render the old version, and admission may require the digest that it pins.
+    // If the operator refused to render the target's pod template, drop `--ignore-check
+    // operator.template`, which bypassed the operator. It does render the old version's template,
+    // and admission may require the image digest that it pins.
     if rendering::is_refused(run, cluster) {
         back.waivers.retain(|waiver| *waiver != rendering::waiver());
     }

@@ -9,8 +9,9 @@ use crate::{
     },
 };
 
-/// The run, retargeted to the version that its rollback abandoned. Returns `None` if the rollback
-/// is known to be possible, or if another version is requested.
+/// Retargets a rollback to `version`, the version that it was rolling back from. Returns `None` if
+/// the run is not a rollback from that version, or if nothing suggests that it is too late to roll
+/// back.
 pub(super) fn turned_forward(
     run: &RunRecord,
     version: &Version,
@@ -31,17 +32,17 @@ pub(super) fn turned_forward(
     }
     let mut changed = run.clone();
     changed.abandoned = None;
-    // Starting the rollback withdrew the consent to an irreversible upgrade, so require it again.
-    // It is not needed if the point of no return is known to have passed, which the servers' logs
-    // may still show.
+    // Require `--accept-one-way` again, because starting the rollback withdrew that consent. It is
+    // not needed if the point of no return is known to have passed, which the servers' logs may
+    // still show.
     if goes.is_none() && !is_too_late {
         changed.waivers.retain(|it| *it != Waiver::AcceptOneWay);
     }
     changed.target.version = version.clone();
     let image = given_up(run, version, beginning);
     changed.target.ask_for(image.unwrap_or_default());
-    // Restore the waiver that the rollback dropped, because the operator still refuses to render a
-    // pod template for the target.
+    // Restore `--ignore-check operator.template`, which the rollback dropped, because the operator
+    // still refuses to render a pod template for the target.
     let is_refused = colours.is_none() && rendering::is_refused(&changed, beginning.cluster);
     if is_refused && !rendering::is_waived(&changed) {
         changed.waivers.push(rendering::waiver());
