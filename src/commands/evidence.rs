@@ -14,8 +14,8 @@ use crate::{
     ports::{Clock, PortError, within},
 };
 
-/// The time limit for reading all namespaces. Each costs two requests, and a cluster can have
-/// hundreds.
+/// The time limit for reading all OpenBao namespaces. Each costs two requests, and a cluster can
+/// have hundreds.
 const ALL_NAMESPACES: Duration = Duration::from_secs(30);
 
 pub(super) async fn gather<T: Transport, C: Clock + 'static>(
@@ -29,8 +29,8 @@ pub(super) async fn gather<T: Transport, C: Clock + 'static>(
     }
 }
 
-/// Reads the seals of OpenBao namespaces. The result is empty unless a leader on 2.6 or later may
-/// receive the token.
+/// Reads the seals of OpenBao namespaces from the leader. The result is empty unless baoctl has a
+/// token that it may send to the leader, and the leader runs 2.6 or later.
 pub(super) async fn namespace_seals<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     observed: &Observation,
@@ -51,8 +51,9 @@ pub(super) async fn namespace_seals<T: Transport, C: Clock + 'static>(
     seals
 }
 
-/// Reads Autopilot's dead server cleanup settings. Returns `None` if cleanup could not remove a
-/// server, or if the token may not read them.
+/// Reads Autopilot's dead server cleanup settings. Returns `None` unless the cluster is known to be
+/// large enough for cleanup to remove a server, there is a leader to ask, and the token may read
+/// the settings.
 pub(super) async fn cleanup<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     observed: &Observation,

@@ -185,8 +185,8 @@ fn dispatch(
     }
 }
 
-/// Runs a future on a new single-threaded runtime, so that commands without async work do not pay
-/// for starting one.
+/// Runs a future on a new single-threaded runtime. The runtime is started here, not in `main`, so
+/// that commands without async work do not pay for it.
 ///
 /// # Errors
 /// Returns the future's error, or an error if the runtime cannot be started.

@@ -1,5 +1,5 @@
-//! What the commands do differently on each platform. Shared code reads these tables instead of
-//! testing the platform.
+//! What the commands do differently on each platform: the operator or the Helm chart. Shared code
+//! reads these tables instead of testing the platform.
 
 use crate::{
     decide::observed::operator_idle,
@@ -44,7 +44,7 @@ pub(crate) struct LoginDefaults {
     /// The default OpenBao role. Without one, baoctl logs in only if the user asks for it.
     pub(crate) role: fn(&Cluster) -> Option<&str>,
     pub(crate) jwt: DefaultJwt,
-    /// Replaces the default of `--auth-mount`.
+    /// The default auth mount path. `None` keeps the default of `--auth-mount`.
     pub(crate) mount: Option<&'static str>,
     /// Whether the JWT is requested with the API server's audience if `--jwt-audience` is omitted.
     pub(crate) uses_api_audience: bool,

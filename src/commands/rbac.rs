@@ -111,7 +111,7 @@ pub(super) async fn run(
     shown(written, ExitCode::Ok)
 }
 
-/// Refuses the flags that only an OpenBaoCluster supports.
+/// If the cluster uses the Helm chart, refuses the flags that only an OpenBaoCluster supports.
 fn check_flags(kind: ClusterKind, cluster: &ClusterRef, arguments: &RbacArgs) -> Result<(), Error> {
     match kind {
         ClusterKind::OpenBaoCluster => Ok(()),
@@ -138,7 +138,8 @@ pub(super) struct Account {
     pub(super) recovery: Option<RecoveryPurpose>,
 }
 
-/// The Roles for a cluster that could be read.
+/// Builds the Roles for a cluster that was read from Kubernetes. They include any permissions that
+/// the operator requires on the objects that the cluster's spec refers to.
 pub(super) fn for_cluster(
     cluster: &Cluster,
     purpose: Purpose,
@@ -222,7 +223,8 @@ async fn reference(target: &TargetArgs, arguments: &RbacArgs) -> Result<ClusterR
     Ok(kubernetes.kube.reference().clone())
 }
 
-/// The cluster, and its live state if that can be read.
+/// Returns the cluster's namespace and name, and its current state. If the state cannot be read,
+/// prints a warning and omits it.
 async fn read(
     target: &TargetArgs,
     screen: Screen,

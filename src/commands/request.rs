@@ -30,7 +30,7 @@ pub(super) struct Request {
     pub(super) versions: VersionData,
 }
 
-/// Which of the user's own pauses a run may end.
+/// Which pauses a run may end, of those that the same user requested with `baoctl pause`.
 pub(super) enum EndsPause {
     /// Any of them, because the user has just started this command.
     Any,

@@ -124,8 +124,8 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
         let message = format!("baoctl cannot send a token to {cluster} without {flags}");
         return Err(Error::new(ExitCode::Usage, message).hint(format!("Pass {flags}")));
     }
-    // Refuse if the servers form several Raft clusters, because the one with a leader may be the
-    // empty one.
+    // Refuse if the servers form several Raft clusters, because the one with a leader may not be
+    // the one that holds the data.
     if cluster_ids::groups(&observed).len() > 1 {
         return Err(failed(
             ExitCode::PreflightFailed,
@@ -141,7 +141,8 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
             format!("{name} does not report a Raft index"),
         ));
     };
-    // Only warn: a stuck upgrade stays in this state, and that is when a snapshot is needed most.
+    // Only warn: a stuck operator upgrade stays in progress indefinitely, and that is when a
+    // snapshot is needed most.
     if session.cluster.operator_upgrade().is_some() {
         tracing::warn!(
             "the operator is upgrading the cluster; if it moves the leader now, writes stop until the download ends"
@@ -167,8 +168,8 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
     Ok(result)
 }
 
-/// Returns the baoctl process that is upgrading the cluster, if any. A snapshot download delays a
-/// step-down, which in turn blocks every write (`docs/facts/openbao.md` O10).
+/// Returns the baoctl process that holds the cluster's Lease, if any. A snapshot download delays an
+/// upgrade's step-down, and every write is blocked during that delay (`docs/facts/openbao.md` O10).
 async fn upgrader<T, C: Clock + Clone + 'static>(session: &Session<T, C>) -> Fact<Option<String>> {
     let kube = session.kubernetes.with_deadlines();
     driver(kube.lease().await.into(), session.kubernetes.clock.wall()).0

@@ -28,7 +28,7 @@ const TESTED_OPENBAO: [&str; 7] = [
 const TESTED_KUBERNETES: [&str; 2] = ["1.34.3", "1.37.2"];
 
 /// The commit of <https://github.com/dc-tec/openbao-operator> that was run on real clusters. The
-/// simulated cluster copies its objects.
+/// simulated cluster reproduces the Kubernetes objects that this commit creates.
 const OPERATOR: [&str; 1] = ["002fbdd"];
 
 pub(super) fn run(screen: Screen) -> Result<ExitCode, Error> {

@@ -15,8 +15,8 @@ use crate::{
 /// The longest time that a completion may keep the user waiting.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// Lists the clusters in the selected namespace. If there are none, lists those of all namespaces
-/// as `NAMESPACE/NAME`.
+/// Lists the OpenBaoClusters in the selected namespace. If there are none, lists those of all
+/// namespaces as `NAMESPACE/NAME`.
 pub(super) fn clusters() -> Vec<String> {
     asked(async |client, namespace| {
         let here = k8s::clusters(&client, &namespace).await?;
@@ -30,7 +30,7 @@ pub(super) fn clusters() -> Vec<String> {
     })
 }
 
-/// The namespaces that have a cluster.
+/// Lists the namespaces that have an OpenBaoCluster.
 pub(super) fn namespaces() -> Vec<String> {
     asked(async |client, _| {
         let all = k8s::all_clusters(&client).await?;

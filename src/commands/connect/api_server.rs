@@ -77,7 +77,8 @@ pub(crate) async fn connection(target: &TargetArgs) -> Result<Connection, Error>
     opened.map_err(unconfigured)
 }
 
-/// Opens the connection and logs in. `timeout` is the command's `--timeout`.
+/// Opens the connection and logs in to Kubernetes. `timeout`, the command's `--timeout`, limits the
+/// login.
 pub(crate) async fn logged_in(
     target: &TargetArgs,
     timeout: Option<Duration>,

@@ -22,7 +22,8 @@ use crate::{
 /// How long a token helper may run. It may have to wait for the user to unlock a keychain.
 const HELPER_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Reads the user's `bao` settings. For a member of a fleet, every setting appears unset.
+/// Reads the user's `bao` settings. Every setting appears unset if `flags_only` is set, as it is
+/// for the clusters of a fleet.
 #[derive(Clone, Copy)]
 pub(super) struct BaoCli {
     is_read: bool,

@@ -16,8 +16,8 @@ use crate::{
     ports::{Clock as _, of_requests, within},
 };
 
-/// TLS failures within this interval share one read of the CA. Every observation connects to every
-/// pod, so failures arrive in bursts.
+/// TLS failures within this interval share one read of the CA. baoctl polls all pods together, so
+/// failures arrive in bursts.
 const INTERVAL: Duration = Duration::from_secs(5);
 
 /// Where the CA was first read from. A reload reads the same location, because repeating the search

@@ -34,8 +34,8 @@ pub(super) struct Credential {
     pub(super) source: Source,
     /// The fallback credential, used if OpenBao or Kubernetes refuses the login with `source`.
     pub(super) spare: Option<Source>,
-    /// Limits which servers receive an implicit token. It applies to `spare` if there is one, and
-    /// otherwise to `source`.
+    /// Limits which servers receive a token that was picked up from the `bao` CLI, such as that of
+    /// `bao login`. It applies to `spare` if there is one, and otherwise to `source`.
     pub(super) scope: Option<Box<TokenScope>>,
     /// The flags that the user must add before a token can be sent.
     pub(super) missing_flags: Vec<&'static str>,
@@ -71,8 +71,8 @@ impl From<ImplicitToken> for Credential {
     }
 }
 
-/// Chooses the credential from the flags, the environment and the platform's defaults. `waivers` is
-/// `None` for a read-only command.
+/// Chooses the credential from the flags, the environment and the defaults for operator or Helm
+/// chart clusters. `waivers` is `None` for `status`, `snapshot save` and `support-bundle`.
 pub(super) async fn choose(
     (access, waivers): (&AccessArgs, Option<&WaiverArgs>),
     kubernetes: &KubeSession<SystemClock>,
@@ -90,7 +90,8 @@ pub(super) async fn choose(
         super::report_unused(access.login_flags().chain(file), "--no-token is set");
         return Ok(TokenSource::None.into());
     }
-    // A run that was started with --no-token continues that way, unless it is given a token.
+    // A run that was started with --no-token continues without a token, unless the flags or
+    // `BAO_TOKEN` provide a credential.
     let stored = cluster.run.known().and_then(Option::as_ref);
     let is_waived =
         waivers.is_some() && stored.is_some_and(|run| run.waivers.contains(&Waiver::NoToken));
@@ -105,7 +106,8 @@ pub(super) async fn choose(
         None if is_waived => None,
         None if role.is_none() => implicit(BaoCli::of(access)).await,
         None => {
-            // Skip the token helper: it may prompt the user, and the spare token is rarely needed.
+            // Skip the token helper: it may prompt the user, and this token is only a rarely needed
+            // fallback for the login.
             let spare = implicit(BaoCli::of(access).without_helper()).await;
             let (spare, scope) = spare.map(|it| (it.source, it.scope)).unzip();
             Some(Credential {

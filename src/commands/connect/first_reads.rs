@@ -4,11 +4,11 @@ use std::{future::Future, time::Duration};
 
 use crate::ports::{Clock, PortError, of_requests, within};
 
-/// How long failed reads and unevaluated checks are retried before the first write. This covers an
-/// API server restart, which was measured at 17 s.
+/// How long to retry failed reads, and preflight checks that could not be evaluated, before the
+/// first write. This covers an API server restart, which was measured at 17 s.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
 
-/// The delay between attempts.
+/// The delay before a failed request or preflight evaluation is retried.
 pub(crate) const PAUSE: Duration = Duration::from_secs(2);
 
 /// The timeouts and retry policy of the initial reads.
@@ -18,7 +18,7 @@ pub(crate) struct FirstReads {
     read: Duration,
     /// How long a failed read is retried.
     patience: Duration,
-    /// How long the login before the reads may take.
+    /// How long the Kubernetes login before the reads may take. `None` means no limit.
     pub(crate) login_timeout: Option<Duration>,
 }
 
@@ -32,8 +32,8 @@ impl FirstReads {
         }
     }
 
-    /// Retries, for commands that change the cluster. A resume, especially from a pipeline, should
-    /// succeed even while the API server restarts.
+    /// Retries for `PATIENCE`. A command such as `resume`, especially in a pipeline, should succeed
+    /// even while the API server restarts.
     pub(crate) const fn patient(request_timeout: Duration) -> Self {
         Self {
             read: of_requests(request_timeout),

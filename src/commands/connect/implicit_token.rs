@@ -48,8 +48,8 @@ pub(super) async fn find(cli: BaoCli, purpose: Purpose) -> Option<ImplicitToken>
     })
 }
 
-/// Determines how to recognize the servers that the token belongs to. Fails if no server can
-/// qualify.
+/// Determines how to recognize the servers that the token belongs to: by their certificate, by the
+/// cluster ID at `BAO_ADDR`, or both. Fails if no server can qualify.
 fn home(cli: BaoCli, purpose: Purpose) -> Result<Home, String> {
     let address = address(cli);
     let trust = match (listeners::ca_of_environment(cli), purpose) {

@@ -9,11 +9,11 @@ use crate::{model::fact::Fact, ports::Lease, ui::document::SilentDriver};
 /// The clock skew that is tolerated before preflight warns.
 const CLOCKS: Duration = Duration::from_secs(5);
 
-/// Returns a pair: the Lease's holder if it is still renewing the Lease, and the holder if its last
-/// renewal has expired. At most one is set.
+/// Returns the Lease's holder as the first value if the Lease is current, or as the second value if
+/// it has expired. At most one of them is set.
 ///
-/// The result is not used to take the Lease, so comparing clocks is acceptable: they agree within a
-/// few seconds, or preflight reports the skew.
+/// Expiry compares the holder's clock with ours. That is acceptable because the result is not used
+/// to take the Lease, and preflight reports a skew of more than a few seconds.
 pub(crate) fn driver(
     lease: Fact<Option<Lease>>,
     now: Timestamp,
@@ -50,7 +50,7 @@ pub(crate) struct Silence(Option<(Timestamp, Duration)>);
 const RENEWED_WITHIN: Duration = Duration::from_secs(15);
 
 impl Silence {
-    /// Returns true if no holder appears to have expired, or if that holder has not renewed the
+    /// Returns true if `silent`, the holder of an expired Lease, is `None` or has not renewed the
     /// Lease while we watched it for `RENEWED_WITHIN`. `now` is our monotonic time.
     pub(crate) fn is_certain(&mut self, silent: Option<&SilentDriver>, now: Duration) -> bool {
         let Some(silent) = silent else {

@@ -156,8 +156,9 @@ impl KubeSession<SystemClock> {
         Self::open(target, name, None, FirstReads::once(target.request_timeout)).await
     }
 
-    /// Sets up the connection to the OpenBao servers. If their CA cannot be found, `no_trust` holds
-    /// the reason and no server is contacted.
+    /// Sets up the connection to the OpenBao servers. If their CA cannot be loaded, the session's
+    /// `no_trust` holds the error and no server is contacted. With `--ca-cert` or `--client-cert`,
+    /// that error is returned instead.
     pub(super) async fn open_session(
         self,
         mut cluster: Cluster,
@@ -191,8 +192,8 @@ impl KubeSession<SystemClock> {
             TlsTransport::new(streams, self.clock, names, security)?.with_plain_pods(mixed_tls);
         let credential = Box::pin(credential::choose((access, waivers), &self, &cluster)).await?;
         let scope = credential.scope.as_ref();
-        // If the implicit token is only a fallback, report which servers may receive it when it is
-        // used, not at startup.
+        // If the `bao` CLI's token is only a fallback for the login, report which servers may
+        // receive it when it is used, not at startup.
         let token_conditions = scope
             .filter(|_| credential.spare.is_none())
             .and_then(|scope| scope.conditions());
@@ -256,7 +257,7 @@ impl Listeners {
     }
 }
 
-/// Warns about each flag that has no effect. It is not an error, because released versions accept
+/// Warns about each flag that has no effect. It is not an error, because earlier releases accept
 /// these flags.
 pub(super) fn report_unused<'a>(flags: impl IntoIterator<Item = &'a str>, because: &str) {
     for flag in flags {

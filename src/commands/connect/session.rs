@@ -96,7 +96,8 @@ pub(crate) struct Session<T, C> {
     pub(crate) cluster: Cluster,
     /// Where the CA certificates came from.
     pub(crate) ca_source: Option<String>,
-    /// Describes which servers may receive an implicit token, for display.
+    /// Describes which servers may receive a token that was picked up from the `bao` CLI, for
+    /// display.
     pub(crate) token_conditions: Option<String>,
     /// The error from loading the servers' CA, if that failed. No server is contacted in that case.
     pub(crate) no_trust: Option<Error>,
@@ -122,7 +123,8 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
         WithDeadlines::new(&self.kube, &self.clock, self.request_timeout)
     }
 
-    /// Reads the OpenBaoCluster, or else the Helm chart's StatefulSet of that name.
+    /// Reads the OpenBaoCluster. If it is missing or forbidden, tries the Helm chart's StatefulSet
+    /// of that name, unless `--kind` or `--api-group` rules that out.
     pub(crate) async fn cluster(&self) -> Result<Cluster, Error> {
         if self.kind == Some(ClusterKind::StatefulSet) {
             return self.statefulset().await;
@@ -151,7 +153,8 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
         })
     }
 
-    /// Reads the cluster for a command that changes it. Fails during an API group migration.
+    /// Reads the cluster for a command that changes it. Fails while the OpenBaoCluster is being
+    /// migrated to another API group.
     pub(crate) async fn cluster_to_change(&self) -> Result<Cluster, Error> {
         let cluster = self.cluster().await?;
         refuse_migration(&cluster)?;
@@ -185,7 +188,8 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
             .ok()?
     }
 
-    /// Builds a cluster from its name alone, if a StatefulSet of that name exists.
+    /// Builds a placeholder for an OpenBaoCluster that could not be read, from its name alone.
+    /// Returns `None` unless its StatefulSet is found.
     pub(crate) async fn by_name(&self) -> Option<Cluster> {
         let cluster = self.kube.go_by_name().ok()?;
         let kube = self.with_deadlines();
@@ -353,7 +357,8 @@ impl<T, C> Session<T, C> {
         engine::Ports::new(kube.as_ref(), &self.nodes, clock, *request_timeout)
     }
 
-    /// Whether writes that the admission lock covers impersonate the operator.
+    /// Whether baoctl impersonates the operator for writes that the operator's admission policy
+    /// would otherwise deny.
     pub(crate) const fn as_operator(&self) -> bool {
         self.kubernetes.operator.is_some()
     }

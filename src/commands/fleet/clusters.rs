@@ -1,4 +1,5 @@
-//! What the schedule needs from real or simulated clusters.
+//! The operations that a fleet upgrade performs on its clusters, whether real or simulated, and
+//! their results.
 
 use std::time::Duration;
 
@@ -41,8 +42,8 @@ pub(in crate::commands) trait Clusters {
     /// Reads the cluster, and runs its upgrade with `--dry-run`.
     async fn check(&self, member: &Member) -> Result<Checked, Error>;
 
-    /// Runs the member's upgrade to the end, with the strategy that the user approved. It may end
-    /// only the pause recorded in `approved`.
+    /// Runs the member's upgrade with the strategy that the user approved. If the cluster is
+    /// paused, the upgrade may end that pause only if it is the one recorded in `approved`.
     async fn upgrade(
         &self,
         member: &Member,
@@ -55,7 +56,7 @@ pub(in crate::commands) trait Clusters {
     async fn health(&self, member: &Member) -> Result<Healthy, Unhealthy>;
 }
 
-/// A cluster before its upgrade.
+/// The state of a cluster as it was read before its upgrade.
 #[derive(Debug, Clone)]
 pub(in crate::commands) struct Found {
     /// The UID of the cluster's object, used to detect two contexts that select the same cluster.
@@ -68,7 +69,7 @@ pub(in crate::commands) struct Found {
     pub(super) unfinished: Option<UnfinishedRun>,
 }
 
-/// A run that is recorded on a cluster.
+/// An unfinished upgrade or rollback that is recorded on a cluster.
 #[derive(Debug, Clone)]
 pub(super) struct UnfinishedRun {
     pub(super) to: Version,

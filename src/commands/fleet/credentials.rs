@@ -1,7 +1,8 @@
 //! Determines which OpenBao credential each cluster of a fleet receives, and refuses unsafe ones.
 //!
-//! The Kubernetes identity that upgrades a fleet has rights on all of its clusters. No server may
-//! receive a token of that identity that the API server accepts.
+//! The Kubernetes identity that upgrades a fleet has rights on all of its clusters. If the fleet
+//! has more than one cluster, no OpenBao server may therefore receive a token that authenticates to
+//! the API server as that identity.
 
 use std::path::Path;
 
@@ -84,7 +85,8 @@ struct Identity {
     user: Option<String>,
     /// The bearer token of its connection, if it has one.
     bearer_token: Option<SecretString>,
-    /// The audiences of its own tokens, which the API server accepts besides the usual ones.
+    /// The audiences of its own tokens. The API server is assumed to accept these in addition to
+    /// the defaults in `is_usual_api_audience`.
     api_audiences: Vec<String>,
 }
 
@@ -132,8 +134,9 @@ impl Identity {
         is_usual_api_audience(audience) || self.api_audiences.contains(audience)
     }
 
-    /// Whether the API server would accept this token. A JWT without an audience counts, because
-    /// legacy ServiceAccount tokens have none.
+    /// Whether the token is this process's own bearer token, or a JWT with an audience that the API
+    /// server accepts. A JWT without an audience counts, because legacy ServiceAccount tokens have
+    /// none.
     fn is_api_token(&self, token: &SecretString) -> bool {
         let own = self.bearer_token.as_ref();
         own.is_some_and(|own| own.expose_secret() == token.expose_secret())

@@ -153,8 +153,8 @@ pub(super) struct Entry {
     pub(super) access: Access,
 }
 
-/// Defines `Access`, whose fields are all optional and merge in the same way. Each row also sets
-/// the flag that the field stands for.
+/// Defines `Access`, whose fields are all optional and merge in the same way. The closure after
+/// each field copies its value to the equivalent command-line flag.
 macro_rules! access {
     ($(#[doc = $doc:literal] $field:ident: $kind:ty => $set:expr,)*) => {
         /// How to connect and authenticate to a cluster. Each field matches a command-line flag.

@@ -106,7 +106,7 @@ fn end_stream(
     shown(view.close(&SupplementedDocument::of(&document)), code)
 }
 
-/// Reads a Job in the namespace of this pod.
+/// Reads a Job in the namespace that `target` selects, which defaults to this pod's own.
 async fn read_job(target: &TargetArgs, name: &str) -> Result<Option<WaveJob>, Error> {
     let connection = connection(target).await?;
     let client = connection.client().map_err(unconfigured)?;
@@ -120,7 +120,8 @@ async fn read_job(target: &TargetArgs, name: &str) -> Result<Option<WaveJob>, Er
     job.map_err(|error| ApiServer::of(&connection).unread(error))
 }
 
-/// Upgrades one member once the previous wave has passed its gate (the health check and soak).
+/// Upgrades the member (cluster) at index `at`, once the previous wave has passed its gate: the
+/// health check and soak.
 pub(super) async fn run_index(
     schedule: &mut Schedule<'_, impl Clusters>,
     at: usize,
@@ -133,8 +134,8 @@ pub(super) async fn run_index(
         schedule.report_unfinished();
         return Ok(Break(()));
     }
-    // Each wave is checked by the next wave's Job. The last wave has none, so check this member
-    // here.
+    // A wave's health is checked by the next wave's Job. The last wave has no next wave, so check
+    // this member here.
     if wave + 1 == schedule.fleet.waves.len() {
         return Ok(schedule.gate(wave, &[at], progress).await);
     }
@@ -142,7 +143,8 @@ pub(super) async fn run_index(
 }
 
 /// Waits until the member may start. Breaks if the member is being rolled back, or if the previous
-/// wave fails its gate.
+/// wave fails its gate. Returns an error if the Job of this wave or the previous one is missing or
+/// has a failed index, except that a member resumes its own upgrade despite failures in its wave.
 async fn admit(
     schedule: &mut Schedule<'_, impl Clusters>,
     at: usize,

@@ -78,8 +78,8 @@ struct ProjectedToken {
 }
 
 impl Located {
-    /// Returns the login defaults of the member's platform. A cluster that was not read is assumed
-    /// to be an operator cluster.
+    /// Returns the login defaults of an operator or Helm chart cluster. A cluster in another
+    /// context is not read, and is assumed to be an operator cluster.
     fn login(&self) -> &'static LoginDefaults {
         let local = self.local.as_ref();
         &local.map_or(OPERATOR, |(it, _)| Conventions::of(it)).login
@@ -117,8 +117,8 @@ impl Located {
     /// Refuses a login with which the Job would fail. Call it after [`Self::restrict_login`].
     fn check_login(&self, fleet: &Fleet, namespace: &str, screen: Screen) -> Result<(), Error> {
         let (member, id) = (&self.member, &self.member.id);
-        // The platform is unknown if the cluster was not read, so use the Helm chart's login
-        // defaults, which are the strictest case.
+        // A cluster in another context is not read, so its kind is unknown. Use the Helm chart's
+        // login defaults, which are the strictest case.
         let audience = match credentials::of(member, &CHART.login) {
             Some(Credential::PodToken) if self.local.is_none() => {
                 let problem = format!(
@@ -257,7 +257,8 @@ fn usage(message: String) -> Error {
     Error::new(ExitCode::Usage, message)
 }
 
-/// Replaces each file that the members name by a key of the Secret, and returns the keys.
+/// Replaces each file path in the members' access settings with its key in the `--secret` Secret.
+/// Returns the keys that the Secret must have, including `kubeconfig` if a member has a context.
 fn secret_keys(members: &mut [Member]) -> Result<BTreeMap<String, PathBuf>, Error> {
     let mut keys =
         BTreeMap::from([FLEET_KEY, KUBECONFIG_KEY].map(|key| (key.to_owned(), PathBuf::new())));

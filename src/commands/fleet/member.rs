@@ -48,7 +48,7 @@ const UNSAFE_IN_FILE_NAME: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.
 
 /// The longest name that leaves room for `_TIME.snap.partial` in a file name of 255 bytes.
 const LONGEST_NAME: usize = 225;
-/// How many characters of a longer name are kept.
+/// How many characters are kept from the end of a longer name.
 const KEPT_OF_NAME: usize = 128;
 
 /// One cluster of a fleet.
@@ -65,7 +65,7 @@ pub(in crate::commands) struct Member {
     pub(super) is_alone: bool,
 }
 
-/// What the command's own flags and kubeconfig add to a fleet file.
+/// The context and namespace that the fleet command's own flags and kubeconfig select.
 #[derive(Debug, Clone, Default)]
 pub(in crate::commands) struct Scope {
     /// The context of the entries that name none.
@@ -75,7 +75,8 @@ pub(in crate::commands) struct Scope {
 }
 
 impl Scope {
-    /// Refuses a cluster in another namespace. Skipping it could drop a wave that gates the next.
+    /// Refuses a cluster in another namespace. Skipping it instead could empty a wave whose health
+    /// check must pass before the next wave starts.
     fn check(&self, id: &ClusterId, file: &Path, line: usize) -> Result<(), Error> {
         match &self.namespace {
             Some(namespace) if *namespace != id.cluster.namespace => {

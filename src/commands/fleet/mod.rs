@@ -197,8 +197,8 @@ impl FleetRun {
         })
     }
 
-    /// Checks every cluster, and upgrades them if `extent` says so. `begin` is called once the
-    /// upgrade is confirmed.
+    /// Runs preflight on every cluster. If all pass and `extent` is not `Plan`, upgrades them.
+    /// `begin` is called after any confirmation prompt, just before the first wave.
     pub(super) async fn execute(
         &self,
         clusters: &impl Clusters,

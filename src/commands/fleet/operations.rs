@@ -183,7 +183,7 @@ impl<C: Connector> Operations<'_, C> {
         })
     }
 
-    /// The flags with which a suggested command reaches this member.
+    /// Returns the flags to add to a suggested command, so that it connects to this member.
     fn flags(&self) -> CarriedFlags {
         let entry = &self.member.entry;
         CarriedFlags::of_change(
@@ -253,7 +253,8 @@ impl<C: Connector> Operations<'_, C> {
     }
 
     /// Builds the dry-run request for the member. Specifying an image always starts a run, so the
-    /// image is omitted once the cluster has it.
+    /// image is omitted if the cluster already has that image and the target version, and no run is
+    /// unfinished.
     fn request(
         &self,
         cluster: Option<&Cluster>,

@@ -53,7 +53,8 @@ pub(super) struct Schedule<'a, C> {
     pub(super) reports: Vec<MemberReport>,
     /// The evidence for the members that failed, stopped or are unhealthy.
     pub(super) failures: Vec<MemberFailure>,
-    /// Each cluster as the user approved its upgrade, if it could be read.
+    /// The state of each cluster when it was read for the plan that the user approves. `None` if it
+    /// has not been read or could not be read.
     pub(super) found: Vec<Option<Found>>,
     pub(super) stop: &'a Stop,
 }
@@ -89,7 +90,7 @@ impl<'a, C: Clusters> Schedule<'a, C> {
         }
     }
 
-    /// Runs preflight on every member.
+    /// Runs preflight on every member. Fails if two members turn out to be the same cluster.
     pub(super) async fn check_all(&mut self, file: &Path) -> Result<(), Error> {
         let clusters = self.clusters;
         let members = self.members.iter().zip(&mut self.reports);
@@ -140,7 +141,8 @@ impl<'a, C: Clusters> Schedule<'a, C> {
         all.filter(|at| self.members[*at].wave == wave).collect()
     }
 
-    /// Adds to the reports how to finish each unfinished run that this schedule did not reach.
+    /// For each member that was not started but has an unfinished run from earlier, adds the
+    /// command that finishes that run to its report.
     pub(super) fn report_unfinished(&mut self) {
         for (report, found) in self.reports.iter_mut().zip(&self.found) {
             if report.state == MemberState::Pending

@@ -1,5 +1,5 @@
-//! Adds the user's flags to every printed command. Pasted without them, a command could reach
-//! another cluster or run as another user.
+//! Adds the user's flags to the commands that baoctl suggests. Pasted without them, a command could
+//! reach another cluster or run as another user.
 
 use std::{fmt::Display, path::Path, time::Duration};
 
@@ -62,7 +62,7 @@ pub(crate) struct CarriedFlags {
     /// `--kind` and `--api-group`.
     kind: Vec<Flag>,
     /// `--as-operator` or `--maintenance-override`, which let writes pass the operator's admission
-    /// lock.
+    /// policy.
     lock: Vec<Flag>,
     /// The flags for connecting and logging in to OpenBao.
     access: Vec<Flag>,
@@ -70,8 +70,8 @@ pub(crate) struct CarriedFlags {
     run: Vec<Flag>,
     /// The `--version-data` flag, if it was given.
     version_data: Vec<Flag>,
-    /// The operator's user name. kubectl writes must impersonate it, or the admission lock denies
-    /// them.
+    /// The operator's user name, if baoctl impersonates it. Suggested kubectl writes must
+    /// impersonate it too, or the operator's admission policy denies them.
     operator: Option<String>,
     /// The namespace of the run's cluster.
     namespace: Option<String>,
@@ -171,14 +171,15 @@ impl CarriedFlags {
         }
     }
 
-    /// Records the run's namespace, and the operator's account if its writes impersonate it.
+    /// Records the cluster's namespace, and the operator's ServiceAccount if baoctl impersonates
+    /// it.
     pub(crate) fn running(mut self, namespace: &str, account: Option<&OperatorUser>) -> Self {
         self.namespace = Some(namespace.to_owned());
         self.operator = account.map(OperatorUser::user);
         self
     }
 
-    /// Records the cluster's platform.
+    /// Records whether the operator or the Helm chart manages the cluster.
     pub(crate) const fn on(mut self, platform: Platform) -> Self {
         self.platform = Some(platform);
         self

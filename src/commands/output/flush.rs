@@ -6,7 +6,7 @@ use futures::future::{Either, select};
 
 use crate::{engine::Stop, ports::Clock};
 
-/// How long to keep waiting for a blocked reader after a stop request.
+/// How long to keep waiting for blocked output, such as a full pipe, after a signal or `--timeout`.
 const PATIENCE: Duration = Duration::from_secs(5);
 
 /// Waits for the output thread and returns its result. Returns `None` if the output is still

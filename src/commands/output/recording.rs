@@ -15,7 +15,7 @@ use crate::{
     ui::{Renderer as _, document::Document, ndjson::Ndjson},
 };
 
-/// How many automatic recordings are kept.
+/// How many recordings are kept in the default directory. Older ones are deleted.
 const KEPT: usize = 50;
 /// How many lines can queue for a slow disk. Further lines are dropped.
 const WAITING: usize = 4096;
@@ -45,7 +45,7 @@ enum Line {
 }
 
 impl Recording {
-    /// If `file` is `None`, nothing is written unless a run starts.
+    /// If `file` is `None`, the recording goes to the default directory, and only if a run starts.
     pub(crate) const fn new(file: Option<PathBuf>) -> Self {
         Self {
             file,
@@ -164,8 +164,8 @@ fn open_own(run: &str) -> io::Result<File> {
     Ok(file)
 }
 
-/// Opens a file for appending. Only its owner can read a new file, because halts quote the servers'
-/// logs.
+/// Opens a file for appending. Only its owner can read a new file, because the report of a halted
+/// run quotes the servers' logs.
 pub(crate) fn open(file: &Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
     #[cfg(unix)]

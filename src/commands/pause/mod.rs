@@ -150,8 +150,9 @@ const fn paused(cluster: &Cluster) -> &'static str {
     }
 }
 
-/// Ends the pause if there is no upgrade to resume, and otherwise returns `None`. It contacts no
-/// OpenBao server, because a user who may only pause lacks the permissions for that.
+/// Handles `baoctl resume` on a paused cluster that has no upgrade to resume, by ending the pause.
+/// Returns `None` in every other case. It contacts no OpenBao server, because a user who may only
+/// pause lacks the permissions for that.
 pub(super) async fn end_lone_pause(
     kubernetes: &KubeSession<SystemClock>,
     request: &Request,
@@ -179,8 +180,8 @@ pub(super) async fn end_lone_pause(
     shown(shows.close(&document), ExitCode::Ok).map(Some)
 }
 
-/// Ends exactly this pause request and restores the earlier value of `spec.paused`. Retries on
-/// conflicts and other transient errors.
+/// Ends the pause and restores the earlier value of `spec.paused`. Fails if an upgrade has started
+/// or another pause has replaced `request`. Retries on conflicts and other transient errors.
 pub(super) async fn end_pause<C: Clock + Clone + 'static>(
     kubernetes: &KubeSession<C>,
     request: &PauseRequest,

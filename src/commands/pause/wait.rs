@@ -21,8 +21,8 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// The poll interval.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// Waits until no upgrade is running and the operator has acknowledged the pause or `PATIENCE` has
-/// passed. Returns the message to print.
+/// Waits until no baoctl process holds the Lease, and then for up to `PATIENCE` until the operator
+/// acknowledges the pause. Returns the message to print.
 pub(super) async fn at_rest<C: Clock + Clone + 'static>(
     kubernetes: &KubeSession<C>,
 ) -> Result<&'static str, Error> {

@@ -56,7 +56,8 @@ pub(crate) fn why_unknown(id: &str) -> Option<String> {
     ids().all(|check| check != id).then_some(why)
 }
 
-/// Whether `--only` selects this check, by its ID or its category.
+/// Whether `--only` selects this check, by its ID or its category. Without `--only`, every check is
+/// selected.
 pub(crate) fn is_asked_for(check: &str, only: &[String]) -> bool {
     only.is_empty() || only.iter().any(|id| id == check || id == category(check))
 }

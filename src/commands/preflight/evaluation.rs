@@ -42,9 +42,9 @@ pub(crate) struct Evaluation {
 }
 
 impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
-    /// Completes a new record from the cluster's state, and evaluates the checks. Retries for as
-    /// long as `patience` while some check could not be evaluated, none has failed, and the cause
-    /// can clear.
+    /// Evaluates the checks. For a new run, also fills in the record's pod order and the Services
+    /// to track. Retries for up to `patience` if no check has failed, but some could not be
+    /// evaluated for a reason that may be temporary.
     pub(crate) async fn evaluate(
         &self,
         mut observed: Observation,
@@ -110,7 +110,8 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
         let preflight = Preflight {
             intent: self.intent,
             run,
-            // An upgrade that is taken over is checked like one that baoctl left unfinished.
+            // An upgrade that is taken over from the operator is checked like one that baoctl left
+            // unfinished.
             resuming: self.resumed || run.took_over,
             survey,
             as_operator: session.as_operator(),
@@ -132,8 +133,9 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
     }
 }
 
-/// Loads the supplement (the extra data stored with the run record). If it does not yet list the
-/// PVCs that have green's names but predate the upgrade, finds and adds them.
+/// Loads the supplement (the extra data stored with the run record). For a blue/green run, also
+/// adds to it the PVCs that have the green pods' claim names but predate the upgrade, unless it
+/// already lists them.
 async fn complete_supplement<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     run: &RunRecord,

@@ -1,4 +1,5 @@
-//! The observation from which `preflight` and `upgrade` choose their run.
+//! The first read of the cluster's state, from which `preflight` and `upgrade` decide which upgrade
+//! to start or resume.
 
 use jiff::Timestamp;
 
@@ -29,9 +30,9 @@ pub(crate) struct FirstObservation {
 }
 
 impl FirstObservation {
-    /// Observes the cluster, and retries until the revision of the pod template is known. `helm
-    /// upgrade` returns before the StatefulSet controller has seen its change, and until then every
-    /// pod appears up to date.
+    /// Observes the cluster, and retries for up to `PATIENCE` until the revision of the pod
+    /// template is known. `helm upgrade` returns before the StatefulSet controller has seen its
+    /// change, and until then every pod appears up to date.
     pub(crate) async fn take<T: Transport, C: Clock + Clone + 'static>(
         session: &Session<T, C>,
         nonce: &str,

@@ -28,9 +28,11 @@ pub(crate) fn with_flags(
         run.waivers.retain(|it| *it != Waiver::AllowNoSnapshot);
     }
     if let Some(taken) = &run.snapshot {
-        // Keep the run's snapshot if it is less than an hour old, even if `--snapshot` now names
-        // another file (for example, one with a timestamp). Replace an older one, so that it
-        // includes the writes made since. The replacement goes to a new file, even with `--force`.
+        // The run already has a snapshot. Keep it even if `--snapshot` now names another file (for
+        // example, one with a timestamp), unless it is over an hour old, a rollback is starting or
+        // a replacement is already pending. A replacement includes the writes made since, and goes
+        // to a new file even with `--force`. None is taken once a newer version has led and no
+        // irreversible step remains.
         let is_old = now.duration_since(taken.at) > SignedDuration::from_hours(1);
         let is_due = is_old || starts_rollback || run.pending_snapshot().is_some();
         let file = intent.snapshot.as_ref().filter(|_| is_due);
@@ -44,7 +46,8 @@ pub(crate) fn with_flags(
     }
     match &intent.snapshot {
         // A run that was killed after it wrote the file but before it recorded the snapshot leaves
-        // an unverified file. Keep that file, and use another name.
+        // an unverified file. A resumed run keeps that file and uses another name, unless `--force`
+        // was passed.
         Some(file) => {
             // Unless the run is known to be reversible, never overwrite an existing file: it may be
             // the only snapshot from before the point of no return.

@@ -104,7 +104,8 @@ pub(super) async fn run(
         .await
 }
 
-/// Runs the checks for the goal that `goal` picks from the cluster's state.
+/// Runs the checks and returns the report. `goal` chooses which upgrade to check, given the
+/// cluster's state.
 pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     arguments: &PreflightArgs,
@@ -168,7 +169,8 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     Ok(document(findings, Some(run.from), Some(run.target.version)))
 }
 
-/// The goal of the upgrade to check.
+/// Returns the upgrade to check. It is rolling or blue/green as `--strategy` specifies, or else as
+/// the cluster's unfinished run or spec does.
 pub(super) fn goal(arguments: &PreflightArgs, cluster: &Cluster) -> Goal {
     let image = arguments.image.clone();
     let version = arguments.to.clone();

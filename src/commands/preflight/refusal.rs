@@ -11,9 +11,9 @@ use crate::{
     },
 };
 
-/// The error of a preflight that stops the upgrade: each cause once, with its remedy.
+/// Returns an error if any finding stops the upgrade. It lists each cause once, with its remedy.
 ///
-/// It is complete on its own, because a dry run and `--quiet` print no findings.
+/// The error must make sense on its own, because a dry run and `--quiet` print no findings.
 pub(crate) fn refusal(findings: &[Finding]) -> Option<Error> {
     refusal_with(findings, Vec::new())
 }

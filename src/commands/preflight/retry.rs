@@ -12,9 +12,9 @@ use crate::{
     ports::{Clock, PortError},
 };
 
-/// Stop retrying after this many consecutive evaluations in which a refused login is the only
-/// problem. An API server that has just started can cause a refused login, but not while it keeps
-/// serving all other requests.
+/// Stop retrying after this many consecutive evaluations in which a refused OpenBao login is the
+/// only problem. An API server that has just started can cause a refused login, but that is not the
+/// cause if it keeps serving all other requests.
 const REFUSED_LOGINS: u32 = 3;
 
 pub(super) struct Retry<'a, C> {
@@ -45,8 +45,8 @@ impl<'a, C: Clock> Retry<'a, C> {
         } else {
             self.refused_logins = 0;
         }
-        // Unreachable servers end the retries only if they block the run. In a resumed run, or with
-        // a waived check, they are only a warning.
+        // Give up on permanently unreachable servers only if a check on them stops the run. In a
+        // resumed run, or with a waived check, they are only a warning.
         let needs_servers =
             causes(findings).any(|id| [check_id::BAO_UNSEALED, check_id::BAO_TLS].contains(&id));
         let cannot_clear = self.refused_logins >= REFUSED_LOGINS
@@ -69,16 +69,16 @@ fn causes(findings: &[Finding]) -> impl Iterator<Item = &str> {
     stopping.map(|it| it.blocked_by.as_deref().unwrap_or(&it.id))
 }
 
-/// Detects a forbidden login from the survey. This covers a token that baoctl withholds, for which
-/// no login failure is recorded.
+/// Whether the login check ended with a `Forbidden` error. This detects a token that baoctl refused
+/// to send, for which no login failure is recorded.
 fn is_login_forbidden(survey: &Survey) -> bool {
     let prefix = PortError::Forbidden(String::new()).to_string();
     let why = survey.login.unknown();
     why.is_some_and(|why| why.starts_with(&prefix))
 }
 
-/// Whether retrying cannot make the servers reachable. A closed port counts only if every Ready pod
-/// has one, because a single server may have just exited.
+/// Whether retrying cannot make the servers reachable. A closed port counts only if the port is
+/// closed on every Ready pod, because a single server may have just exited.
 fn is_permanently_unreachable(observed: &Observation) -> bool {
     let pods = observed.workloads().flat_map(|set| &set.pods);
     let failures: Vec<Option<ConnectionFailure>> = pods

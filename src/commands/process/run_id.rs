@@ -7,7 +7,7 @@ pub(crate) fn run_id(now: Timestamp, nonce: &str) -> String {
     format!("{}-{nonce}", now.strftime("%Y%m%dT%H%M%SZ"))
 }
 
-/// Returns eight random hex digits that identify this process.
+/// Returns eight random hex digits, for use in IDs and temporary file names.
 pub(crate) fn nonce() -> String {
     let mut bytes = [0_u8; 4];
     if getrandom::fill(&mut bytes).is_err() {

@@ -36,7 +36,7 @@ pub(crate) fn listen_from(begun: Arc<Notify>, timeout: Option<Duration>) -> std:
                 tokio::time::sleep(timeout).await;
                 stopper.ask(StopReason::TimedOut);
             }
-            // Keep the stopper alive: dropping the last one would look like a stop request.
+            // Without a timeout, only signals request a stop.
             None => std::future::pending::<()>().await,
         }
         drop(stopper);

@@ -177,8 +177,8 @@ fn migrated(line: &Value, recording: &[(usize, &[u8])]) -> Value {
         json!({ "struck": [], "never": [] }),
     );
     add("/result/rehearsal", "invariants", json!([]));
-    // Release 001a41e did not record the partition's value, but always set it to the number of
-    // replicas.
+    // Release 001a41e did not record the value of the StatefulSet's update partition, but always
+    // set it to the number of replicas.
     if event["action"]["hold"] == "partition" {
         let partition = replicas(&event["action"]["pool"], recording);
         migrated["event"]["action"]["hold"] = json!({ "partition": partition });
@@ -193,8 +193,8 @@ fn start_time(run: &Value) -> Option<Value> {
     Some(json!(Offset::UTC.to_timestamp(time).ok()?))
 }
 
-/// Infers a pool's replica count from the recording. The plan of a resumed run can omit pods, so
-/// this takes the largest count in any event.
+/// Infers the replica count of a pool (the voters or the read replicas) from the recording. The
+/// plan of a resumed run can omit pods, so this takes the largest count in any event.
 fn replicas(pool: &Value, recording: &[(usize, &[u8])]) -> u64 {
     let lines = recording.iter().filter_map(|(_, line)| value(line).ok());
     let sizes = lines.map(|line| {

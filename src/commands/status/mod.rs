@@ -59,7 +59,8 @@ use crate::{
 /// in total is enough for a link with a round trip of 800 ms.
 const ATTEMPTS: u32 = 3;
 
-/// An observation that fails faster than this was refused a connection, so a retry cannot help.
+/// If no server responds and the observation takes less than this, the connections are assumed to
+/// have been refused, so a retry cannot help.
 const REFUSED: Duration = Duration::from_secs(1);
 
 pub(super) async fn run(
@@ -166,9 +167,10 @@ pub(super) async fn run(
 pub(super) struct Report {
     pub(super) status: UpgradeStatus,
     pub(super) assessment: Assessment,
-    /// Whether the assessment had the Raft configuration and a response from every server.
+    /// Whether the assessment had the Raft configuration and a response from every server. Always
+    /// true if the storage is not Raft.
     is_complete: bool,
-    /// The holder of the Lease.
+    /// The holder of the Lease, unless the Lease has expired.
     holder: Fact<Option<String>>,
 }
 
@@ -185,7 +187,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     status.correct_pods(&assessment);
     status.silent_driver = silent_driver;
     // If no responding voter runs the recorded current version, report the oldest version that they
-    // do run. Skip this during an upgrade, when the field names the version being left.
+    // do run. Skip this during an upgrade, when the field names the version being upgraded from.
     let named = status.current_version.as_deref().unwrap_or_default();
     let mut reported = image_version::of_responding_voters(&observed);
     if let Some(running) = reported.clone().min()

@@ -113,7 +113,7 @@ pub(super) struct Archive {
 }
 
 impl Archive {
-    /// Creates the file for its owner only. An existing file or link is an error.
+    /// Creates the file, readable only by its owner. An existing file or link is an error.
     pub(super) fn create(path: &Path) -> io::Result<Self> {
         let mut options = OpenOptions::new();
         #[cfg(unix)]

@@ -168,8 +168,8 @@ async fn collect<T: Transport, C: Clock + Clone + 'static>(
     Ok(contents)
 }
 
-/// Preflight for `--to`, or else for the unfinished or pending upgrade. A cluster that has
-/// neither is checked for a restart, which evaluates its health.
+/// Runs preflight for `--to`, or else for the unfinished or pending upgrade. If there is no upgrade
+/// to check, runs the checks of a restart, which evaluate the cluster's health.
 async fn preflight_report<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     arguments: &SupportBundleArgs,
@@ -212,9 +212,9 @@ async fn preflight_report<T: Transport, C: Clock + Clone + 'static>(
     report.map_err(|error| error.body().message)
 }
 
-/// Returns the goal whose checks evaluate the cluster's health, normally a restart. That is refused
-/// while a pod is behind its template, and an upgrade to the template's own image then runs the
-/// same checks.
+/// Chooses an operation whose preflight checks evaluate the cluster's health, normally a restart. A
+/// restart is refused while a pod does not match its template. In that case, chooses an upgrade to
+/// the template's own image, which runs the same checks.
 fn health_check(beginning: &Beginning<'_>) -> Goal {
     if choose(&Goal::Restart, beginning).is_ok() {
         return Goal::Restart;
@@ -256,8 +256,8 @@ async fn add_raft_views<T: Transport, C: Clock + Clone + 'static>(
     Ok(())
 }
 
-/// The newest recording on this machine that names the cluster's UID or its unfinished run.
-/// The cluster's name alone could match one in another Kubernetes cluster.
+/// Returns the newest recording on this machine that contains the cluster's UID or the ID of its
+/// unfinished run. The name alone could match a cluster in another Kubernetes cluster.
 fn last_recording(cluster: &Cluster) -> Result<String, &'static str> {
     let mut marks = vec![format!("\"clusterUid\":{}", json!(cluster.uid))];
     if let Fact::Known(Some(run)) = &cluster.run {

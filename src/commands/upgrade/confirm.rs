@@ -1,5 +1,5 @@
-//! The confirmation prompt before a run, the command that a plan suggests, and the message after a
-//! stop.
+//! The confirmation prompt before a run, the command that runs a printed plan, and the message for
+//! a run that stopped on request.
 
 use std::{
     io::{self, Write as _},
@@ -36,9 +36,9 @@ use crate::{
     },
 };
 
-/// Asks for confirmation, and records the waiver if the user accepts an irreversible upgrade at the
-/// prompt. The token is revoked first, because the user may take a long time or press Ctrl-C. The
-/// next request logs in again.
+/// Asks for confirmation. If the user accepts an irreversible upgrade at the prompt, adds
+/// `--accept-one-way` to the record. The OpenBao login token is revoked before the prompt, because
+/// the user may take a long time or press Ctrl-C. The next request logs in again.
 pub(super) async fn consent<T: Transport, C: Clock + 'static>(
     request: &Request,
     session: &Session<T, C>,

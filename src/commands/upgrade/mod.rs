@@ -98,7 +98,8 @@ async fn open_session(
     Ok(session)
 }
 
-/// The state of one real or simulated baoctl process.
+/// The output, stop requests and identity of one `upgrade` or `resume` command, whether real or
+/// simulated.
 pub(super) struct Invocation {
     pub(super) events: Events,
     pub(super) show: Show,

@@ -1,4 +1,4 @@
-//! The steps before the first write: observe, run preflight, plan and confirm.
+//! The steps before a run starts: observe, run preflight, plan and confirm.
 
 use std::time::Duration;
 
@@ -228,8 +228,9 @@ fn new_warnings(shown: &[Finding], mut findings: Vec<Finding>) -> Vec<Finding> {
     findings
 }
 
-/// Chooses the run. A missing CA is reported here unless there is a run to check, in which case
-/// preflight also lists what else is missing.
+/// Decides whether to start a run, resume one or do nothing. If the servers' CA is missing, returns
+/// that error, unless there is a run to check. In that case the error is reported after preflight,
+/// together with the other failed checks.
 fn choice<T, C>(
     request: &Request,
     session: &Session<T, C>,
@@ -279,7 +280,7 @@ fn plan<T, C>(
 }
 
 /// Returns `Ok(Some(error))` if preflight refuses the run. A missing CA is returned as `Err`,
-/// because no waiver applies to it.
+/// because no flag can waive it.
 fn refused<T, C>(
     request: &Request,
     session: &Session<T, C>,
@@ -309,7 +310,8 @@ fn report_no_change(show: &mut Show, why: String, outdated: Option<OutdatedConfi
     });
 }
 
-/// Builds the intent from the request's flags and the run's target version.
+/// Collects the request's options and the run's target version into an `Intent`, which preflight
+/// checks.
 fn intent(request: &Request, cluster: &Cluster, record: &RunRecord) -> Intent {
     Intent {
         cluster: cluster.reference.clone(),
