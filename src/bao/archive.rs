@@ -203,7 +203,7 @@ pub fn verify(file: impl Read) -> Result<Verified, ArchiveError> {
     inspect(file).map(|(verified, _)| verified)
 }
 
-/// Like [`verify`], and also returns what the snapshot reveals about its cluster.
+/// Like [`verify`], and also returns the OpenBao version and the seal type in the snapshot.
 pub(crate) fn inspect(mut file: impl Read) -> Result<(Verified, Contents), ArchiveError> {
     let mut verifier = Verifier::new();
     let mut piece = vec![0; 64 << 10];
@@ -245,7 +245,7 @@ fn listed(sums: &[u8]) -> Option<[(Member, &str); 2]> {
 
 const BLOCK: usize = 512;
 
-/// The size limit in bytes for every member except `state.bin` (`docs/facts/openbao.md` O27).
+/// Every entry except `state.bin` must have fewer bytes than this (`docs/facts/openbao.md` O27).
 const SMALL: u64 = 8192;
 
 /// A file in a snapshot archive. A snapshot has each of these exactly once, and no others.

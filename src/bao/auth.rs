@@ -22,7 +22,7 @@ use crate::{
     ports::{Clock, PortError},
 };
 
-/// A user-supplied token is renewed when its remaining TTL is below this.
+/// A user-supplied token is renewed only once it has at most this much time left.
 const RENEWAL_MARGIN: Duration = Duration::from_secs(600);
 /// The TTL, in seconds, to request when renewing a user-supplied token whose original TTL is short.
 const EXTENSION_S: u64 = 3600;
@@ -52,7 +52,7 @@ pub enum TokenSource<J> {
         source: String,
     },
     /// The user supplied the token in a file. It is treated like `Given`, but the file is read
-    /// again when the token is denied.
+    /// again when the token is denied or due for renewal.
     File {
         /// The token that the file held at the start.
         token: SecretString,
@@ -61,7 +61,8 @@ pub enum TokenSource<J> {
     },
     /// No token is sent. The string gives the reason.
     Withheld(String),
-    /// The user passed `--no-token`. Facts that require a token to read are assumed.
+    /// The user passed `--no-token`. The Raft configuration cannot be read, so the members are
+    /// assumed from the pods.
     None,
     /// baoctl logs in with a JWT, and logs in again before the token expires. It revokes the tokens
     /// when it finishes, if their policy allows that.
@@ -80,11 +81,13 @@ pub(super) struct Session {
     pub(super) token: SecretString,
     /// The token's policies. Empty if a user-supplied token may not look itself up.
     pub(super) policies: Vec<String>,
-    /// The TTL in seconds when the token was obtained, or 0 if it does not expire.
+    /// The TTL in seconds when the token was obtained. It is 0 if the token does not expire or may
+    /// not look itself up.
     pub(super) ttl_s: u64,
     /// Whether it may read the raft configuration, once that is known.
     pub(super) reads_configuration: Cell<Option<bool>>,
-    /// The first method of committing an entry that OpenBao has not refused.
+    /// The request to use for committing a no-op Raft entry. It advances to the next method when
+    /// OpenBao refuses one for this token.
     pub(super) entry_method: Cell<EntryMethod>,
     /// Until this time, a denial does not cause another login.
     kept_until: Cell<Duration>,
@@ -159,7 +162,7 @@ struct Lease {
 /// The tokens of one run.
 pub(super) struct Tokens<J, C> {
     first: TokenSource<J>,
-    /// Replaces `first` if that is refused before it has ever worked.
+    /// A fallback source, which is used if `first` is refused and has never provided a token.
     pub(super) spare: Option<TokenSource<J>>,
     choice: Cell<Choice>,
     /// The user was told that the spare token is being tried.
@@ -243,8 +246,8 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         (!token.expose_secret().is_empty()).then_some(token)
     }
 
-    /// Returns the token to use now. Obtains one first if there is none or it is due for renewal,
-    /// which for a login is after two thirds of its TTL.
+    /// Returns the token to use now. If there is none or it is due for renewal, obtains one first.
+    /// A token from a login is due after two thirds of its TTL.
     pub(super) async fn session<T: Transport>(
         &self,
         caller: &Caller<T>,
@@ -272,9 +275,9 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         }
     }
 
-    /// Returns true, and forgets the token, if a denied token is no longer valid or the token file
-    /// now holds another one. A valid token that was denied lacks a capability, and another login
-    /// would not change that.
+    /// Call this after a request was denied. Returns true, and forgets the token, if the token is
+    /// no longer valid or the token file now holds another one. A valid token that was denied lacks
+    /// a capability, and another login would not change that.
     pub(super) async fn is_gone<T: Transport>(
         &self,
         caller: &Caller<T>,
@@ -294,15 +297,17 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         gone
     }
 
-    /// Postpones the next login after one that did not help. Otherwise a role whose tokens are
-    /// unusable, for example from this address, would issue a token for each request.
+    /// Keeps using a new token for `BETWEEN_LOGINS`, although it was denied like its predecessor.
+    /// Otherwise a role whose tokens are unusable, for example from this address, would issue a
+    /// token for each request.
     pub(super) fn keep(&self, session: &Session) {
         let until = self.clock.monotonic().saturating_add(BETWEEN_LOGINS);
         session.kept_until.set(until);
     }
 
-    /// Revokes the tokens of logins. Failures are only logged, because the tokens also expire. If
-    /// the current token may not revoke itself, it stays in use, so that later work needs no login.
+    /// Revokes the tokens that baoctl obtained by logging in. Failures are only logged, because the
+    /// tokens also expire. If the current token may not revoke itself, it stays in use, so that
+    /// later work needs no login.
     pub(super) async fn revoke<T: Transport>(&self, caller: &Caller<T>, pod: &Pod) {
         let current = self.current.borrow_mut().take();
         let replaced = self.replaced.take();
@@ -335,8 +340,9 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         self.current.take().map(UnrevokedToken)
     }
 
-    /// Uses another client's token until OpenBao no longer accepts it. Its lease is not carried
-    /// over, because each client has its own clock.
+    /// Uses another client's token instead of logging in, until OpenBao no longer accepts it. Its
+    /// expiry time is not carried over, because each client has its own clock. Does nothing if the
+    /// user supplied a token.
     pub(super) fn reuse(&self, UnrevokedToken(other): UnrevokedToken) {
         if self.come_from_logins() {
             let session = Session::new(other.token.clone(), &other.policies, other.ttl_s);
@@ -426,7 +432,7 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         Ok(session)
     }
 
-    /// Looks up a user-supplied token, and renews it if it is about to expire.
+    /// Looks up a user-supplied token, and renews it if it is renewable and about to expire.
     async fn look_up<T: Transport>(
         &self,
         caller: &Caller<T>,

@@ -1,4 +1,4 @@
-//! Reads the mounts and the seal of every namespace.
+//! Reads the mounts and the seal status of the OpenBao namespaces that the token can see.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -23,7 +23,7 @@ use crate::{
     ports::{Clock, MountProbe, PortError, within},
 };
 
-/// How long one request may take, and how often it is repeated if a rate limit refuses it.
+/// The timeout for one request. A rate-limited request is repeated up to `RETRIES` times.
 const REQUEST: Duration = Duration::from_secs(5);
 const RETRIES: u32 = 10;
 /// The longest `Retry-After` that is honored, in seconds.
@@ -229,7 +229,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         }
     }
 
-    /// Returns `None` and records the missing grant if the token is denied.
+    /// Reads a path in a namespace. If the token is denied, adds the path and the capability that
+    /// it lacks to `found.denied`, and returns `None`.
     async fn read_if_allowed<U: DeserializeOwned>(
         &self,
         leader: &Pod,

@@ -49,7 +49,8 @@ const SNAPSHOT: &str = "sys/storage/raft/snapshot";
 pub struct BaoClient<T, J, C> {
     pub(super) caller: Caller<T>,
     pub(super) tokens: Tokens<J, C>,
-    /// The pod last known to be active. Token revocations are sent to it.
+    /// The pod that last reported being active, or was last sent a request as the leader. Token
+    /// revocations are sent to it.
     active: RefCell<Option<Pod>>,
     overwrites: Cell<bool>,
     /// Set if the token can list no namespaces. The request is then not repeated, because each
@@ -76,7 +77,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         self.overwrites.set(true);
     }
 
-    /// Sets the spare token, which is used if the login is refused before it has ever worked.
+    /// Sets a fallback token, which is used if the login is refused and has never succeeded.
     pub fn keep_spare(&mut self, spare: Option<TokenSource<J>>) {
         self.tokens.spare = spare;
     }
@@ -86,12 +87,13 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         self.tokens.source()
     }
 
-    /// Why the last login failed, even if the spare token works.
+    /// Why the last login failed, even if the fallback token works.
     pub(crate) fn login_failure(&self) -> Option<LoginFailure> {
         self.tokens.failure.borrow().clone()
     }
 
-    /// The token that `revoke` has left valid, if any.
+    /// Takes the token that `revoke` was not allowed to revoke, if any, so that another client can
+    /// reuse it.
     pub(crate) fn take_unrevoked_token(&self) -> Option<UnrevokedToken> {
         self.tokens.take_unrevoked()
     }
@@ -150,8 +152,9 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         }
     }
 
-    /// Sends a request with the token. If it is denied because the token is no longer valid,
-    /// retries once with a new token. The retry is safe because a denied request has no effect.
+    /// Sends a request with the token. If it is denied and the token is no longer valid or was
+    /// replaced in the token file, retries once with a new token. The retry is safe because a
+    /// denied request has no effect.
     async fn authorized<'a, B, F>(
         &'a self,
         pod: &'a Pod,

@@ -1,4 +1,5 @@
-//! The connection pool. It keeps at most one connection for each pod incarnation (name and UID).
+//! The connection pool. It keeps at most one connection for each pod. A recreated pod has a new UID
+//! and counts as a different pod.
 
 use std::{
     cell::RefCell,
@@ -28,15 +29,15 @@ use crate::{
     ports::PortError,
 };
 
-/// How long to wait after a failed dial before dialling the same incarnation again. Each
-/// port-forward is a request to the API server, and the engine polls every pod on each pass.
+/// How long to wait after a failed dial before dialling the same pod again. Each port-forward is a
+/// request to the API server, and the engine polls every pod on each pass.
 const DIAL_PAUSE: Duration = Duration::from_secs(1);
 
 /// The body of a request: in memory, or streamed.
 pub(super) type Outgoing =
     Either<Full<Bytes>, StreamBody<mpsc::Receiver<io::Result<Frame<Bytes>>>>>;
 
-/// One HTTP/1.1 connection to one incarnation of a pod. Dropping it closes it.
+/// One HTTP/1.1 connection to a pod. Dropping it closes the connection.
 pub(super) struct Connection {
     /// Sends requests on this connection.
     pub(super) sender: SendRequest<Outgoing>,
@@ -82,7 +83,7 @@ impl Drop for Driver {
     }
 }
 
-/// The connection state of one pod incarnation.
+/// The connection state of the pod with this UID.
 struct Slot {
     uid: String,
     turn: Rc<Mutex<()>>,
@@ -99,14 +100,14 @@ pub(super) struct Connections {
 }
 
 impl Connections {
-    /// Returns the lock that serializes requests to this incarnation. Concurrent requests would
-    /// need a second connection, and opening one (0.1 s on a busy API server) takes longer than
-    /// waiting for a response.
+    /// Returns the lock that serializes requests to this pod. Concurrent requests would need a
+    /// second connection, and opening one (0.1 s on a busy API server) takes longer than waiting
+    /// for a response.
     pub(super) fn turn(&self, pod: &PodRef) -> Rc<Mutex<()>> {
         self.with(pod, |slot| Rc::clone(&slot.turn))
     }
 
-    /// Takes the idle connection to this incarnation, if there is one.
+    /// Takes the idle connection to this pod, if it is still open.
     pub(super) fn take(&self, pod: &PodRef) -> Option<Connection> {
         self.with(pod, |slot| slot.idle.take())
             .filter(|connection| !connection.is_closed())
@@ -131,7 +132,8 @@ impl Connections {
         })
     }
 
-    /// Returns true if this incarnation has no idle connection, no pending dial and no failed dial.
+    /// Returns true if this pod has no open idle connection and no pending dial, and its last dial
+    /// did not fail.
     pub(super) fn is_unconnected(&self, pod: &PodRef) -> bool {
         self.with(pod, |slot| {
             slot.idle.as_ref().is_none_or(Connection::is_closed)
@@ -140,7 +142,7 @@ impl Connections {
         })
     }
 
-    /// Takes the pending dial to this incarnation, if any.
+    /// Takes the pending dial to this pod, if any.
     pub(super) fn take_dialling(&self, pod: &PodRef) -> Option<Dialling> {
         self.with(pod, |slot| slot.dialling.take())
     }
@@ -158,7 +160,8 @@ impl Connections {
         self.with(pod, |slot| slot.failed = failed);
     }
 
-    /// Calls `act` with this incarnation's slot, which replaces the slot of an earlier incarnation.
+    /// Calls `act` with this pod's slot. The slot of an earlier pod with the same name is
+    /// discarded.
     fn with<R>(&self, pod: &PodRef, act: impl FnOnce(&mut Slot) -> R) -> R {
         let mut slots = self.slots.borrow_mut();
         let fresh = || Slot {
@@ -176,8 +179,9 @@ impl Connections {
     }
 }
 
-/// The timeout for opening a connection. It is twice what a single observation allows, because
-/// during a run a dial makes progress only while an engine pass waits for it.
+/// A dial that is still pending after this long is abandoned by the next caller that waits for it.
+/// This is twice the engine's deadline for connecting, because during a run a dial makes progress
+/// only while a caller waits for it.
 pub(super) const LONGEST: Duration = Duration::from_secs(20);
 
 /// A connection that takes longer than this to open is reported as slow.

@@ -15,7 +15,8 @@ use crate::{
 };
 
 impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
-    /// Tries each method in turn, and remembers which ones OpenBao refuses for this token.
+    /// Makes the leader commit an entry. Tries each `EntryMethod` in turn, and remembers which ones
+    /// OpenBao refuses for this token.
     pub(super) async fn commit_entry(&self, leader: &Pod) -> Result<(), PortError> {
         let mut session = self.tokens.session(&self.caller, leader).await?;
         loop {

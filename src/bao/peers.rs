@@ -153,8 +153,8 @@ impl Marked {
 }
 
 impl Members {
-    /// Returns true if the list names this pod as leader. Also returns true if neither the leader
-    /// nor any other member can be matched to the pod, because the leader may then be this pod.
+    /// Returns true if the list names this pod as leader. Also returns true if the leader matches
+    /// no known pod and no member matches this pod, because the leader may then be this pod.
     pub(super) fn is_led_by(&self, pod: &PodName) -> bool {
         match &self.leader {
             Marked::Nobody => false,

@@ -1,4 +1,5 @@
-//! The port `RepairNodes`: joining, initializing and restoring.
+//! Implements `RepairNodes`: joins a server to the cluster, initializes a server, and uploads a
+//! snapshot.
 
 use std::{fs::File, os::unix::fs::FileExt as _, sync::Arc, time::Duration};
 

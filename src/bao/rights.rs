@@ -45,8 +45,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         Ok((found, session))
     }
 
-    /// Returns false if the token is known to be denied the Raft configuration, as the role for
-    /// rolling upgrades is.
+    /// Returns false if the token is known to lack permission to read the Raft configuration. The
+    /// role for rolling upgrades lacks it.
     pub(super) async fn reads_configuration(&self, leader: &Pod) -> Result<bool, PortError> {
         let mut session = self.tokens.session(&self.caller, leader).await?;
         if session.reads_configuration.get().is_none() && session.has_policy("default") {

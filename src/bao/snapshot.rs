@@ -38,8 +38,8 @@ const SYNCED: Duration = Duration::from_secs(10 * 60);
 /// for tens of gigabytes.
 pub(crate) const FIRST_BYTE: Duration = Duration::from_secs(10 * 60);
 
-/// The timeout between two chunks. It is short because a stalled download blocks every step-down
-/// and leader change (`docs/facts/openbao.md` O10).
+/// The timeout for receiving the next chunk, and for each write to disk. It is short because a
+/// stalled download blocks every step-down and leader change (`docs/facts/openbao.md` O10).
 pub(super) const CHUNK: Duration = Duration::from_secs(30);
 
 /// A download under its temporary name, `<file>.partial`. That name is removed on drop, unless the
@@ -74,7 +74,7 @@ impl Drop for Partial {
 
 impl Partial {
     /// Writes on another thread. A network disk can hang, and blocking this thread would also block
-    /// lease renewal, every timeout and Ctrl-C.
+    /// the renewal of the Kubernetes Lease, every timeout and Ctrl-C.
     async fn write(&self, piece: Vec<u8>, clock: &impl Clock) -> Result<(), PortError> {
         let file = self.file.try_clone();
         let mut file = file.map_err(|error| failed(&self.path, &error))?;
@@ -182,7 +182,8 @@ fn is_at(_: &File, path: &Path) -> bool {
     path.exists()
 }
 
-/// Writes the body to the temporary file, verifies the file and moves it to its destination.
+/// Writes the body to the temporary file, verifies the file and moves it to its destination. Fails
+/// if the snapshot ends before the Raft index `at_least`.
 pub(super) async fn save(
     mut partial: Partial,
     mut chunks: Chunks,
@@ -279,8 +280,8 @@ async fn keep(partial: &mut Partial, clock: &impl Clock) -> Result<(), PortError
     synced.map_err(|error| failed(directory, &error))
 }
 
-/// Runs `fsync` on another thread. A slow disk can take longer than the lease lasts, and this
-/// thread must keep renewing the lease.
+/// Runs `fsync` on another thread. A slow disk can take longer than baoctl's Kubernetes Lease
+/// lasts, and this thread must keep renewing the Lease.
 async fn sync(file: File, clock: &impl Clock) -> io::Result<()> {
     let synced = clock.beside(move || file.sync_all());
     within_or(clock, SYNCED, async { synced.await.flatten() }, |why| {

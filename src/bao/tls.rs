@@ -126,7 +126,8 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         self.endpoints.as_ref().map_or(by_spec, |it| it.of(pod))
     }
 
-    /// Refuses to send the scope's token to a server outside the scope.
+    /// Sets the conditions that a server must meet to receive a token that the user did not pass
+    /// explicitly, such as the one from `bao login`.
     pub(crate) fn with_token_scope(mut self, scope: Option<Box<TokenScope>>) -> Self {
         self.token_scope = scope;
         self
@@ -231,7 +232,8 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         self.exchange(pod, request, scope).await
     }
 
-    /// Returns the token scope that applies to this request, if any, after checking the cluster ID.
+    /// If the request carries the token that `token_scope` restricts, checks the server's cluster
+    /// ID and returns the scope. The caller must still check the connection's certificate.
     async fn scope_of(
         &self,
         pod: &Pod,
@@ -606,8 +608,8 @@ async fn over<S: Stream + 'static>(
 
 const ALGORITHMS: ConnectionFailure = ConnectionFailure::UnsupportedAlgorithm;
 
-/// Maps a failed TLS handshake to a port error. Only failures that a retry may fix become
-/// `NoAnswer`.
+/// Maps a failed TLS handshake to a port error. A problem with a certificate, an algorithm or the
+/// protocol becomes `Other`. Any other failure becomes `NoAnswer`, because a retry may fix it.
 fn no_tls(error: &io::Error) -> PortError {
     if let Some(demanded) = demands_certificate(error) {
         return demanded;

@@ -1,4 +1,5 @@
-//! Decides which servers may receive a token that the user did not give for this command.
+//! Decides which servers may receive a token that the user did not give for this command, such as
+//! `VAULT_TOKEN` or the token from `bao login`.
 //!
 //! Such a token belongs to the cluster that the `bao` CLI is set up for. The cluster that baoctl
 //! connects to controls its own CA Secret, certificates, Kubernetes objects and responses, so none
@@ -138,7 +139,7 @@ impl TokenScope {
     }
 
     /// Compares the server's cluster ID, read by `health`, with the one at `BAO_ADDR`. Fails if
-    /// they differ. Any other result is cached.
+    /// they differ or `health` fails. Otherwise caches the result, even if `BAO_ADDR` gave no ID.
     pub(super) async fn check_cluster_id<B: AsRef<[u8]>>(
         &self,
         health: impl Future<Output = Result<B, PortError>>,

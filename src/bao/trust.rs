@@ -10,13 +10,13 @@ use rustls_pki_types::{CertificateDer, ServerName, UnixTime, pem::PemObject};
 use super::certificate::not_after;
 use crate::input::normalize_pem;
 
-/// The certificates that a cluster's servers are verified against. No others are trusted, not even
-/// the system's roots.
+/// The certificates that a cluster's servers are verified against. The system's roots are not added
+/// automatically.
 #[derive(Debug, Clone)]
 pub struct Trust {
     pub(super) roots: RootCertStore,
-    /// The certificates in the CA bundle. A server that presents one of these directly is trusted
-    /// without chain verification.
+    /// The certificates in the CA bundle. If a server presents one of these as its own certificate,
+    /// chain verification is skipped, but the expiry time and the name are still checked.
     pub(super) certificates: Vec<CertificateDer<'static>>,
     /// A name that is accepted in addition to a pod's own.
     pub(super) other_name: Option<ServerName<'static>>,

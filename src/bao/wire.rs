@@ -59,7 +59,8 @@ pub(super) struct Errors {
 }
 
 impl Errors {
-    /// Whether an error contains one of these lowercase texts, before any of it is redacted.
+    /// Whether an error contains one of these lowercase texts, ignoring case. This searches the
+    /// original messages, because `text` may redact the matching part.
     pub(super) fn mentions(&self, texts: &[&str]) -> bool {
         let all = self.errors.join("; ").to_lowercase();
         texts.iter().any(|text| all.contains(text))
@@ -74,13 +75,13 @@ impl Errors {
     }
 }
 
-/// The JSON object that wraps the responses of logical paths (O21).
+/// The JSON object in which most endpoints wrap their result (O21).
 #[derive(Deserialize)]
 pub(super) struct Envelope<T> {
     pub(super) data: T,
 }
 
-/// `sys/health` (O13).
+/// The response of `sys/health` (O13).
 #[derive(Deserialize)]
 pub(super) struct HealthBody {
     initialized: bool,
@@ -109,7 +110,7 @@ impl From<HealthBody> for Health {
     }
 }
 
-/// `sys/seal-status` (O15).
+/// The response of `sys/seal-status` (O15).
 #[derive(Deserialize)]
 pub(super) struct SealBody {
     #[serde(rename = "type")]
@@ -145,7 +146,7 @@ impl From<SealBody> for SealStatus {
     }
 }
 
-/// `sys/leader` (O14).
+/// The response of `sys/leader` (O14).
 #[derive(Deserialize)]
 pub(super) struct LeaderBody {
     /// Never read. OpenBao always sends this field, so requiring it rejects JSON from any other
@@ -197,7 +198,7 @@ pub(super) struct AuthBody {
     pub(super) lease_duration: u64,
 }
 
-/// `auth/token/lookup-self` (O22).
+/// The response of `auth/token/lookup-self` (O22).
 #[derive(Deserialize)]
 pub(super) struct LookupBody {
     /// The token's policies.
