@@ -17,14 +17,15 @@ use crate::model::{
 };
 
 /// Reads and writes the blue and green objects, the public Service, and the status that records
-/// which revision is which.
+/// which revision is which. A revision is the hash in the names and labels of one side's
+/// StatefulSet, ConfigMap and volume claims.
 #[expect(
     async_fn_in_trait,
     reason = "only called on one thread, by generic code"
 )]
 pub trait Colours {
-    /// Returns the revisions that have a StatefulSet in this cluster, in order. This identifies
-    /// blue before the first blue/green upgrade, when the status does not.
+    /// Returns the sorted revisions that have a StatefulSet in this cluster. They identify blue
+    /// before the first blue/green upgrade, when the status does not name it yet.
     async fn revisions(&self, cluster: &Cluster) -> Result<Vec<Revision>, PortError>;
 
     /// The StatefulSet of a revision with its pods; `None` when there is none.
@@ -49,7 +50,8 @@ pub trait Colours {
         revision: &Revision,
     ) -> Result<Option<ConfigFile>, PortError>;
 
-    /// Returns the self-initialization configuration; `None` if the cluster has none.
+    /// Returns the configuration with the `initialize` stanzas, from the ConfigMap
+    /// `<cluster>-config-init`; `None` if the cluster has none.
     async fn self_init(&self, cluster: &Cluster) -> Result<Option<ConfigFile>, PortError>;
 
     /// Returns the volume claims of a revision in ordinal order, including those of deleted pods.
@@ -69,7 +71,7 @@ pub trait Colours {
     /// Returns the Job that has the pre-promotion hook's name, regardless of who created it.
     async fn hook_job(&self, cluster: &Cluster) -> Result<Option<HookJob>, PortError>;
 
-    /// Returns the events of a failed hook Job, and the last log lines of its pod.
+    /// Returns the warning events of a failed hook Job and its pods, and the pods' last log lines.
     async fn hook_evidence(&self, job: &HookJob) -> PodEvidence;
 
     /// Creates the hook Job for this run. Returns a conflict if it already exists.
@@ -81,11 +83,11 @@ pub trait Colours {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// Deletes exactly this Job, and its pod.
+    /// Deletes this Job and its pod. Conditional on the Job's UID.
     async fn delete_hook(&self, job: &HookJob, mode: WriteMode) -> Result<(), PortError>;
 
-    /// Creates the ConfigMap of a revision, as the operator. Returns a conflict if it already
-    /// exists.
+    /// Creates the ConfigMap of a revision with the operator's field manager. Returns a conflict if
+    /// it already exists.
     async fn make_config(
         &self,
         cluster: &Cluster,
@@ -94,8 +96,8 @@ pub trait Colours {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// Creates the StatefulSet `set`, as the operator. Returns a conflict if it already exists.
-    /// Otherwise returns the stored image, which admission may have changed.
+    /// Creates the StatefulSet `set` with the operator's field manager. Returns a conflict if it
+    /// already exists. Otherwise returns the stored image, which admission may have changed.
     async fn make_set(
         &self,
         cluster: &Cluster,
@@ -148,13 +150,15 @@ pub trait Colours {
         )))
     }
 
-    /// Deletes exactly this StatefulSet, with the pods and the volume claims that it owns.
+    /// Deletes this StatefulSet, with the pods and the volume claims that it owns. Conditional on
+    /// its UID.
     async fn delete_set(&self, workload: &Workload, mode: WriteMode) -> Result<(), PortError>;
 
-    /// Deletes exactly this configuration.
+    /// Deletes the ConfigMap of this configuration. Conditional on its UID.
     async fn delete_config(&self, file: &ConfigFile, mode: WriteMode) -> Result<(), PortError>;
 
-    /// Deletes exactly this volume claim, and with it the data.
+    /// Deletes this volume claim. Conditional on its UID. Unless the volume's reclaim policy is
+    /// `Retain`, the data is lost.
     async fn delete_volume(&self, volume: &Volume, mode: WriteMode) -> Result<(), PortError>;
 
     /// Writes `status.blueGreen` under the name of the operator's field manager for that field, so

@@ -4,7 +4,8 @@ use std::{io, time::Duration};
 
 use jiff::Timestamp;
 
-/// The only source of time for the layers below `commands`.
+/// Provides the time and timers. The engine and the adapters use it instead of the system clock, so
+/// that a simulation can run in virtual time.
 #[expect(
     async_fn_in_trait,
     reason = "only called on one thread, by generic code"

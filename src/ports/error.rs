@@ -5,7 +5,8 @@ use crate::model::survey::DryRun;
 /// The reason why a port call failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PortError {
-    /// A precondition failed, because the object changed after it was read.
+    /// The call assumed a state that does not hold: for example, the object changed after it was
+    /// read, or the OpenBao server is no longer active.
     #[error("{what} changed concurrently")]
     Conflict {
         /// The object that changed.
@@ -44,14 +45,13 @@ pub enum PortError {
 }
 
 impl PortError {
-    /// The error of a default trait method, which an older implementation of the port does not
-    /// override.
+    /// The error that a port's optional method returns if the adapter does not implement it.
     pub(crate) fn unsupported() -> Self {
         Self::Other("this adapter does not support the request".to_owned())
     }
 
-    /// Returns true if a retry may succeed: the server did not reject the call, but was busy or
-    /// unreachable, or the object changed concurrently.
+    /// Returns true if a retry may succeed: the server was busy or unreachable, the object changed
+    /// concurrently, or the error is unclassified.
     #[must_use]
     pub const fn is_transient(&self) -> bool {
         match self {

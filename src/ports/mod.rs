@@ -1,6 +1,6 @@
-//! The interfaces through which the engine reaches the workloads, the servers, the stored run
-//! state, the Lease and the clock. The adapters in `k8s` and `bao` implement them. Adapters do not
-//! wait or retry; the engine does that.
+//! The ports: the traits through which the engine reaches the workloads, the servers, the stored
+//! run state, the Lease and the clock. The adapters in `k8s` and `bao` implement them. With a few
+//! exceptions, such as `step_down_job`, adapters leave waiting and retrying to the engine.
 
 mod blue_green;
 mod clock;
@@ -55,7 +55,7 @@ pub enum WriteMode {
 /// Whether a read may be served from the watch cache.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Freshness {
-    /// A read from the watch cache.
+    /// A read from the watch cache, or from the API server if the cache cannot answer.
     Watched,
     /// A read from the API server.
     Fresh,
@@ -66,7 +66,8 @@ pub enum Freshness {
 pub enum Inspection {
     /// It reads only Kubernetes objects.
     Objects,
-    /// It also reads the file in the container, if the objects changed after the server started.
+    /// It also reads the copy of the configuration in a Helm chart pod's container, if the
+    /// ConfigMap or Secret changed after the server started.
     Containers,
 }
 
@@ -85,8 +86,8 @@ pub struct PodEvidence {
     reason = "only called on one thread, by generic code"
 )]
 pub trait Workloads {
-    /// The StatefulSet of a pool with its pods; `None` when the cluster has no
-    /// such pool.
+    /// Returns the StatefulSet of the voters or of the read replicas, with its pods; `None` if the
+    /// cluster has no such StatefulSet.
     async fn workload(
         &self,
         cluster: &Cluster,
@@ -106,7 +107,8 @@ pub trait Workloads {
         }))
     }
 
-    /// Returns the names of the operator's unfinished Jobs for this cluster.
+    /// Returns the names of the cluster's unfinished Jobs: the operator's Jobs or, for a Helm chart
+    /// cluster, those of the snapshot CronJob.
     async fn active_jobs(&self, cluster: &Cluster) -> Result<Vec<String>, PortError>;
 
     /// The claims of the volumes that these pods mount.
@@ -135,8 +137,9 @@ pub trait Workloads {
     /// Resolves when a watch has seen something change since the last call.
     async fn changed(&self);
 
-    /// Prevents Kubernetes from replacing any pod, by setting `OnDelete`, or `RollingUpdate` with
-    /// the partition at `replicas`. Conditional on the resourceVersion of `workload`.
+    /// Sets the update strategy so that Kubernetes does not replace outdated pods: `OnDelete`, or
+    /// `RollingUpdate` with a partition above their ordinals. Conditional on the resourceVersion of
+    /// `workload`.
     async fn hold(&self, workload: &Workload, hold: Hold, mode: WriteMode)
     -> Result<(), PortError>;
 
@@ -161,8 +164,8 @@ pub trait Workloads {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// Evicts exactly this instance of a pod. If the API server does not support eviction, deletes
-    /// the pod with the same precondition.
+    /// Evicts a pod with its UID as the precondition. If the API server does not support eviction,
+    /// deletes the pod with the same precondition.
     async fn evict(&self, pod: &PodRef, mode: WriteMode) -> Result<(), PortError>;
 
     /// Deletes a pod with its UID as the precondition. This bypasses disruption budgets.
@@ -175,16 +178,16 @@ pub trait Workloads {
     /// Restores `RollingUpdate` with partition 0, and removes baoctl's maintenance annotation.
     async fn unhold(&self, workload: &Workload, mode: WriteMode) -> Result<(), PortError>;
 
-    /// Runs the operator's executor Job that steps the leader down, and waits for it to finish.
-    /// First deletes any finished Job of the same name.
+    /// Runs the operator's executor Job that steps the leader down, and waits for it to finish. A
+    /// finished Job of the same name is deleted first, and a running one is reused.
     async fn step_down_job(&self, cluster: &Cluster, leader: &PodName) -> Result<(), PortError>;
 
     /// Returns the warning events and log lines of a pod that does not start. The log is from
     /// `container` if that is set, and otherwise from the OpenBao container.
     async fn evidence(&self, pod: &Pod, container: Option<&OtherContainer>) -> PodEvidence;
 
-    /// Returns the last lines of OpenBao's log that contain `text`. Empty if the log cannot be
-    /// read.
+    /// Returns the lines that contain `text` in the recent part of OpenBao's log. Empty if the log
+    /// cannot be read.
     async fn log_lines(&self, pod: &Pod, text: &str) -> Vec<String>;
 
     /// Returns the warning events about an object, newest first. They are only explanatory, so the
@@ -193,7 +196,7 @@ pub trait Workloads {
 }
 
 /// Reads the cluster, and stores the state of a run: on the OpenBaoCluster or, for a Helm chart
-/// cluster, on the Lease.
+/// cluster, on the Lease. The writes to `spec` and `status` apply only to an OpenBaoCluster.
 #[expect(
     async_fn_in_trait,
     reason = "only called on one thread, by generic code"
@@ -247,8 +250,8 @@ pub trait Checkpoints {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// Reports a halt: sets the failure in `status.upgrade`, and the Degraded condition to True
-    /// with the reason. Repeating the call with the same time changes only the conditions.
+    /// Reports a halt: sets the Degraded condition to True with the reason and, if `status.upgrade`
+    /// exists, sets its failure. Repeating the call with the same time changes only the conditions.
     async fn publish_halt(
         &self,
         cluster: &Cluster,
@@ -277,8 +280,9 @@ pub trait Checkpoints {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// Returns the cluster to the operator. One write cleans up the field ownership, removes the
-    /// run record and, unless a pause is requested, sets `spec.paused` back to `paused_before`.
+    /// Returns the cluster to the operator. One write removes the run record and, unless a pause is
+    /// requested, sets `spec.paused` back to `paused_before`. baoctl is also removed from the field
+    /// managers, which can take a second write.
     async fn relinquish(
         &self,
         cluster: &Cluster,
@@ -351,8 +355,8 @@ pub trait Leases {
     /// The lease; `None` when there is none yet.
     async fn lease(&self) -> Result<Option<Lease>, PortError>;
 
-    /// Writes the holder and renewal time, and creates the Lease if necessary. If `current` is
-    /// given, the write is conditional on its resourceVersion. Returns the stored Lease.
+    /// Writes the holder and renewal time, and returns the stored Lease. If `current` is given, the
+    /// write is conditional on its resourceVersion. Otherwise it creates the Lease.
     async fn write_lease(
         &self,
         current: Option<&Lease>,
@@ -375,6 +379,6 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
     reason = "only called on one thread, by generic code"
 )]
 pub trait Dial {
-    /// Opens a stream to the API port of exactly this instance of the pod.
+    /// Opens a stream to the API port of this pod, rather than of a replacement with the same name.
     async fn dial(&self, pod: &Pod) -> Result<Box<dyn Stream>, PortError>;
 }

@@ -39,7 +39,8 @@ pub trait BaoNodes {
         Err(PortError::unsupported())
     }
 
-    /// Returns the Raft members, as the leader lists them.
+    /// Returns the Raft members, as the leader lists them. With `--no-token`, the members are
+    /// assumed from `pods` instead.
     async fn membership(&self, leader: &Pod, pods: &[PodName]) -> Result<Membership, PortError>;
 
     /// The members as this server lists them. A standby's list can be outdated, so it is only
@@ -48,8 +49,8 @@ pub trait BaoNodes {
         Err(PortError::unsupported())
     }
 
-    /// Returns true if a standby has completed the setup that a leader also needs. Such a standby
-    /// serves a read itself, while one whose setup failed redirects it.
+    /// Tests whether a standby could become active. A standby that has completed its setup after
+    /// unsealing serves a read itself, while one whose setup failed redirects the read.
     async fn could_lead(&self, pod: &Pod) -> Result<bool, PortError>;
 
     /// Sends `PUT sys/step-down` to this server, without forwarding. Success only means that the
@@ -66,8 +67,8 @@ pub trait BaoNodes {
     /// remains a non-voter (`docs/facts/openbao.md` O24).
     async fn demote(&self, leader: &Pod, id: &PodName) -> Result<(), PortError>;
 
-    /// Reads autopilot's summary from the leader. `membership` does not include it if the token can
-    /// read the Raft configuration.
+    /// Reads autopilot's summary from the leader. `membership` includes this summary only if it had
+    /// to use the autopilot state because the token cannot read the Raft configuration.
     async fn autopilot(&self, leader: &Pod) -> Result<Autopilot, PortError>;
 
     /// Asks the leader, without forwarding, to remove a member immediately. The removed server
@@ -99,10 +100,12 @@ pub trait BaoNodes {
     /// Logs in if necessary, and returns the token's capabilities on these paths.
     async fn login(&self, leader: &Pod, paths: &[&str]) -> Result<Login, PortError>;
 
-    /// Revokes the token if baoctl obtained it. Does nothing if the user provided it.
+    /// Tries to revoke the tokens that baoctl obtained by logging in. A token that the user
+    /// provided is not revoked.
     async fn revoke(&self);
 
-    /// Returns the certificate that this server presents, and which of `pods` it does not cover.
+    /// Returns the expiry time of this server's certificate, and which of `pods` it is not valid
+    /// for.
     async fn certificate(&self, pod: &Pod, pods: &[PodName]) -> Fact<ServerCertificate>;
 
     /// Returns the number of requests sent so far.

@@ -24,7 +24,7 @@ pub(crate) struct Recorded {
 /// A change to the record of a repair.
 #[derive(Clone, Copy)]
 pub(crate) enum RecordWrite<'a> {
-    /// Stores the record, and pauses the operator.
+    /// Stores the record, and pauses the operator if the cluster has one.
     Store(&'a Repair),
     /// Removes the repair's record, and restores the upgrade's record that it contained.
     Finish,
@@ -36,7 +36,7 @@ pub(crate) enum RecordWrite<'a> {
 pub(crate) struct HelperTask<'a> {
     pub(crate) statefulset: &'a str,
     pub(crate) volume: &'a Volume,
-    /// The subdirectory of the Raft path that receives the old files.
+    /// The subdirectory of the Raft path that the server's old data is moved to.
     pub(crate) directory: &'a str,
     pub(crate) operation: &'a FileOperation,
     /// The helper pod's image. `None` selects the image of the StatefulSet's pod template.
@@ -73,7 +73,8 @@ pub(crate) trait RepairKube {
     /// Returns the configuration details from the most recent read of the servers.
     fn details(&self) -> Vec<ServerDetails>;
 
-    /// Whether the operator gives its first pod `initialize` stanzas.
+    /// Whether the operator's configuration has `initialize` stanzas, with which an empty first pod
+    /// would initialize a new cluster.
     async fn has_self_init(&self) -> Result<bool, PortError>;
 
     async fn hide_self_init(&self) -> Result<(), PortError>;
@@ -90,24 +91,28 @@ pub(crate) trait RepairKube {
 
     async fn delete_helper(&self, server: &PodName) -> Result<(), PortError>;
 
-    /// Deletes a server's pod, which is a write that the operator's admission lock guards.
+    /// Deletes a server's pod, unless it was already deleted or replaced. The operator's admission
+    /// policy denies this without `--as-operator` or `--maintenance-override`.
     async fn delete_server(&self, pod: &PodRef, mode: WriteMode) -> Result<(), PortError>;
 
     async fn signal(&self, pod: &PodName, signal: Signal) -> Result<(), PortError>;
 }
 
-/// The root token of a cluster that exists only to receive a snapshot. Not `Debug`.
+/// The root token of a cluster that exists only to receive a snapshot. Does not implement `Debug`,
+/// to keep the token out of logs.
 #[derive(Clone)]
 pub(crate) struct TemporaryRoot {
     pub(crate) token: SecretString,
-    /// Whether the temporary cluster has the snapshot's seal key. A new Shamir seal never does.
+    /// Whether the temporary cluster has the snapshot's seal key. This is assumed with auto-unseal.
+    /// A new Shamir seal never has it.
     pub(crate) seal: SealKey,
 }
 
 /// The requests that a repair sends to OpenBao servers. If `root` is given, it is used instead of
 /// the user's token.
 pub(crate) trait RepairNodes {
-    /// Asks an empty server to join. `advertised` is the leader's `api_addr`.
+    /// Asks an empty server to join the leader's Raft cluster. `advertised` is the leader's
+    /// `api_addr`, which is tried if joining through the leader's pod name fails.
     async fn join(
         &self,
         pod: &Pod,

@@ -10,7 +10,7 @@ pub(crate) trait VerifyCommand: Debug {
     fn start(&self, context: &VerifyContext) -> io::Result<Box<dyn Execution>>;
 }
 
-/// A command that was started. Dropping it kills every process that it started.
+/// A command that was started. Dropping it kills the command's whole process group.
 pub(crate) trait Execution: Debug {
     /// Returns the result, or `None` while the command runs. An error describes how it failed.
     fn result(&mut self) -> Option<Result<(), String>>;
