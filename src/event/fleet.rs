@@ -33,12 +33,13 @@ pub(crate) enum FleetEventKind {
     WaveStarted { wave: String, clusters: usize },
     /// In a fleet upgrade that runs as Kubernetes Jobs, this Job waits for the previous wave's Job.
     AwaitingWave { wave: String },
-    /// A finished wave starts its soak time, after which its health is checked.
+    /// baoctl waits for the soak time of a finished wave, and then checks the wave's health. If a
+    /// soak restarts, this event is sent again.
     Soaking { wave: String, seconds: u64 },
     /// A cluster was disrupted during the soak of its wave, so its soak starts again.
     SoakRestarted { cluster: ClusterId, cause: String },
-    /// A Job skips the soak of the previous wave, to resume an upgrade that the same user started
-    /// during this Job.
+    /// A Kubernetes Job resumes an unfinished upgrade that the same user started after the Job was
+    /// created. It does not wait for the previous wave's soak again.
     ResumingWithoutGate { cluster: ClusterId },
     /// The upgrade of a cluster starts.
     ClusterStarted { cluster: ClusterId },

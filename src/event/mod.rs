@@ -79,8 +79,8 @@ pub enum EventKind {
         /// The duration of the action, in milliseconds.
         ms: u64,
     },
-    /// An action was rejected or its response was lost. baoctl observes the cluster again before it
-    /// decides what to do next.
+    /// An action was rejected, could not be sent, or got no response. Unless the error halts the
+    /// run, baoctl observes the cluster again before it decides what to do next.
     ActionFailed {
         /// The action that failed.
         action: Action,
@@ -115,7 +115,8 @@ pub enum EventKind {
         /// The reasons for waiting.
         blockers: Vec<Blocker>,
     },
-    /// The operator acknowledged the pause, or is known not to be running.
+    /// baoctl considers the operator idle: none of its Jobs is running, and the cluster's objects
+    /// have stopped changing.
     OperatorQuiet {
         /// True if the operator acknowledged the pause.
         acknowledged: bool,
@@ -130,10 +131,12 @@ pub enum EventKind {
         version: Option<Version>,
         /// True if this run requested the change.
         planned: bool,
-        /// How long baoctl observed the cluster without a leader, in milliseconds.
+        /// The time between the last observation of the previous leader and the first observation
+        /// of the new one, in milliseconds.
         leaderless_ms: u64,
     },
-    /// The leader or the number of available voters changed.
+    /// The health of the cluster changed, such as its leader or the state of a server. This event
+    /// also reports the first observation.
     HealthChanged {
         /// The leader, the quorum and the state of each voter.
         #[serde(flatten, with = "health_fields")]
@@ -261,7 +264,8 @@ pub enum EventKind {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         missed: Option<String>,
     },
-    /// The user asked to stop, and the run continues only until its next safe point.
+    /// The run was asked to stop, for example by a signal, a timeout or a pause request. It
+    /// continues only until its next safe point.
     Stopping {
         /// What caused the stop.
         why: String,
