@@ -197,7 +197,8 @@ impl AccessArgs {
         ])
     }
 
-    /// Returns the names of the login, token, TLS and connection flags that the user set.
+    /// Returns the names of the login, token, TLS and connection flags that the user set, except
+    /// `--client-key` and `--allow-plain-http`.
     pub(crate) fn server_flags(&self) -> impl Iterator<Item = &'static str> + use<> {
         self.login_flags().chain(given([
             ("--token-file", self.token_file.is_some()),

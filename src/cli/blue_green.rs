@@ -53,7 +53,7 @@ pub struct BlueGreenArgs {
     /// Pause the operator and take over the upgrade that it started
     #[arg(long)]
     pub take_over: bool,
-    /// The flags shared by all commands that change a cluster.
+    /// The flags shared by `resume` and the `upgrade` subcommands.
     #[command(flatten)]
     pub change: ChangeArgs,
 }
@@ -90,7 +90,7 @@ pub struct PromoteArgs {
     /// Pause the operator and take over the upgrade that it started
     #[arg(long)]
     pub take_over: bool,
-    /// The flags shared by all commands that change a cluster.
+    /// The flags shared by `resume` and the `upgrade` subcommands.
     #[command(flatten)]
     pub change: ChangeArgs,
 }
@@ -103,7 +103,7 @@ pub struct WayBackArgs {
     /// Pause the operator and take over the upgrade that it started
     #[arg(long)]
     pub take_over: bool,
-    /// The flags shared by all commands that change a cluster.
+    /// The flags shared by `resume` and the `upgrade` subcommands.
     #[command(flatten)]
     pub change: ChangeArgs,
 }

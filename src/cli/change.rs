@@ -15,7 +15,7 @@ use super::{
     version_data::VersionDataArgs,
 };
 
-/// The flags shared by all commands that change a cluster.
+/// The flags shared by `resume` and the `upgrade` subcommands.
 #[derive(Debug, Clone, Args)]
 pub struct ChangeArgs {
     /// The flags that control the run.
@@ -26,7 +26,7 @@ pub struct ChangeArgs {
     /// The flags that waive safety rules.
     #[command(flatten)]
     pub waivers: WaiverArgs,
-    /// The flags for getting past the operator's admission lock.
+    /// The flags for writes that the operator's admission policy would deny.
     #[command(flatten)]
     pub lock: LockArgs,
     /// How to reach OpenBao.
@@ -183,7 +183,8 @@ impl WaiverArgs {
     }
 }
 
-/// The flags for getting past the operator's admission lock.
+/// The flags for writing objects that the operator manages. Its admission policy, the "admission
+/// lock", denies such writes by other users.
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Operator admission lock")]
 pub struct LockArgs {

@@ -145,8 +145,8 @@ pub struct RehearseFleetArgs {
     pub(crate) reports: FleetReportArgs,
     #[command(flatten)]
     pub(crate) version_data: VersionDataArgs,
-    /// Unused defaults, because the public `RehearseCommand::arguments` must return a value for
-    /// this command too.
+    /// Default values that no flag sets. They exist only because the public
+    /// `RehearseCommand::arguments` must return a value for this command too.
     #[arg(skip)]
     pub(super) single: RehearseArgs,
 }

@@ -96,12 +96,12 @@ pub struct Cli {
 pub(crate) struct CliSupplement {
     pub(crate) status: StatusSupplement,
     pub(crate) version_data: VersionDataArgs,
-    /// `rbac --for`, if it names a recovery command.
+    /// The value of `rbac --for`, if it is `snapshot`, `repair` or `restore`.
     pub(crate) recovery_purpose: Option<RecoveryPurpose>,
 }
 
-/// A parsed command line. Recovery commands have their own type, because the public `Command` does
-/// not include them.
+/// A parsed command line. The recovery commands (`snapshot`, `restore` and `repair`) have their own
+/// variant, because the public `Command` does not include them.
 #[derive(Debug, Clone)]
 pub(crate) enum Parsed {
     Released(Cli, CliSupplement),
@@ -114,7 +114,8 @@ impl Cli {
     /// an exception: they reject a blank context or namespace.
     ///
     /// # Errors
-    /// Returns a usage error, or the help text if it was requested.
+    /// Returns a usage error, or the help text if it was requested. Also fails for `snapshot`,
+    /// `restore` and `repair`, which `Command` does not include.
     pub fn of(arguments: &[OsString]) -> Result<Self, clap::Error> {
         match Self::supplemented(arguments)? {
             Parsed::Released(cli, _) => Ok(cli),
@@ -125,7 +126,8 @@ impl Cli {
         }
     }
 
-    /// Like `of`, but also returns the recovery commands and the flags in `CliSupplement`.
+    /// Like `of`, but also accepts `snapshot`, `restore` and `repair`, and returns the flags in
+    /// `CliSupplement`.
     pub(crate) fn supplemented(arguments: &[OsString]) -> Result<Parsed, clap::Error> {
         let is_empty = |name: &OsStr| env::var_os(name).is_some_and(|set| set.is_empty());
         let mut command = help::shorten(without_variables(Self::command(), is_empty));
@@ -163,7 +165,8 @@ impl Cli {
         Ok(Parsed::Released(cli, supplement))
     }
 
-    /// Refuses a blank context or namespace, with which a fleet would select other clusters.
+    /// Rejects a blank context or namespace for a fleet command. Falling back to the default could
+    /// select other clusters than the user intended.
     fn check_fleet_scope(&self, is_empty: fn(&OsStr) -> bool) -> Result<(), String> {
         if !matches!(
             self.command,
@@ -221,7 +224,7 @@ fn without_variables(command: clap::Command, is_ignored: fn(&OsStr) -> bool) -> 
         .mut_subcommands(|command| without_variables(command, is_ignored))
 }
 
-/// The commands.
+/// The subcommands, except `snapshot`, `restore` and `repair`.
 #[derive(Debug, Clone, Subcommand)]
 pub enum Command {
     /// Check whether a cluster is ready to upgrade, without changing it

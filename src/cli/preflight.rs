@@ -55,7 +55,7 @@ pub struct PreflightArgs {
     /// The flags that waive safety rules.
     #[command(flatten)]
     pub waivers: WaiverArgs,
-    /// The flags for getting past the operator's admission lock.
+    /// The flags for writes that the operator's admission policy would deny.
     #[command(flatten)]
     pub lock: LockArgs,
     /// How to reach OpenBao.

@@ -152,8 +152,8 @@ impl Operands {
         self.value.as_deref().unwrap_or(Path::new(""))
     }
 
-    /// If only one argument was given, moves it from `cluster` to `value`, and then returns
-    /// `cluster`. clap can skip an optional first argument only if no flag is between the two.
+    /// Returns `cluster`. If only one argument was given, it is the value, so this first moves it
+    /// to `value`. clap can skip an optional first argument only if no flag is between the two.
     fn settle(&mut self) -> &mut Option<String> {
         if self.value.is_none() {
             self.value = self.cluster.take().map(PathBuf::from);

@@ -28,7 +28,8 @@ pub enum RehearseCommand {
 }
 
 impl RehearseCommand {
-    /// Returns the flags that the strategies share.
+    /// Returns the flags that `rehearse rolling` and `rehearse bluegreen` share. For `rehearse
+    /// fleet`, returns defaults.
     #[must_use]
     pub const fn arguments(&self) -> &RehearseArgs {
         match self {
@@ -46,7 +47,8 @@ impl RehearseCommand {
         }
     }
 
-    /// Returns the shared flags, with `coloured` set for a blue/green rehearsal.
+    /// Returns the shared flags. For `rehearse bluegreen`, also copies `--until` and `--soak` into
+    /// the `coloured` field.
     #[must_use]
     pub fn with_strategy(&self) -> RehearseArgs {
         let coloured = match self {

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-/// Flags of `preflight` and of every command that changes a cluster.
+/// The report flags of `preflight`, `resume` and the `upgrade` subcommands.
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Reports (also written if the command fails)")]
 pub struct ReportArgs {

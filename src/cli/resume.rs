@@ -29,13 +29,14 @@ pub struct ResumeArgs {
     /// The order in which to replace the pods.
     #[command(flatten)]
     pub order: OrderArgs,
-    /// The flags shared by all commands that change a cluster.
+    /// The flags shared by `resume` and the `upgrade` subcommands.
     #[command(flatten)]
     pub change: ChangeArgs,
 }
 
 impl ResumeArgs {
-    /// Returns whether the flags move the upgrade from the operator to baoctl, or the other way.
+    /// Returns the change of control that the flags request: from the operator to baoctl, from
+    /// baoctl to the operator, or none.
     #[must_use]
     pub const fn driver_change(&self) -> DriverChange {
         match (self.take_over, self.cr_only, self.hand_over) {

@@ -91,13 +91,13 @@ pub struct RollingArgs {
     /// The order in which to replace the pods.
     #[command(flatten)]
     pub order: OrderArgs,
-    /// The flags shared by all commands that change a cluster.
+    /// The flags shared by `resume` and the `upgrade` subcommands.
     #[command(flatten)]
     pub change: ChangeArgs,
 }
 
 impl UpgradeCommand {
-    /// Returns the flags shared by all commands that change a cluster.
+    /// Returns the flags that all `upgrade` subcommands share.
     #[must_use]
     pub const fn change(&self) -> &ChangeArgs {
         match self {
