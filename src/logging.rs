@@ -12,9 +12,9 @@ use crate::model::ci_commands::escape_text;
 /// requests at debug level.
 const ALL: &str = "info,baoctl=debug";
 
-/// Writes log lines to stderr with CI logging commands escaped, because a line can quote errors
-/// from the cluster. The subscriber writes each line in one call, so a command is never split
-/// across writes.
+/// Writes log lines to stderr, and escapes text that a CI system would run as a logging command,
+/// such as `##[error]`, because a line can quote errors from the cluster. The subscriber writes
+/// each line in one call, so a command is never split across writes.
 struct EscapedStderr;
 
 impl io::Write for EscapedStderr {
