@@ -3,9 +3,9 @@
 //! In the result:
 //!
 //! - A key or label whose case OpenBao ignores is in lower case. Others are unchanged.
-//! If an attribute is repeated, the last value wins. Repeated blocks and lists form one list.
-//! - A block such as `listener` is nested under its effective labels, even if the file specifies
-//!   them as attributes or omits them.
+//! - If an attribute is repeated, the last value wins. Repeated blocks and lists form one list.
+//! - A block such as `listener` is nested under its labels, even if the file gives them as
+//!   attributes: `listener { type = "tcp" }` is stored in the same place as `listener "tcp" {}`.
 
 use serde_json::{Map, Value};
 
@@ -43,7 +43,7 @@ pub(super) fn decode(items: Items) -> Body {
     let mut file = Body::new();
     for (key, node) in items {
         let key = fold_case(&key);
-        // The attributes that take precedence over the labels.
+        // The attributes that override the block's labels, in the order of the labels.
         let attributes: &[&str] = match key.as_str() {
             "listener" => &["type"],
             "plugin" => &["type", "name"],
@@ -103,8 +103,9 @@ fn backend(block: &str, labels: &[String], items: Items) -> (Vec<String>, Body) 
     (vec![kind], body)
 }
 
-/// Decodes a block that OpenBao parses itself, rather than passing it to a backend. Among the
-/// labels, only a listener's type ignores case.
+/// Returns the labels and settings of a `listener`, `plugin` or `audit` block, which OpenBao parses
+/// itself rather than passing it to a backend. Among the labels, only a listener's type ignores
+/// case.
 fn structure(attributes: &[&str], labels: &[String], items: Items) -> (Vec<String>, Body) {
     let body = body(items, Case::Ignored);
     let label = |(index, attribute): (usize, &&str)| {

@@ -1,4 +1,5 @@
-//! Reads the listeners and the identity of the seal's key from a configuration.
+//! Reads further details from a server's configuration: the API listeners, the Raft join settings,
+//! the audit formats, and the settings that identify the seal's key.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +21,7 @@ use crate::{
 enum Kind {
     Name,
     Location,
-    /// The key, or an `env://` or `file://` reference to it.
+    /// The key material itself, or an `env://` or `file://` reference to it.
     Key,
 }
 
@@ -104,7 +105,8 @@ pub(super) fn merge(file: &Body, details: &mut ConfigDetails, seal: &mut SealVal
         .extend(options.filter_map(|it| Some(clean(&text_of(it, "format")?))));
 }
 
-/// The settings of the seal as the files have them. Not `Debug`, because they can include a key.
+/// The seal's settings from the configuration files, before environment variables override them.
+/// Not `Debug`, because they can include a key.
 #[derive(Default)]
 pub(super) struct SealValues(BTreeMap<&'static str, String>);
 
@@ -116,7 +118,8 @@ pub(super) struct Origins<'a> {
 }
 
 impl Origins<'_> {
-    /// The effective settings of a seal of this type.
+    /// Returns the settings that identify the key of a seal of type `kind`. Environment variables
+    /// override the `values` from the files.
     pub(super) fn seal(
         &self,
         kind: &str,
@@ -164,7 +167,7 @@ impl Origins<'_> {
         }
     }
 
-    /// The key of a Secret or ConfigMap that a variable refers to.
+    /// Describes the Secret or ConfigMap key that a variable refers to, as in `Secret NAME/KEY`.
     fn reference(&self, variable: &str) -> Option<String> {
         let from = self
             .container

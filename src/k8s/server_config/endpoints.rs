@@ -1,4 +1,4 @@
-//! Finds the listener that baoctl reaches on each pod of a chart cluster.
+//! Finds the listener that baoctl connects to on each pod of a Helm chart cluster.
 
 use std::rc::Rc;
 
@@ -91,8 +91,9 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-/// Chooses a listener. If part of the configuration is unknown, accepts only the default port or
-/// the probed port, because the unknown part may have a better listener.
+/// Chooses the listener to connect to. If part of the configuration is unknown (`gap`), accepts
+/// only the default port or the readiness probe's port, because the unknown part may have a better
+/// listener.
 fn choose<'a>(
     route: Route,
     config: &'a ConfigDetails,
@@ -144,8 +145,9 @@ fn certificate(listener: &ApiListener) -> Option<String> {
         .filter(|_| !listener.is_plain)
 }
 
-/// Infers the endpoint of a pod whose configuration has been overwritten. It uses the template's
-/// endpoint, unless the pod's spec differs from the template in port or scheme.
+/// Infers the endpoint of a pod whose own listener is unknown, for example because its ConfigMap
+/// has been overwritten. Uses `next`, the template's endpoint, unless the pod's spec differs from
+/// the template in port or scheme.
 fn inferred(running: &Container, template: &Container, next: Endpoint) -> Endpoint {
     let moved = probed_port(running).filter(|port| Some(*port) != probed_port(template));
     let has_other_scheme = is_plain(running) != is_plain(template);

@@ -27,8 +27,9 @@ pub(super) struct Reference<'a> {
 pub(super) struct Environment(BTreeMap<String, String>);
 
 impl Environment {
-    /// Resolves the variables as the kubelet does. `pod` is the current pod called `name`,
-    /// and `read` returns the data of a source.
+    /// Resolves the variables as the kubelet does, but follows a `configMapKeyRef` or
+    /// `secretKeyRef` only for the variables that `override_files` uses. `pod` is the current pod
+    /// called `name`, and `read` returns the data of a ConfigMap or Secret.
     pub(super) fn of<'a>(
         container: &Container,
         (name, pod): (&str, Option<&Pod>),
@@ -105,8 +106,8 @@ fn whole_source(from: &EnvFromSource) -> Option<Reference<'_>> {
     })
 }
 
-/// The ConfigMap or Secret key that a variable refers to. Returns `None` unless the variable
-/// overrides a setting: others usually hold credentials, which baoctl has no reason to read.
+/// The ConfigMap or Secret key that a variable refers to. Returns `None` unless `override_files`
+/// uses the variable: others usually hold credentials, which baoctl has no reason to read.
 fn key_of_source(variable: &EnvVar) -> Option<Reference<'_>> {
     let mut prefixes = PREFIXES.iter();
     let name = prefixes.find_map(|prefix| variable.name.strip_prefix(prefix))?;

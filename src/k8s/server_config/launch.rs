@@ -60,7 +60,8 @@ impl Generated {
     }
 }
 
-/// How one server is started.
+/// The inputs that determine the configuration of one server, either in its current pod or in the
+/// pod that will replace it.
 pub(super) struct Launch<'a> {
     pub(super) generated: Generated,
     pub(super) config_map: &'a str,
@@ -82,17 +83,19 @@ pub(super) struct Description {
     pub(super) config: ServerConfig,
     pub(super) details: ConfigDetails,
     seal: SealValues,
-    /// The sources that still have to be read before the description is valid.
+    /// The ConfigMaps and Secrets that have not been fetched yet. The caller must fetch them and
+    /// call `describe` again.
     pub(super) unread: BTreeSet<Source>,
-    /// The sources that changed after the server started.
+    /// The ConfigMaps and Secrets that were changed or deleted after the server started.
     pub(super) changed: BTreeSet<Source>,
-    /// Whether [`CHART_COPY`] must be read, because its source is in `changed`.
+    /// Whether [`CHART_COPY`] must be read from the running container, because the ConfigMap or
+    /// Secret that it was copied from is in `changed`.
     pub(super) needs_copy: bool,
 }
 
 impl Description {
-    /// Records a gap in the known configuration. `Unreadable` takes precedence over `Inaccessible`,
-    /// because it stops the upgrade.
+    /// Records why part of the configuration is unknown. Only one reason is kept: `Unreadable`
+    /// takes precedence over `Inaccessible`, because it stops the upgrade.
     fn lacks(&mut self, gap: Gap) {
         if self.config.gap.is_none() || matches!(gap, Gap::Unreadable(_)) {
             self.config.gap = Some(gap);
@@ -177,7 +180,8 @@ impl Launch<'_> {
         volumes::projected(path, self.container, self.volumes)
     }
 
-    /// The value of each `-config` flag. The chart passes them inside a shell script.
+    /// Returns the value of each `-config` flag, or the chart's default file if there is none. The
+    /// chart passes the flags inside a shell script.
     fn config_paths(&self, env: &Environment) -> Vec<String> {
         let words = self.container.command.iter().chain(&self.container.args);
         let script: Vec<String> = words.flatten().map(|word| env.expand(word)).collect();
@@ -230,7 +234,9 @@ impl Launch<'_> {
         None
     }
 
-    /// Merges the file at a path within a volume, or the files in that directory.
+    /// Parses the file at the path `within` of a volume, or the configuration files in that
+    /// directory, and adds the settings to `found`. `render` replaces the placeholders in each
+    /// file.
     fn merge(
         &self,
         projections: &[Projection],
@@ -300,7 +306,8 @@ impl Launch<'_> {
     }
 }
 
-/// Whether the server loads `file` if `-config` points to `within`. Both are paths within a volume.
+/// Whether the server loads `file` if `-config` points to `within`: either that file itself, or a
+/// `.hcl` or `.json` file directly in that directory. Both paths are relative to a volume.
 fn is_loaded(file: &str, within: &str) -> bool {
     let (directory, name) = file.rsplit_once('/').unwrap_or(("", file));
     let extension = name.rsplit_once('.').map(|(_, extension)| extension);

@@ -1,4 +1,4 @@
-//! Finds the CA of a chart cluster in the Secrets that its servers mount.
+//! Finds the CA of a Helm chart cluster in the Secrets that its servers mount.
 
 use std::path::Path;
 
@@ -14,8 +14,9 @@ use crate::{
 };
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Returns the PEM certificates to trust, and the Secret name and key that each came from. The
-    /// first is the listener's own certificate, because many Secrets hold no CA.
+    /// Returns the PEM certificates to trust, and the Secret name and key that each came from. They
+    /// are the listener's own certificate, because many Secrets hold no CA, followed by the first
+    /// CA that can be read.
     pub(crate) async fn listener_ca(
         &self,
         endpoints: &Endpoints,
@@ -59,7 +60,7 @@ impl<C: Clock + 'static> Kube<C> {
         Ok((bundle, keys))
     }
 
-    /// The current content of the keys that `listener_ca` returned.
+    /// Reads the certificates again from the Secret keys that `listener_ca` returned.
     pub(crate) async fn certificates_in(
         &self,
         keys: &[(String, String)],

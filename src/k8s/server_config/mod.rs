@@ -130,13 +130,13 @@ impl<C: Clock + 'static> Kube<C> {
         Ok(servers)
     }
 
-    /// The details of the servers that were read last.
+    /// Returns the details that the last successful call to `read_servers` stored.
     pub(crate) fn server_details(&self) -> Vec<ServerDetails> {
         self.server_details.borrow().clone()
     }
 
-    /// Reads the file that a running server was started with. After `helm upgrade` has
-    /// overwritten the ConfigMap, no API reports the server's Raft path.
+    /// Reads the configuration file that a running server was started with from its container.
+    /// After `helm upgrade` has overwritten the ConfigMap, no API reports the server's Raft path.
     async fn read_copy(&self, pod: &str) -> Result<String, String> {
         let read = self.exec(pod, &["cat", CHART_COPY]).await;
         read.map_err(|error| format!("reading {CHART_COPY} through pods/exec failed: {error}"))
@@ -166,8 +166,8 @@ fn started(workload: &Workload, name: &PodName) -> Option<Timestamp> {
     }
 }
 
-/// The volumes that the StatefulSet controller gives a pod. A claim template replaces a
-/// volume of the same name.
+/// The volumes that the StatefulSet controller gives a pod. A claim template overrides a volume of
+/// the same name, so the claims come first, where a search by name finds them.
 fn volumes_of(set: &StatefulSet, pod: &PodName) -> Vec<Volume> {
     let Some(spec) = &set.spec else {
         return Vec::new();

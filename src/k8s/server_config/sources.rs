@@ -78,8 +78,8 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-/// The prefix that marks a gap as a failed read, which a retry may fix. `Gap` is public API, so no
-/// variant was added for this.
+/// The start of a `Gap::Unreadable` message that means a failed request, which a retry may fix.
+/// `Gap` is public API, so this case has no variant of its own.
 const READING: &str = "reading";
 
 pub(super) fn failed_read(gap: &Gap) -> Option<PortError> {

@@ -1,4 +1,5 @@
-//! A container's mounts: what backs them, and which files they project.
+//! Finds the storage behind a container's mounts, and the ConfigMap or Secret keys behind its
+//! files.
 
 use k8s_openapi::api::core::v1::{Container, KeyToPath, Volume};
 
@@ -42,7 +43,7 @@ fn backing(volume: &Volume) -> Backing {
     Backing::Ephemeral(format!("{kind} volume {}", clean(&volume.name)))
 }
 
-/// The keys of one source that appear as files in a volume.
+/// A ConfigMap or Secret in a volume, and which of its keys appear there as files.
 pub(super) struct Projection {
     pub(super) source: Source,
     pub(super) optional: bool,
@@ -73,8 +74,8 @@ impl Projection {
     }
 }
 
-/// The sources of the volume that holds `path`, and the path within that volume. `None` if
-/// no ConfigMap or Secret backs it.
+/// Returns the ConfigMaps and Secrets of the volume that holds `path`, and the path within that
+/// volume. Returns `None` if no such volume holds it.
 pub(super) fn projected(
     path: &str,
     container: &Container,
