@@ -3,8 +3,8 @@
 use super::run_text::RunText;
 use crate::model::action::{Action, Hold, MemberChange, ReleaseBy};
 
-/// Returns true if the action is slow, and is therefore reported when it starts rather than when it
-/// completes.
+/// Returns true if the action is reported when it starts rather than when it completes. This
+/// applies to disruptive actions and to snapshots, which can be slow.
 pub(super) const fn is_long(action: &Action) -> bool {
     action.is_disruptive() || matches!(action, Action::TakeSnapshot { .. })
 }
@@ -42,8 +42,8 @@ pub(super) fn begun(action: &Action, verbose: bool) -> String {
     }
 }
 
-/// The message for a completed action. Returns `None` for routine bookkeeping and for actions that
-/// other messages report.
+/// The message for a completed action. Returns `None` for actions that other messages report, and
+/// for routine bookkeeping, some of which is shown if `verbose` is set.
 pub(super) fn done(action: &Action, verbose: bool) -> Option<String> {
     Some(match action {
         Action::Hold { .. }

@@ -6,8 +6,8 @@ use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::report::{Case, End};
 
-/// Returns the XML. It has a test suite for each category of checks, one for the pods and one for
-/// the command itself.
+/// Returns the XML. It has a test suite for each category of checks, one for the pods or for each
+/// wave of a fleet, and one for the command itself.
 ///
 /// # Errors
 /// When it cannot be written as XML.

@@ -11,7 +11,7 @@ use crate::{
 
 use super::{Renderer, document::Document};
 
-/// Writes one JSON object per line: a header that names the schema, each event, then the result.
+/// Writes one JSON object per line: a header that names the schema, the events, then the result.
 #[derive(Debug)]
 pub struct Ndjson<W> {
     out: W,
@@ -94,7 +94,8 @@ impl<W: Write> Ndjson<W> {
         })
     }
 
-    /// Writes each line with a single call, so that a reader never sees a partial line.
+    /// Builds the whole line before it writes and flushes it, so that a reader is not left with a
+    /// partial line.
     fn line(&mut self, value: &impl Serialize) -> io::Result<()> {
         let mut line = serde_json::to_string(value)?;
         line.push('\n');

@@ -175,7 +175,8 @@ fn upgraded(out: &mut dyn Write, look: Look, result: &UpgradeResult) -> io::Resu
         writeln!(out, "{}", look.line("", Tone::Good, &title))?;
     }
     for pod in &result.pods {
-        // A blue/green run replaces no pod, so its pods have no timings.
+        // A pod has no timings if it was already upgraded, or if this is a blue/green run, which
+        // replaces no pod.
         let spent = match pod.timings.total_ms() {
             0 => "verified".to_owned(),
             _ => spent(&pod.timings),

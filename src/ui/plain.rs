@@ -24,7 +24,7 @@ use super::{
 };
 
 /// Writes lines with UTC timestamps. In live mode, they appear above a status line. That line first
-/// appears when there is something to wait for, so it never overlaps a prompt.
+/// appears when the run starts, acts or waits, so it does not overlap the confirmation prompt.
 #[derive(Debug)]
 pub struct Plain<W> {
     out: W,
@@ -42,7 +42,7 @@ pub struct Plain<W> {
     worth: Option<WorthTelling>,
 }
 
-/// A wait that is shorter than this is not printed.
+/// An ordinary wait that is shorter than this is not printed.
 const SHORT: SignedDuration = SignedDuration::from_secs(2);
 
 impl<W: Write> Plain<W> {
@@ -61,7 +61,8 @@ impl<W: Write> Plain<W> {
         }
     }
 
-    /// Returns true if the blockers differ from those shown last, ignoring their counters.
+    /// Returns true if the reasons for waiting differ from the previous ones, ignoring their
+    /// counters and durations.
     fn is_news(&self, blockers: &[Blocker]) -> bool {
         let same = |a: &[Blocker], b: &[Blocker]| {
             a.iter()
@@ -70,7 +71,7 @@ impl<W: Write> Plain<W> {
         !(same(blockers, &self.shown) && same(&self.shown, blockers))
     }
 
-    /// Records the pod problems among the blockers, and returns true if any is new.
+    /// Records the reasons for waiting that the user has to fix, and returns true if any is new.
     fn has_new_trouble(&mut self, blockers: &[Blocker]) -> bool {
         let mut new = false;
         for blocker in blockers

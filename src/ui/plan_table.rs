@@ -9,8 +9,8 @@ use super::{
     wording::{count, way},
 };
 
-/// Writes the plan's summary and its numbered steps. Verbose output also shows what each step
-/// writes.
+/// Writes the plan's summary and its numbered steps. Verbose output also shows the internal steps,
+/// and what each step writes.
 ///
 /// # Errors
 /// When the output cannot be written to.

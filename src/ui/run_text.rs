@@ -4,7 +4,8 @@ use crate::model::record::RunRecord;
 
 pub(crate) struct RunText {
     pub(crate) begun: &'static str,
-    /// Appended to the message for a run that stopped at a requested stage.
+    /// Appended to the message for a run that stopped at its `--until` stage, or just before its
+    /// point of no return.
     pub(crate) after_stop: &'static str,
     /// Appended to the message for a run that stopped at a safe point, after "Progress is stored in
     /// the cluster".

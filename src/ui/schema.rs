@@ -27,7 +27,8 @@ fn text<T: JsonSchema>() -> String {
     pretty(generator.into_root_schema_for::<T>())
 }
 
-/// Checks the published schema of an input file, and returns it.
+/// Generates the schema of an input file of type `T`, checks that `docs/schema/{name}` matches it,
+/// and returns it.
 pub(crate) fn of_input<T: JsonSchema>(name: &str) -> Value {
     let generator = SchemaSettings::draft2020_12().into_generator();
     let schema = pretty(generator.into_root_schema_for::<T>());

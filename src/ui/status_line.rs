@@ -36,7 +36,7 @@ impl StatusLine {
         Self { bar }
     }
 
-    /// Shows a single line. Used before the run starts.
+    /// Shows a single line, truncated to the terminal's width.
     pub fn set(&self, text: &str) {
         let (columns, _) = Self::room();
         self.bar.set_message(fit(&printable(text), columns));

@@ -25,7 +25,7 @@ pub fn write(out: &mut dyn Write, look: Look, status: &UpgradeStatus) -> io::Res
     with_problems(out, look, status, &[])
 }
 
-/// Like `write`, followed by the evidence and the next steps of each problem.
+/// Like `write`, but also shows each of `problems` with its evidence and next steps.
 pub(crate) fn with_problems(
     out: &mut dyn Write,
     look: Look,

@@ -146,8 +146,8 @@ pub const fn tone(verdict: Verdict) -> Tone {
     }
 }
 
-/// Returns the text on one line, without control characters or CI logging commands. Text from a
-/// cluster is untrusted, and could otherwise forge output.
+/// Returns the text on one line, with control characters removed and CI logging commands such as
+/// `::error` escaped. Text from a cluster is untrusted, and could otherwise forge output.
 #[must_use]
 pub fn printable(text: &str) -> Cow<'_, str> {
     let hostile =

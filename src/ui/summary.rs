@@ -11,8 +11,8 @@ use super::{
     wording::count,
 };
 
-/// Returns the summary: the outcome, the checks that did not pass, each pod or cluster, and the
-/// next steps.
+/// Returns the summary: the outcome, the checks that failed or could not be evaluated, each pod or
+/// cluster, and the next steps.
 #[must_use]
 pub fn text(cases: &[Case], document: &Document) -> String {
     let (checks, rest): (Vec<&Case>, Vec<&Case>) = cases

@@ -11,8 +11,8 @@ use super::{
 };
 use crate::model::{assessment::ProblemId, names::PodName};
 
-/// Shows a changing status. On a terminal, it is redrawn in place. Otherwise, each status that
-/// differs from the previous one is appended to the output.
+/// Shows a changing status. On a terminal, it is redrawn in place. Otherwise, `--watch` appends
+/// each status that differs from the previous one, and `--wait` alone prints only the final one.
 pub struct Watched {
     screen: Screen,
     /// The area that is redrawn in place, on a terminal.
@@ -23,8 +23,8 @@ pub struct Watched {
     last: Option<Summary>,
 }
 
-/// The status without its counters, and each problem's id and pods. A status is written again only
-/// if this changes.
+/// The status without its Raft lags and Lease age, and each problem's id and pods. A status is
+/// written again only if this changes.
 type Summary = (Document, Vec<(ProblemId, Vec<PodName>)>);
 
 impl Watched {
@@ -74,7 +74,7 @@ impl Watched {
         }
     }
 
-    /// Prints the final status on stdout.
+    /// Prints the final status on stdout, unless the same status was just printed as a change.
     ///
     /// # Errors
     /// When the output cannot be written to.

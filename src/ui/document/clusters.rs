@@ -25,7 +25,8 @@ pub struct ClusterList {
     /// The contexts that could not be listed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unreachable: Vec<ContextError>,
-    /// Warnings about the kinds of cluster that the user is not allowed to list.
+    /// Warnings, for example about a kind of cluster that the user is not allowed to list, or a
+    /// version that is unverified because the image is pinned by digest.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }
@@ -45,7 +46,7 @@ pub struct ContextError {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterSummary {
-    /// The kubeconfig context, if several contexts were listed.
+    /// The kubeconfig context, if `--contexts` or `--all-contexts` was passed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub context: Option<String>,
     /// The namespace and name of the cluster.
@@ -54,9 +55,9 @@ pub struct ClusterSummary {
     /// `statefulset.apps`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resource: Option<String>,
-    /// The current version of the cluster (`status.currentVersion`).
+    /// The current version of the cluster (`status.currentVersion` of an OpenBaoCluster).
     pub current_version: Option<String>,
-    /// The desired version of the cluster (`spec.version`).
+    /// The desired version of the cluster (`spec.version` of an OpenBaoCluster).
     pub spec_version: Option<String>,
     /// The phase of the cluster (`status.phase`).
     pub phase: Option<String>,

@@ -18,12 +18,12 @@ pub struct FleetReport {
     pub api_version: String,
     /// The outcome as a single word.
     pub outcome: String,
-    /// The exit code of the most serious outcome.
+    /// The process's exit code, which reflects the most serious outcome among the clusters.
     pub exit_code: ExitCode,
     /// The error, if the command failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ErrorBody>,
-    /// The target version, or null if the fleet file could not be read.
+    /// The target version, or null if the command failed before it could report on any cluster.
     pub to: Option<Version>,
     /// Whether the command went beyond planning and started the upgrades.
     pub started: bool,

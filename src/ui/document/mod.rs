@@ -61,7 +61,7 @@ pub enum Document {
     UpgradeStatus(Box<UpgradeStatus>),
     /// The result of a command that changes a cluster.
     UpgradeResult(Box<UpgradeResult>),
-    /// The result of `rehearse` with many seeds.
+    /// The result of a series of rehearsals, such as `rehearse` with several seeds.
     RehearsalReport(Box<RehearsalReport>),
     /// The result of `version`.
     VersionInfo(Box<VersionInfo>),
@@ -200,7 +200,7 @@ pub struct UpgradePlan {
     /// `statefulset.apps`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resource: Option<String>,
-    /// The plan, or null if preflight does not allow one.
+    /// The plan, or null if preflight refused the upgrade or another error occurred.
     pub plan: Option<Plan>,
     /// The results of the preflight checks.
     pub findings: Vec<Finding>,
@@ -231,7 +231,7 @@ impl PreflightReport {
 }
 
 impl UpgradePlan {
-    /// Sets what to do next.
+    /// Sets the next steps, and copies their commands to `next`.
     pub(crate) fn advise(&mut self, steps: Vec<NextStep>) {
         self.next = next_step::commands(&steps);
         self.next_steps = steps;
@@ -286,7 +286,8 @@ impl Document {
         any_kind!(self, it => it.error.as_ref())
     }
 
-    /// Returns the names of the objects in the document. A cluster is named `resource.group/name`.
+    /// Returns the names that `-o name` prints: those of the document's clusters, checks or target
+    /// versions. Except in a fleet report, a cluster is named `resource.group/name`.
     #[must_use]
     pub fn names(&self) -> Vec<String> {
         let name = |resource: &Option<String>, cluster: &ClusterRef| {
@@ -357,8 +358,8 @@ impl Document {
         self
     }
 
-    /// Returns true if human-readable output shows an error on stderr instead of a result. A report
-    /// of failed checks counts as a result, but a halt does not.
+    /// Returns true if human-readable output shows an error on stderr instead of a result. A
+    /// `preflight` report with failed checks counts as a result, but a halted run does not.
     #[must_use]
     pub fn is_failure(&self) -> bool {
         match self {

@@ -45,14 +45,14 @@ pub struct PodStatus {
 pub enum PodRole {
     /// The server reports that it is active.
     Leader,
-    /// A voter that is not the leader.
+    /// A server that is not the leader, and is not known to be a non-voter.
     Standby,
-    /// A permanent non-voter.
+    /// A server in the read replicas' StatefulSet, which is never a voter.
     ReadReplica,
     /// A server that is not a voter in the Raft configuration, such as a green server before
     /// promotion.
     NonVoter,
-    /// The only server, without Raft.
+    /// The only server of a cluster that does not use Raft storage.
     Standalone,
     /// The role is unknown, for example because the server does not respond.
     Unknown,
@@ -87,7 +87,8 @@ fn colour(observed: &Observation, workload: &Workload) -> Option<Colour> {
     }
 }
 
-/// Returns the status of each pod, voters first.
+/// Returns the status of each pod, grouped by StatefulSet: the voters' StatefulSet, the second
+/// blue/green StatefulSet, then the read replicas.
 pub(super) fn pods(observed: &Observation) -> Vec<PodStatus> {
     let committed = observed
         .nodes

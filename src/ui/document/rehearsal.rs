@@ -20,7 +20,7 @@ pub struct Rehearsal {
     pub seed: u64,
     /// The number of times that baoctl was killed and run again.
     pub killed: u32,
-    /// The number of simulated states that were checked.
+    /// The number of simulated cluster states that were checked against the invariants.
     pub judged: u64,
     /// The number of client writes that the cluster acknowledged.
     pub acknowledged: u64,
@@ -28,11 +28,12 @@ pub struct Rehearsal {
     pub lost: u64,
     /// The longest time without an acknowledged write, in milliseconds.
     pub longest_gap_ms: u64,
-    /// Whether the operator was unpaused while baoctl was down and could not prevent pod
-    /// replacements, in which case those replacements are not checked.
+    /// Whether the operator was unpaused while baoctl was down or disconnected and no partition
+    /// protected the pods, in which case the pod replacements that follow are not checked.
+    /// checked.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub exposed: bool,
-    /// The planned faults.
+    /// The planned faults, split by whether they took effect.
     pub faults: Faults,
     /// Whether human-readable output lists every invariant.
     #[serde(skip)]
@@ -63,20 +64,20 @@ pub struct StruckFault {
     pub fault: String,
     /// The time of the injection.
     pub at: Timestamp,
-    /// The fault's ids and description.
+    /// The fault's ids, such as `F25`, followed by its description.
     pub message: String,
 }
 
-/// A fault that was not injected.
+/// A planned fault that was not injected or had no effect.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct NeverStruck {
     /// The fault's name in a scenario file.
     pub fault: String,
-    /// The fault's ids and description.
+    /// The fault's ids, such as `F25`, followed by its description.
     pub message: String,
-    /// The reason why it was not injected.
+    /// The reason why the fault was not injected or had no effect.
     pub why: String,
 }
 
@@ -85,9 +86,9 @@ pub struct NeverStruck {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct FaultTally {
-    /// The number that were injected.
+    /// The number of faults that were injected.
     pub struck: u64,
-    /// The number that were planned but were not injected or had no effect.
+    /// The number of faults that were planned but were not injected or had no effect.
     pub never: u64,
 }
 
@@ -135,13 +136,13 @@ pub struct RehearsalReport {
     /// The results of `--crashes`, if it was passed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub crashes: Option<CrashTally>,
-    /// The number of rehearsals in which the operator was unpaused while baoctl was not running and
-    /// could not prevent pod replacements.
+    /// The number of rehearsals in which the operator was unpaused while baoctl was down or
+    /// disconnected and no partition protected the pods.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub exposed: u64,
     /// The number of times that baoctl was killed.
     pub killed: u64,
-    /// The number of simulated states that were checked.
+    /// The number of simulated cluster states that were checked against the invariants.
     pub judged: u64,
     /// The number of client writes that the clusters acknowledged.
     pub acknowledged: u64,
@@ -183,24 +184,25 @@ const fn is_zero(count: &u64) -> bool {
     *count == 0
 }
 
-/// The results of crashing baoctl at each of its writes in turn.
+/// The results of `rehearse --crashes`, which kills baoctl at each of its write requests in turn.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct CrashTally {
-    /// The number of writes in a run without a crash.
+    /// The number of write requests that baoctl sends in a run without a crash.
     pub writes: u64,
     /// The number of crash points, three for each write: before the request, before the response
     /// and after the response.
     pub points: u64,
-    /// The number of crashes that led to the same final state as a run without a crash.
+    /// The number of crashes that led to the same final state as a run without a crash, or to the
+    /// same exit code if `endsOnly` is true.
     pub same: u64,
     /// Whether only exit codes were compared, because the state after a rollback depends on how far
     /// the upgrade had progressed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub ends_only: bool,
-    /// The number of crashes after which the first rerun refused to start and a later one
-    /// continued.
+    /// The number of crashes after which baoctl had to be run more than once, for example because
+    /// the first rerun failed preflight.
     pub refused_first: u64,
 }
 

@@ -48,7 +48,8 @@ pub struct UpgradeResult {
     /// `statefulset.apps`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resource: Option<String>,
-    /// A summary for a command that upgraded no pod, for example because there was nothing to do.
+    /// A summary of a result other than a completed upgrade, for example that there was nothing to
+    /// do or that the run stopped on request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
     /// The cluster, or null if it was not identified.
@@ -71,7 +72,7 @@ pub struct UpgradeResult {
     /// The results of the preflight checks that neither passed nor were skipped.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub findings: Vec<Finding>,
-    /// The pods that this invocation finished, in order.
+    /// The pods that this invocation replaced or verified, in the order in which they finished.
     pub pods: Vec<PodResult>,
     /// The number of leader changes during this invocation.
     pub leader_moves: u32,
@@ -79,7 +80,7 @@ pub struct UpgradeResult {
     pub leaders: Vec<LeaderMove>,
     /// The first server that became leader on the target version of an irreversible upgrade.
     pub point_of_no_return: Option<NoReturn>,
-    /// The verified snapshot.
+    /// The Raft snapshot that the run took and verified, or null if there is none.
     pub snapshot: Option<SnapshotRecord>,
     /// The warnings that the command reported.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -123,7 +124,7 @@ pub struct UpgradeResult {
     began: Option<Timestamp>,
 }
 
-/// The time that one pod took to replace.
+/// A pod that was replaced or verified, and the time that its replacement took.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
@@ -176,7 +177,7 @@ pub struct Requests {
 }
 
 impl UpgradeResult {
-    /// Sets what to do next.
+    /// Sets the next steps, and copies their commands to `next`.
     pub(crate) fn advise(&mut self, steps: Vec<NextStep>) {
         self.next = next_step::commands(&steps);
         self.next_steps = steps;

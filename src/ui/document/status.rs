@@ -45,23 +45,24 @@ pub struct UpgradeStatus {
     pub resource: Option<String>,
     /// The cluster, or null if it was not identified.
     pub cluster: Option<ClusterRef>,
-    /// The desired version of the cluster (`spec.version`).
+    /// The desired version of the cluster (`spec.version` of an OpenBaoCluster).
     pub spec_version: Option<String>,
-    /// The current version of the cluster (`status.currentVersion`).
+    /// The current version of the cluster (`status.currentVersion` of an OpenBaoCluster).
     pub current_version: Option<String>,
     /// The phase of the cluster (`status.phase`).
     pub phase: Option<String>,
     /// Whether the operator is paused for this cluster (`spec.paused`).
     pub paused: Option<bool>,
-    /// The voters, including the leader, that Kubernetes would replace immediately if the operator
-    /// were unpaused now.
+    /// The voters, possibly including the leader, that Kubernetes would replace if the operator
+    /// were unpaused during the unfinished run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub replaced_by_unpausing: Vec<PodName>,
     /// A user's request to pause the run.
     pub pause_requested: Option<PauseRequest>,
     /// The operation lock of the cluster (`status.operationLock`).
     pub operation_lock: Option<OperationLock>,
-    /// The baoctl process that currently holds the Lease.
+    /// The baoctl process that holds the Lease, which keeps other baoctl processes from changing
+    /// the cluster.
     pub lease_holder: Option<String>,
     /// The baoctl process that did not renew its Lease in time, because it died or lost its
     /// connection.
@@ -97,12 +98,12 @@ pub struct UpgradeStatus {
         schemars(with = "health_fields::HealthFields<Option<ClusterHealth>>")
     )]
     pub health: Option<ClusterHealth>,
-    /// The pods, voters first.
+    /// The pods, grouped by StatefulSet, with the read replicas last.
     pub pods: Vec<PodStatus>,
     /// The information that could not be read, each item with the reason.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unknown: Vec<String>,
-    /// The problems that prevent an unfinished or declared upgrade from finishing.
+    /// The problems that block an upgrade that has started or that the spec requests.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<String>,
     /// The suggested commands to run next, if something is unfinished.
@@ -145,8 +146,8 @@ pub struct TemplateStatus {
     /// Whether Kubernetes replaces outdated pods automatically, because the update strategy is not
     /// `OnDelete`.
     pub rolls_by_itself: bool,
-    /// The version that the pods run, present only if the template has an older version and a
-    /// restart would downgrade them.
+    /// The newest version that a voter runs, present only if the template has an older version, so
+    /// that a restart would downgrade the pod.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub downgrades_from: Option<Version>,
     /// The pods that match the template, but started before their configuration changed.
@@ -168,7 +169,7 @@ pub struct ColoursStatus {
     /// The StatefulSet that the public Service selects, or null if it is neither blue nor green, or
     /// is unknown.
     pub serves: Option<Colour>,
-    /// The stage up to which the run continues automatically.
+    /// The stage at which the run stops, as selected with `--until`.
     pub until: Until,
     /// Whether the upgrade is being rolled back.
     pub back: bool,
@@ -183,7 +184,7 @@ impl ColoursStatus {
 }
 
 impl UpgradeStatus {
-    /// Sets what to do next.
+    /// Sets the next steps, and copies their commands to `next`.
     pub(crate) fn advise(&mut self, steps: Vec<NextStep>) {
         self.next = next_step::commands(&steps);
         self.next_steps = steps;
@@ -279,8 +280,9 @@ impl UpgradeStatus {
         view
     }
 
-    /// Corrects the rows of servers that report themselves healthy, but have a problem according to
-    /// the assessment.
+    /// Replaces a pod's state with the problem that the assessment found, for the problems that a
+    /// server's own health report does not show. Also clears the role and lag of a server that is
+    /// not a member of this Raft cluster.
     pub(crate) fn correct_pods(&mut self, assessment: &Assessment) {
         for (row, server) in self.pods.iter_mut().filter_map(|row| {
             let server = assessment.servers.iter().find(|it| it.pod == row.pod)?;
@@ -313,13 +315,15 @@ impl UpgradeStatus {
         }
     }
 
-    /// Fails the status as unreachable, because essential information could not be read.
+    /// Sets the exit code to `Unreachable`, because essential information could not be read, and
+    /// adds `why` to `unknown`.
     pub fn refuse(&mut self, why: String) {
         self.ended(ExitCode::Unreachable);
         self.unknown.push(why);
     }
 
-    /// Fails the status as unreachable if the cluster has pods and none of their servers responded.
+    /// Sets the exit code to `Unreachable` if it is still `Ok`, the cluster has pods, and none of
+    /// their servers responded.
     pub(crate) fn require_a_response(&mut self) {
         let is_silent = |pod: &PodStatus| pod.version.is_none();
         if self.exit_code == ExitCode::Ok

@@ -61,7 +61,7 @@ pub(crate) fn filled_from(
     out.write_all(b"\n")
 }
 
-/// Writes the names of the objects in the document, one per line, in the form that kubectl accepts.
+/// Writes the names of the objects in the document, one per line, for `-o name`.
 ///
 /// # Errors
 /// If writing to `out` fails.

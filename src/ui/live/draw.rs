@@ -14,8 +14,8 @@ use super::{LiveView, NoReturn};
 
 /// The minimum number of rows for the pod table, however short the terminal is.
 const FEWEST: usize = 3;
-/// The maximum number of wrapped lines, as (the heading and the cluster line each, the current
-/// wait).
+/// The maximum number of lines that a wrapped text can take. The first limit applies to the heading
+/// and to the cluster line, and the second to the description of the current wait.
 const MOST: (usize, usize) = (2, 3);
 /// On a terminal with fewer rows than this, text is truncated to one line instead of wrapped.
 const LOW: usize = 12;
@@ -122,7 +122,8 @@ impl LiveView {
         Some((each * todo as u64).saturating_sub(spent.min(each)) / 1000)
     }
 
-    /// The line that shows the leader, the quorum, and whether a rollback is still possible.
+    /// The line that shows the leader, the quorum and, for an irreversible upgrade, whether a
+    /// rollback is still possible.
     fn cluster_line(&self) -> String {
         let health = self.health.as_ref().map(ClusterHealth::lines);
         let health = health.and_then(|lines| lines.into_iter().next());

@@ -182,7 +182,8 @@ impl LiveView {
     }
 }
 
-/// A short text for the pod's row, if the blocker is one that the other columns do not show.
+/// Returns a short text for the row of a pod that the run is waiting for, or `None` if the other
+/// columns already show the reason.
 fn of_pod(blocker: &Blocker) -> Option<String> {
     match blocker {
         Blocker::NotCaughtUp {
