@@ -86,7 +86,7 @@ pub enum Format {
     Ndjson,
     /// Resource names, in the form that kubectl accepts
     Name,
-    /// What a template takes out of the JSON document
+    /// The fields that a JSONPath template selects from the JSON document (`jsonpath=TEMPLATE`).
     #[value(skip)]
     JsonPath(&'static JsonTemplate),
 }
