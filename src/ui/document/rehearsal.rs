@@ -30,7 +30,6 @@ pub struct Rehearsal {
     pub longest_gap_ms: u64,
     /// Whether the operator was unpaused while baoctl was down or disconnected and no partition
     /// protected the pods, in which case the pod replacements that follow are not checked.
-    /// checked.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub exposed: bool,
     /// The planned faults, split by whether they took effect.
