@@ -11,9 +11,9 @@ use crate::{
 };
 
 /// How often the same action may succeed before the run concludes that something, possibly the run
-/// itself, keeps undoing it. Some repetition is normal: the hold changes twice for each pod with a
-/// lower ordinal than the leader (six times with seven voters), and once more for each pod that is
-/// lost meanwhile.
+/// itself, keeps undoing it. Some repetition is normal: the run changes the StatefulSet's update
+/// strategy twice for each pod with a lower ordinal than the leader (six times with seven voters),
+/// and once more for each pod that is lost meanwhile.
 const TIMES: u32 = 40;
 
 /// How long an action may keep failing or timing out.
@@ -35,7 +35,8 @@ pub(super) struct ActionLimits {
     times: BTreeMap<String, u32>,
     /// For each action, the times of the first and the last failure in its current streak.
     refused: BTreeMap<String, (Duration, Duration)>,
-    /// For the pod release that failed last: when its failures began, and their time limit.
+    /// For the last failed attempt to replace a pod (`Action::Release`): when its streak of
+    /// failures began, and how long the streak may last.
     release: Option<(Duration, Duration)>,
 }
 
@@ -90,7 +91,8 @@ impl ActionLimits {
         })
     }
 
-    /// For the pod release that failed last: how long it has been failing, and the time left.
+    /// For the last failed attempt to replace a pod: how long ago its streak of failures began, and
+    /// the time left before the run halts.
     pub(super) fn refused_release(&self, now: Duration) -> Option<(Duration, Duration)> {
         let (since, limit) = self.release?;
         let waited = now.saturating_sub(since);

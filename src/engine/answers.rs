@@ -19,9 +19,9 @@ const STEPS_DOWN: &str =
 
 /// The response of each pod's server, in the order of `pods`.
 ///
-/// The server that is stepping down gets no more time than the others. It does not respond until it
-/// has stopped being active (650-700 ms on real servers), and its successor can be observed in that
-/// time.
+/// Once all other servers have responded, this stops waiting for the server that is stepping down.
+/// That server does not respond until it has stopped being active (650-700 ms on real servers), and
+/// its successor can be observed in that time.
 pub(super) async fn answers<B: BaoNodes>(
     nodes: &B,
     pods: &[&Pod],
@@ -45,14 +45,14 @@ pub(super) async fn answers<B: BaoNodes>(
     all
 }
 
-/// Opens the connections to all running servers.
+/// Opens a connection to each server that `answer` would probe.
 pub(super) async fn connect<B: BaoNodes>(nodes: &B, pods: &[&Pod]) {
     let running = pods.iter().filter(|pod| why_not_asked(pod).is_none());
     join_all(running.map(|pod| nodes.connect(pod))).await;
 }
 
-/// Probes a pod's server if its container is running. Connecting to any other pod would only waste
-/// requests to the API server.
+/// Probes a pod's server if its container is running and the pod is not terminating. Connecting to
+/// any other pod would only waste requests to the API server.
 async fn answer<B: BaoNodes>(nodes: &B, pod: &Pod) -> NodeView {
     match why_not_asked(pod) {
         Some(why) => NodeView::unknown(why),

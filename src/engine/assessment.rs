@@ -1,4 +1,5 @@
-//! Gathers the evidence for an assessment. A healthy cluster costs one request for each server.
+//! Gathers the evidence needed to diagnose a cluster's problems: test reads, Raft indexes and logs.
+//! A healthy, idle cluster costs one request for each server.
 
 use std::time::Duration;
 
@@ -27,7 +28,8 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     let (kube, nodes) = (&ports.kube, &ports.nodes);
     let pods = || observed.workloads().flat_map(|set| &set.pods);
     let name = |pod: &Pod| pod.pod.name.clone();
-    // Skip the test reads if there is no leader, because every server would fail them.
+    // Send a test read to each unsealed server, unless no server claims to lead: every read would
+    // then fail.
     let has_leader = leadership::is_claimed(observed);
     let serves = |pod: &&Pod| {
         observed
@@ -47,7 +49,7 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
         applied_later: indexes.into_iter().flatten().collect(),
         ..Evidence::default()
     };
-    // The logs are read afterwards, because a failed read adds its cause to them.
+    // Fetch the logs after the test reads, because a server logs why a test read failed.
     let logs = pods().filter(|pod| shows_symptom(pod, observed, &evidence));
     let logs = logs.map(|pod| async move { (name(pod), kube.evidence(pod, None).await.log) });
     let is_split = cluster_ids::groups(observed).len() > 1;

@@ -10,8 +10,9 @@ use crate::{
 
 use super::{Kube, Ports};
 
-/// For a blue/green run, reads the StatefulSet that the status does not name as blue, and the
-/// related resources of both sides. Uses `known` for those resources if it is given.
+/// During a blue/green upgrade, reads the second StatefulSet: green's, or blue's once the status
+/// names green as the blue revision. Also returns the resources that `parts` reads, or their cached
+/// copy `known` if it is given.
 pub(super) async fn of_run<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     cluster: &Cluster,
@@ -68,7 +69,8 @@ pub(super) async fn hook<K: Kube, B: BaoNodes, C: Clock>(
     ports.kube.hook_job(cluster).await
 }
 
-/// Reads the public Service, and the ConfigMaps and volume claims of both sides.
+/// Reads the public Service, the self-init ConfigMap, and the ConfigMaps and PVCs of blue and
+/// green.
 pub(super) async fn parts<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     cluster: &Cluster,
@@ -93,8 +95,9 @@ pub(super) async fn parts<K: Kube, B: BaoNodes, C: Clock>(
     })
 }
 
-/// Fills in the cluster's blue revision. The status lacks it before the first blue/green upgrade,
-/// so it is taken from the run record or from the only StatefulSet.
+/// Fills in the blue revision of a cluster that uses the blue/green strategy. The status lacks it
+/// before the first blue/green upgrade, so it is taken from the run record or from the only
+/// StatefulSet.
 pub(super) async fn named<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     mut cluster: Cluster,

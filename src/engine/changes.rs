@@ -81,8 +81,8 @@ impl Changes {
         if !is_seen {
             return;
         }
-        // A server that briefly does not respond still counts as unsealed, unless it has restarted:
-        // then its unsealing is a new event.
+        // A server that was unsealed still counts as unsealed while it steps down or does not
+        // respond. If it has restarted, it does not, so that its unsealing is reported again.
         let pods = observed.workloads().flat_map(|set| &set.pods);
         let unsealed = pods.filter(|pod| {
             let name = &pod.pod.name;
@@ -189,8 +189,8 @@ impl Before {
     }
 }
 
-/// Adds an event and returns true if a server at the target version of an irreversible upgrade is
-/// active.
+/// Adds a `PointOfNoReturn` event and returns true if a server at the target version or newer
+/// claims to lead. Call it only for an irreversible upgrade.
 fn point_of_no_return(
     observed: &Observation,
     members: Option<&Membership>,
@@ -238,9 +238,10 @@ fn has_vote(members: Option<&Membership>, pod: &PodName) -> bool {
 struct PodChange<'a> {
     pod: &'a Pod,
     then: Option<&'a Pod>,
-    /// No pod of this name has existed before.
+    /// The run has not seen or expected a pod of this name before.
     is_first: bool,
-    /// This run caused the pod's termination.
+    /// If the pod terminates, this run is the cause: it triggered the pod's replacement, or the
+    /// StatefulSet was scaled down.
     is_ours: bool,
 }
 

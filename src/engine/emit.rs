@@ -7,8 +7,8 @@ use tokio::sync::mpsc;
 
 use crate::event::{Event, EventKind};
 
-/// Numbers and sends events. If the receiver closes, the run does not fail; it stops at its next
-/// safe point.
+/// Numbers and sends events. If the receiver closes, the run does not fail; it stops as soon as
+/// stopping is safe.
 #[derive(Debug)]
 pub struct Events {
     sender: mpsc::Sender<Event>,

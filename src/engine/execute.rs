@@ -1,4 +1,4 @@
-//! Performs one action, as a thin layer over the ports. Writes are conditional and safe to repeat.
+//! Performs one action by sending the corresponding requests to Kubernetes or OpenBao.
 
 use std::{path::Path, pin::pin, time::Duration};
 
@@ -42,9 +42,9 @@ pub(super) struct Act<'a, K, B, C> {
     pub(super) step_down: StepDownVia,
     /// The Lease that guards the writes; `None` for a dry run.
     pub(super) ownership: Option<&'a Ownership>,
-    /// Stop requests, which cancel long actions.
+    /// Stop requests, which cancel a snapshot download.
     pub(super) stop: &'a Stop,
-    /// The pause request that this run clears when it begins.
+    /// The earlier `baoctl pause` request that this run removes from the cluster when it begins.
     pub(super) answers: Option<&'a PauseRequest>,
     pub(super) supplement: SharedSupplement,
 }
@@ -243,8 +243,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
         Ok(record)
     }
 
-    /// Records a downloaded snapshot, retrying while the API server is busy or unavailable. Without
-    /// the record, the run would halt and have to take another snapshot.
+    /// Stores the run record that names a downloaded snapshot. Retries conflicts and transient
+    /// errors for up to `RECORDED`, because without the record the run would halt and have to take
+    /// another snapshot.
     async fn record(&self, record: &RunRecord, cluster: &Cluster) -> Result<(), PortError> {
         let Ports { kube, clock, .. } = self.ports;
         let began = clock.monotonic();

@@ -201,7 +201,8 @@ fn set_of<'a>(
     known(set, "the StatefulSet")
 }
 
-/// Rejects a cluster whose resources differ from what the operator creates, rather than guessing.
+/// The error for blue's resources differing from what the operator creates. The run then halts
+/// rather than guess what green's should be.
 fn unlike(error: &GreenError) -> PortError {
     PortError::Invalid(error.to_string())
 }

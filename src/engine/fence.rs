@@ -1,5 +1,5 @@
-//! The checks before every write: this process must hold the Lease, and the stored run record must
-//! belong to this run.
+//! Guards a run's writes. This process must hold the Lease for each of them. Before writing a halt,
+//! it also checks that the stored run record and the operation lock still belong to this run.
 
 use std::{pin::pin, time::Duration};
 
@@ -21,7 +21,7 @@ use crate::{
 /// meanwhile.
 pub(super) const UNRENEWED: Duration = Duration::from_secs(300);
 
-/// How long a run's final writes, or an action in progress, wait for the Lease to be renewed.
+/// How long a halting run, or an action in progress, waits for the Lease to be renewed.
 const LAST_WORD: Duration = Duration::from_secs(10);
 
 /// How often to check the Lease while a write waits for it.
@@ -31,7 +31,7 @@ const LOOK: Duration = Duration::from_millis(500);
 pub(super) enum Claim {
     /// This run does. Holds the freshly read cluster resource.
     Ours(Box<Cluster>),
-    /// Another run or lock holder does.
+    /// Another run or lock holder does, the Lease is lost, or the run record is unreadable.
     Another(Halt),
     /// No run does: there is no run record.
     Nobodys,
@@ -81,8 +81,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         )
     }
 
-    /// Checks who controls the cluster. Call it before each of a run's final writes, and before
-    /// each retry.
+    /// Checks who controls the cluster. A halting run calls this before each attempt to record the
+    /// halt or to return the cluster to the operator.
     pub(super) async fn claim(&self, ownership: &Ownership) -> Claim {
         if let Err(claim) = self.lease_in_hand(ownership).await {
             return claim;
@@ -137,9 +137,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         unless_lost(ownership, ownership.while_writing(act)).await
     }
 
-    /// Like `while_ours`, but also suspends the action while the Lease is close to expiry. If the
-    /// machine was suspended between two requests, the action is cancelled: another run may be
-    /// active, and the observation behind the action is stale.
+    /// Like `while_ours`, but also suspends the action while the Lease is close to expiry. Cancels
+    /// the action if no renewal succeeds within `LAST_WORD`, or if the Lease expired a while ago,
+    /// for example because the machine was suspended. Another run may then be active, and the
+    /// observation behind the action is stale.
     pub(super) async fn while_held<T>(
         &self,
         ownership: &Ownership,

@@ -16,9 +16,9 @@ use crate::{
     ports::{BaoNodes, Clock, Freshness, within_or},
 };
 
-/// How long a halt waits for an unplanned election. The slowest one measured took 18.9 s
-/// (`docs/facts/openbao.md` O30). The wait avoids paging someone with a false report that the
-/// cluster is at risk.
+/// How long a halted run waits for an unplanned election before it reports the cluster's health.
+/// The slowest one measured took 18.9 s (`docs/facts/openbao.md` O30). The wait avoids paging
+/// someone with a false report that the cluster is at risk.
 const ELECTION: Duration = Duration::from_secs(20);
 
 /// The interval between observations.

@@ -27,8 +27,9 @@ use crate::{
 /// run.
 const CONFLICTS: u32 = 40;
 
-/// The number of consecutive actions without a wait after which they are clearly being undone, by
-/// each other or by another writer. A run begins with about ten.
+/// How many actions may succeed in a row, with no wait between them, before the run halts. More
+/// than this means that they are being undone, by each other or by another writer. A normal run
+/// begins with about ten.
 const IN_A_ROW: u32 = 40;
 
 /// How long to retry a write that is forbidden or unauthenticated.
@@ -39,8 +40,9 @@ const FORBIDDEN: Duration = Duration::from_secs(10);
 const CORRECTIONS: u32 = 3;
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Performs an action under the Lease. The future is boxed here, because inlining it would take
-    /// the same space again on the stack in every pass.
+    /// Performs an action while holding the Lease. `Ok` means that the run continues, even if the
+    /// action failed or was postponed. The future is boxed here, because inlining it would add its
+    /// size to the stack of every caller.
     pub(super) fn act<'s>(
         &'s mut self,
         run_state: &'s mut RunState,
@@ -165,8 +167,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    /// Removes the point of no return from the record, because the step-down did not happen. If
-    /// that fails, the record errs on the safe side, and `resume` tries again.
+    /// After a denied step-down, corrects the run record, which already states that the new version
+    /// has led and so forbids a rollback. If the correction fails, the record errs on the safe
+    /// side, and `resume` tries again.
     async fn keep_rollback_possible(
         &mut self,
         run_state: &mut RunState,
@@ -261,8 +264,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 .await;
                 Ok(())
             }
-            // The action may have succeeded, which the next pass checks. Treat a step-down as
-            // accepted, so that a second one is never sent on top of it.
+            // The action may have succeeded, which the next observation shows. Treat a step-down as
+            // accepted, so that a second one is not sent while the first is in progress.
             PortError::NoAnswer(_) => {
                 run_state.history.unanswered(action, now);
                 self.pause(Duration::from_secs(1)).await;

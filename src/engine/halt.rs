@@ -1,5 +1,5 @@
-//! Halts a run: records the halt in the cluster, and releases the cluster if nothing was changed
-//! yet.
+//! Halts a run and records the halt in the cluster. For some halt reasons, also returns the cluster
+//! to the operator if the upgrade has not changed it yet.
 
 use std::time::Duration;
 
@@ -40,10 +40,12 @@ const LOOKS: u32 = 5;
 /// The limit on attempts, each of which reads the halt and rewrites it if needed.
 const TRIES: u32 = 12;
 
-/// How long a halt waits for an API server that has only just begun to fail. A restart took 17 s.
+/// How long to keep trying to record a halt while the API server is unavailable. A restart of the
+/// API server took 17 s.
 const API_PATIENCE: Duration = Duration::from_secs(30);
 
-/// How long a halt may still take after a request to stop, or if the API server had failed before.
+/// How long collecting evidence and recording a halt may take after a stop request, or in total if
+/// the API server was already unreachable when the run halted.
 const GRACE: Duration = Duration::from_secs(10);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
@@ -75,8 +77,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let leave = Box::pin(self.leave(run_state, ownership));
         let mut held = unless(leave, cutoff.clone()).await.flatten();
         if let Some(held) = &mut held {
-            // Keep the earlier candidates: servers are asked whether they could lead only before a
-            // step-down.
+            // Keep the earlier results of asking the servers whether they could lead. A new
+            // observation lacks them, because they are requested only before a step-down.
             held.candidates.clone_from(&observed.candidates);
         }
         let observed = held.as_ref().unwrap_or(observed);
@@ -190,7 +192,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         Ok(())
     }
 
-    /// Stores the halt with the run record, for `status`. The run does not depend on it.
+    /// Stores the halt with the run record, so that `baoctl status` can show it. A failure is
+    /// ignored.
     async fn record_halt(
         &self,
         ownership: &Ownership,
@@ -280,7 +283,8 @@ fn with(cluster: Cluster, observed: &Observation) -> Observation {
     }
 }
 
-/// Whether a run that halts for this reason should release an unchanged cluster.
+/// Whether a run that halts for this reason returns the cluster to the operator, provided that the
+/// upgrade has not changed it yet.
 fn given_back(halt: &Halt) -> bool {
     matches!(
         halt.reason,

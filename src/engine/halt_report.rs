@@ -35,10 +35,10 @@ const HOOK_LINES: usize = 10;
 pub(super) struct HaltedOn {
     /// The observation at the time of the halt.
     observed: Observation,
-    /// The image may be at fault: no evidence points to another container or to the server's
-    /// environment.
+    /// Whether the target image may be at fault: no evidence points to another container or to the
+    /// server's environment.
     image_in_question: bool,
-    /// The problem of the cluster that explains the halt.
+    /// The diagnosed cluster problem that explains the halt, if there is one.
     cause: Option<Problem>,
 }
 
@@ -147,8 +147,8 @@ pub(super) fn advise(
     let was_led = leadership::followed(&on.observed).is_some();
     let observed = if is_seen(&now) && now.cluster.known().is_some() {
         Observation {
-            // Keep the earlier candidates: servers are asked whether they could lead only before a
-            // step-down.
+            // Keep the earlier results of asking the servers whether they could lead. A new
+            // observation lacks them, because they are requested only before a step-down.
             candidates: on.observed.candidates,
             ..now
         }

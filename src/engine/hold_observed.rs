@@ -1,4 +1,5 @@
-//! Waits briefly for the StatefulSet controller to observe a new hold.
+//! Waits briefly for the StatefulSet controller to observe a switch to the `OnDelete` update
+//! strategy.
 
 use std::time::Duration;
 
@@ -14,8 +15,9 @@ use super::{Kube, reconcile::Engine, run_state::RunState};
 const MOMENT: Duration = Duration::from_millis(250);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Waits until the controller has observed the hold, for at most `MOMENT`. Until then, a full
-    /// observation would only find that the hold is not yet in effect.
+    /// Waits until the controller has observed the StatefulSet's new update strategy, for at most
+    /// `MOMENT`. Until then, a full observation would only find that the strategy is not yet in
+    /// effect.
     pub(super) async fn hold_observed(
         &self,
         run_state: &mut RunState,

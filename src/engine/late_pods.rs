@@ -14,9 +14,9 @@ use crate::{
     ports::Workloads,
 };
 
-/// When to fetch warnings for a pod whose container has not started. A sandbox and a container are
-/// created within a second or two, and by this time a slow or unmountable volume has caused a
-/// warning.
+/// How long a pod's container may take to start before the pod's warnings are fetched. A sandbox
+/// and a container are created within a second or two, and by this time a slow or unmountable
+/// volume has caused a warning.
 const NOT_BEGUN: Duration = Duration::from_secs(4);
 /// When to fetch warnings for a started pod that is not Ready. An operator-managed pod is Ready 6
 /// to 7 s after its creation (`docs/facts/operator.md` P10).
@@ -26,19 +26,22 @@ const NOT_READY: Duration = Duration::from_secs(8);
 const MISSING: Duration = Duration::from_secs(2);
 /// How long fetched warnings are cached.
 const ASKED_AGAIN: Duration = Duration::from_secs(5);
-/// The allowance for clock skew. Warnings are kept for an hour even if resolved, so one that
-/// predates the problem by more than this belongs to an earlier problem.
+/// The allowance for clock skew. Kubernetes keeps events for an hour even if their cause is
+/// resolved, so a warning that predates the problem by more than this belongs to an earlier
+/// problem.
 const CLOCKS_DIFFER: Duration = Duration::from_secs(60);
 /// The maximum age of a relevant StatefulSet warning, if the start of the problem was not observed.
 /// A controller's exponential back-off retries after at most 16 min.
 const RETRIED_WITHIN: Duration = Duration::from_secs(1000);
-/// The maximum age of a relevant pod warning. The kubelet repeats its warning about a missing
-/// volume every 2 min 3 s, so an older one is left over from before the volume was mounted.
+/// The maximum age of a relevant warning about a pod that has not started, or does not report when
+/// it became unready. The kubelet repeats its warning about a missing volume every 2 min 3 s, so an
+/// older one is left over from before the volume was mounted.
 const SAID_AGAIN: Duration = Duration::from_secs(123);
 /// The maximum number of objects whose warnings are fetched at once.
 const MOST: usize = 8;
 
-/// The objects that are late, since when, and their latest warnings.
+/// Tracks the unready pods and the StatefulSets that lack a pod, by UID: since when they have been
+/// in that state, and their latest warnings.
 #[derive(Debug, Default)]
 pub(super) struct Late {
     since: BTreeMap<String, Since>,
@@ -63,7 +66,8 @@ struct Want<'a> {
 }
 
 impl Late {
-    /// Adds the warnings about late objects to the observation.
+    /// Adds warnings to the observation for the pods and StatefulSets that have been unready or
+    /// incomplete for longer than usual.
     pub(super) async fn explain(
         &mut self,
         kube: &impl Workloads,
@@ -112,7 +116,8 @@ impl Late {
     }
 }
 
-/// Adds the warnings about all unready pods and incomplete StatefulSets to a one-off observation.
+/// Adds warnings to a one-off observation for up to `MOST` unready pods and incomplete
+/// StatefulSets, however long they have been in that state.
 pub(super) async fn explain(kube: &impl Workloads, observed: &mut Observation) {
     let retried = observed.at - RETRIED_WITHIN;
     let wanting: Vec<(&str, Timestamp)> = wanting(observed)
@@ -123,7 +128,7 @@ pub(super) async fn explain(kube: &impl Workloads, observed: &mut Observation) {
     fill(observed, &warnings);
 }
 
-/// The unready pods, and the StatefulSets that lack a pod.
+/// The StatefulSets that lack a pod, then the pods that are neither Ready nor terminating.
 fn wanting(observed: &Observation) -> impl Iterator<Item = Want<'_>> {
     let sets = observed
         .workloads()

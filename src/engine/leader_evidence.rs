@@ -13,8 +13,8 @@ use crate::{
     ports::Workloads,
 };
 
-/// Marks `run` as past its point of no return if the logs show that a newer version has led. Call
-/// it before checking the run.
+/// If the cluster has no leader and the logs show that the newer version has led, records that in
+/// `run`, which rules out a rollback. Call it before the preflight checks.
 pub(crate) async fn learn_from_logs(
     kube: &impl Workloads,
     observed: &Observation,

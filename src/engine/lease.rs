@@ -1,4 +1,5 @@
-//! The lease that makes one run the only writer (invariant S1).
+//! Acquires, renews and releases the Kubernetes Lease that allows only one run at a time to write
+//! to a cluster (invariant S1).
 
 use std::{
     cell::{Cell, RefCell},
@@ -24,7 +25,8 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// How many times to try releasing the Lease.
 const RELEASES: u32 = 3;
 
-/// The longest duration of another holder's Lease that baoctl waits out.
+/// If another holder's Lease has a longer duration than this, baoctl fails instead of waiting for
+/// it to expire.
 const LONGEST: Duration = Duration::from_secs(120);
 
 /// The interval between renewals.
@@ -165,17 +167,17 @@ impl Ownership {
         self.state.borrow().fenced(clock.monotonic())
     }
 
-    /// Whether another run may hold the Lease by the time that a request arrives.
+    /// Whether the Lease is lost, or could expire before a request sent now arrives.
     pub(super) fn may_be_anothers<C: Clock>(&self, clock: &C) -> bool {
         self.state.borrow().may_be_anothers(clock.monotonic())
     }
 
-    /// Whether the Lease expired so long ago that a pending action's decision is stale.
+    /// Whether the Lease expired so long ago that an action in progress must be abandoned.
     pub(super) fn is_long_over<C: Clock>(&self, clock: &C) -> bool {
         self.state.borrow().is_long_over(clock.monotonic())
     }
 
-    /// Keeps renewing the Lease. Never returns.
+    /// Keeps renewing the Lease until it is lost. Never returns, even then.
     pub(super) async fn keep<L: Leases, C: Clock>(&self, kube: &L, clock: &C) {
         loop {
             let pause = if self.fenced(clock).is_some() {

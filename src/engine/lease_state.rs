@@ -46,7 +46,7 @@ pub(super) enum Fence {
         /// The last renewal error; empty if there was none.
         why: String,
     },
-    /// Another run has the lease.
+    /// The Lease is lost: it has another holder or none, or it was deleted.
     Lost(Halt),
 }
 
@@ -91,8 +91,8 @@ impl LeaseState {
         self.lost.is_some() || self.age(now) >= DURATION.saturating_sub(ON_ITS_WAY)
     }
 
-    /// Whether the last renewal is so old that a pending action's decision is stale: the machine
-    /// was suspended, or the API server is unavailable.
+    /// Whether the Lease expired at least `LONG_OVER` ago, because the machine was suspended or the
+    /// API server is unavailable. The observation behind an action in progress is then stale.
     pub(super) fn is_long_over(&self, now: Duration) -> bool {
         self.age(now) >= DURATION.saturating_add(LONG_OVER)
     }

@@ -1,4 +1,5 @@
-//! The last write before a run stops: a hold that keeps pods from being replaced even if the
+//! Before a run stops, sets a hold on its StatefulSets: an update strategy that keeps the remaining
+//! pods from being replaced. Where possible this is a partition, which stays in effect even if the
 //! operator is unpaused later.
 
 use super::{Kube, lease::Ownership, reconcile::Engine, run_state::RunState};
@@ -15,9 +16,9 @@ use crate::{
 const LOOKS: u32 = 5;
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Holds back the pods that are not upgraded, if this run still controls the cluster. Returns
-    /// the observation made after that, or `None` if the run has not begun or the hold could not be
-    /// set.
+    /// Keeps the pods that are not upgraded from being replaced, if this run still controls the
+    /// cluster. Returns the observation that showed nothing more to write, or `None` if the run has
+    /// not begun or the update strategy could not be set.
     pub(super) async fn leave(
         &mut self,
         run_state: &mut RunState,

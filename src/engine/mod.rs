@@ -53,13 +53,13 @@ use std::time::Duration;
 
 use crate::ports::{Checkpoints, Colours, Leases, Workloads};
 
-/// All the Kubernetes ports that the engine uses.
+/// All the traits through which the engine accesses Kubernetes.
 pub trait Kube: Workloads + Colours + Checkpoints + Leases {}
 
 impl<T: Workloads + Colours + Checkpoints + Leases> Kube for T {}
 
-/// The engine's access to Kubernetes, OpenBao and the clock. The ports stay the same for a whole
-/// run, and are wrapped to add deadlines to their calls.
+/// The engine's access to Kubernetes, OpenBao and the clock. The Kubernetes and OpenBao clients
+/// stay the same for a whole run, and are wrapped to add deadlines to their calls.
 #[derive(Debug)]
 pub struct Ports<'a, K, B, C> {
     /// The Kubernetes API: workloads, blue/green resources, the run record and the Lease.
@@ -71,7 +71,7 @@ pub struct Ports<'a, K, B, C> {
 }
 
 impl<'a, K, B, C> Ports<'a, K, B, C> {
-    /// Wraps the ports. `request` is the timeout for one request to the API server.
+    /// Wraps the clients. `request` is the timeout for one request to the API server.
     pub const fn new(kube: &'a K, nodes: &'a B, clock: &'a C, request: Duration) -> Self {
         Self {
             kube: WithDeadlines::new(kube, clock, request),

@@ -1,4 +1,5 @@
-//! Delays a decision until the mounts of each new server have been compared with the old leader's.
+//! Delays the next step of an upgrade until the secrets engines and auth methods (mounts) of each
+//! upgraded server have been compared with those of the leader, which still runs the old version.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -21,8 +22,8 @@ use crate::{
     ports::{BaoNodes, Clock, MountProbe, PortError, Workloads},
 };
 
-/// How long a new server may take to get the keys of the namespaces from the leader. It took up to
-/// 18 s (`docs/facts/openbao.md` O33).
+/// How long a new server may take to get the keys of the OpenBao namespaces from the leader. It
+/// took up to 18 s (`docs/facts/openbao.md` O33).
 const NAMESPACE_KEYS: Duration = Duration::from_secs(45);
 /// How many mounts are requested without a pause, and the pause before each further request.
 /// Hitting a rate limit can block a client for minutes, and the run could then not observe the
@@ -32,8 +33,8 @@ const PACE: (usize, Duration) = (8, Duration::from_millis(100));
 /// The progress of the comparison in this process. Pods are identified by their UID.
 #[derive(Debug, Default)]
 pub(super) struct Compared {
-    /// The new pods that passed the last comparison. It is repeated whenever this set changes, to
-    /// cover mounts that were enabled or loaded in the meantime.
+    /// The upgraded pods that passed the last comparison. The comparison is repeated whenever the
+    /// set of upgraded pods changes, to cover mounts that were enabled or loaded in the meantime.
     passed: Vec<String>,
     /// The leader's mounts, cached until the current comparison passes.
     backends: Option<Backends>,
@@ -53,7 +54,7 @@ enum Outcome {
 
 #[derive(Clone, Copy)]
 enum Coverage {
-    /// Every mount responded.
+    /// Requests alone were enough to compare every mount.
     Requests,
     /// The server's log was checked for the mounts that could not be requested.
     Log,
@@ -194,7 +195,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         })
     }
 
-    /// Finds the mounts that only the new server has failed to load.
+    /// Searches the logs for mounts that the new server failed to load but the leader did not.
     async fn compare_logs(
         &self,
         probe: Option<&dyn MountProbe>,

@@ -20,9 +20,9 @@ use crate::{
     ports::{BaoNodes, Clock, Inspection, Workloads},
 };
 
-/// How long a reading of the Services stays valid, because no watch reports their changes.
+/// How long to cache the Services. No watch reports their changes.
 const SERVICES_AGE: Duration = Duration::from_secs(10);
-/// How long a reading stays valid if it failed, or while the run waits for a Service.
+/// How long to cache a failed read of the Services, or any read while the run waits for a Service.
 const AWAITED_SERVICES_AGE: Duration = Duration::from_millis(500);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
@@ -85,8 +85,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let name = &pod.pod.name;
         let header = observed.node(name)?.health.known()?.node_id.clone();
         let cluster = observed.cluster.known()?;
-        // The header is enough for operator clusters: the node ID is always the pod's name, and
-        // baoctl always has a token there.
+        // On an operator-managed cluster, the response header is enough: the node ID is always the
+        // pod's name, and baoctl always has a token there.
         if cluster.chart.is_none() {
             return header.map(Identity::new);
         }

@@ -23,8 +23,8 @@ use crate::{
     ports::{BaoNodes, Checkpoints, Clock, Freshness, PortError, Workloads},
 };
 
-/// How old the pod data in an observation may be before it is read again. Only an unresponsive
-/// server delays an observation this long, and other pods can be drained meanwhile.
+/// If probing the servers takes longer than this, the voters' pods are read again. Only an
+/// unresponsive server causes such a delay, and a node drain can evict other pods meanwhile.
 const PODS_AGE: Duration = Duration::from_secs(1);
 
 /// Observes the cluster once, including the warnings that explain missing or unready pods.
@@ -55,10 +55,12 @@ pub(super) async fn observe_explained<K: Kube, B: BaoNodes, C: Clock>(
 pub(super) struct Known<'a> {
     /// The blue/green resources, if they were read recently.
     pub parts: Option<Fact<Option<ColourParts>>>,
-    /// The server that is stepping down. The observation does not wait for its response.
+    /// The server that is stepping down. The observation waits for it only until the other servers
+    /// have responded.
     pub steps_down: Option<&'a PodName>,
-    /// Whether to open the connections first, with their own timeout. A run does not: it must not
-    /// wait for a server that hangs, and a slow connection finishes opening in a later pass.
+    /// Whether to open the connections to the servers first, with their own timeout. An upgrade
+    /// does not: it must not wait for a server that hangs, and a slow connection is ready for a
+    /// later observation.
     pub waits_for_connections: bool,
 }
 
@@ -130,7 +132,8 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
             observed.membership = Fact::Unknown("the leader was asked to step down".to_owned());
             return observed;
         }
-        // Include missing pods, so that their voters are not mistaken for orphaned peers.
+        // Include the names of missing pods, so that their Raft members are not mistaken for
+        // members that belong to no pod.
         let expected: Vec<PodName> = observed.workloads().flat_map(Workload::pod_names).collect();
         let members = nodes.membership(&leader, &expected);
         observed.membership = if coloured {
@@ -193,7 +196,7 @@ pub(super) async fn candidates<K: Kube, B: BaoNodes, C: Clock>(
     pods: &[PodName],
 ) -> BTreeMap<PodName, Fact<bool>> {
     let nodes = &ports.nodes;
-    // Do not ask without a leader: every standby would only report that there is none.
+    // Do not ask without an agreed leader: every standby would only report that there is no leader.
     if leadership::leader(observed).is_err() {
         return BTreeMap::new();
     }

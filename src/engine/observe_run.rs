@@ -19,9 +19,9 @@ use crate::{
     ports::{BaoNodes, Clock, Freshness},
 };
 
-/// How long to cache the blue/green resources. No watch covers them, and reading them takes six
-/// requests. They are read again after each action, and before each action that is confirmed by a
-/// second decision.
+/// How long to cache the blue/green Service, ConfigMaps and PVCs. No watch covers them, and reading
+/// them takes six requests. They are also read again after each action, and by each observation
+/// that bypasses the watch cache.
 const PARTS_AGE: Duration = Duration::from_secs(10);
 
 /// How long to cache the blue/green resources while the run waits for the Service's endpoints.

@@ -42,7 +42,7 @@ pub enum End {
     Stopped {
         /// The reason for the stop.
         why: StopReason,
-        /// Whether the run stopped at a safe point rather than immediately.
+        /// Whether the run stopped at a point where the cluster can safely be left as it is.
         safe: bool,
     },
     /// The run halted because it could not continue.
@@ -50,8 +50,8 @@ pub enum End {
 }
 
 impl End {
-    /// The timeout for each of the run's final steps. It is short after a stop outside a safe
-    /// point, or if `quickly` is set.
+    /// The timeout for releasing the Lease and for each final observation. It is short if the run
+    /// did not stop at a safe point, or if `quickly` is set.
     pub(super) const fn last_timeout(&self, quickly: bool) -> Duration {
         let at_once = matches!(self, Self::Stopped { safe: false, .. });
         Duration::from_secs(if at_once {

@@ -37,13 +37,13 @@ use crate::{
 /// watch event delays the run only by seconds.
 const REPOLL: Duration = Duration::from_secs(10);
 
-/// How old an observation may be when the run acts on it. Asking the servers whether they could
-/// lead takes 5 s if the leader hangs.
+/// If an observation is older than this when the run is about to act, the run observes and decides
+/// again. Asking the servers whether they could lead takes 5 s if the leader hangs.
 const STILL_TRUE: Duration = Duration::from_secs(2);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Observes, decides, and acts or waits, once. `Continue` holds the freshness that the next
-    /// observation requires.
+    /// Observes, decides, and acts or waits, once. `Continue` specifies whether the next
+    /// observation may use the watch cache.
     pub(super) async fn pass(
         &mut self,
         run_state: &mut RunState,
@@ -155,8 +155,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         ControlFlow::Break(end)
     }
 
-    /// Stops the run as requested. The stop counts as safe only if the run could confirm that
-    /// unpausing the operator would replace no pod.
+    /// Stops the run as requested, after `leave` has kept the remaining pods from being replaced.
+    /// The stop counts as safe if the run has not begun, or if `leave` succeeded and could read the
+    /// cluster and its voters' StatefulSet.
     async fn stopped(
         &mut self,
         run_state: &mut RunState,
@@ -270,7 +271,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         decision
     }
 
-    /// Returns the end of the run if a stop was requested and can be honored now.
+    /// Returns the end of the run if a stop was requested and can be honored now. A stop normally
+    /// waits for a safe point: for example, no pod is being replaced and no step-down is pending.
     async fn asked_to_stop(
         &self,
         run_state: &mut RunState,
@@ -298,7 +300,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
         let cluster = observed.cluster.known();
         if run_state.history.begun && cluster.is_some_and(|it| it.run == Fact::Known(None)) {
-            // The run has already released the cluster and is about to finish.
+            // The run has already removed its record from the cluster, so let it finish.
             return None;
         }
         if safe_point::safe_point(&self.run, observed, &run_state.history, one_way) {
@@ -317,8 +319,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if is_urgent && safe_point::is_out_of_reach(&self.world(run_state, observed)) {
             return Some(End::Stopped { why, safe: false });
         }
-        // This run has not begun, so an earlier process left the cluster between safe points. Stop
-        // now: reaching a safe point would mean starting work that the user asked to stop.
+        // This process has not started the upgrade, so an earlier one left the cluster between safe
+        // points. Stop now: reaching a safe point would mean starting work that the user asked to
+        // stop. The exception is a run that holds the lock but has no record yet, which `resume`
+        // could not find.
         let is_locked = |cluster| is_only_locked(&self.run, cluster);
         if !run_state.history.begun && !cluster.is_some_and(is_locked) {
             return Some(End::Stopped { why, safe: false });
@@ -346,8 +350,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     }
 }
 
-/// The freshness of the observation after `action`. Some writes only prepare the next action, which
-/// requires a fresh read, so reading the watch cache first would delay it.
+/// Whether the observation after `action` may use the watch cache. Some writes only prepare a
+/// disruptive action, which needs a read from the API server anyway, so reading the cache first
+/// would delay it.
 const fn freshness_after(action: &Action) -> Freshness {
     match action {
         Action::Record { .. } => Freshness::Fresh,
@@ -356,7 +361,8 @@ const fn freshness_after(action: &Action) -> Freshness {
     }
 }
 
-/// The pool that an action switches to `OnDelete`, so that only an eviction replaces its pods.
+/// Which StatefulSet the action switches to `OnDelete`, if any. Its pods are then replaced only
+/// when they are evicted or deleted.
 const fn pool_on_delete(action: &Action) -> Option<Pool> {
     match action {
         Action::Hold {

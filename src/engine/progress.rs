@@ -43,7 +43,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    /// Reports the pods that have been verified since the last observation.
+    /// Reports each pod that has been upgraded and has passed its checks since the last
+    /// observation.
     pub(super) async fn tell_done(
         &self,
         run_state: &mut RunState,
@@ -179,8 +180,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    /// Commits a Raft entry, at most once a second. On an idle cluster, nothing else shows whether
-    /// a server receives entries.
+    /// Commits a Raft entry, at most once a second, while the run waits for a server to catch up.
+    /// On an idle cluster, nothing else shows whether a server receives entries.
     pub(super) async fn touch(
         &self,
         run_state: &mut RunState,
@@ -238,8 +239,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         self.emit(EventKind::Warning { message }).await;
     }
 
-    /// Warns that the new version became leader early. Until the old voters are upgraded they
-    /// cannot take over, whatever autopilot reports (`docs/facts/openbao.md` O1).
+    /// Warns that a server on the new version became leader while several voters still run the old
+    /// one. Until they are upgraded they cannot take over, whatever autopilot reports
+    /// (`docs/facts/openbao.md` O1).
     pub(super) async fn warn_of_tolerance(&self, run_state: &mut RunState, older: usize) {
         let message = format!(
             "the leader runs the new version, and old voters ({older}) cannot become leader, so \

@@ -1,4 +1,5 @@
-//! Runs passes until the run finishes, halts, or is asked to stop.
+//! The main loop. Repeats passes (observe, decide, then act or wait) until the run finishes, halts,
+//! or is asked to stop.
 
 use std::{ops::ControlFlow, pin::pin, time::Duration};
 
@@ -41,7 +42,7 @@ pub struct Engine<'a, K, B, C> {
     pub stop: Stop,
     /// The run record, either loaded from the cluster or not yet stored.
     pub run: RunRecord,
-    /// The run record that the cluster had when this run was chosen.
+    /// The run record that the cluster had when the command decided which run to start or resume.
     pub record_before: Fact<Option<RunRecord>>,
     /// Whether this run resumes a run record that was found in the cluster.
     pub resumed: bool,
@@ -49,7 +50,7 @@ pub struct Engine<'a, K, B, C> {
     pub driver_change: DriverChange,
     /// How long a new pod may take to become Ready, respond and catch up.
     pub start_timeout: Duration,
-    /// The pause request that this run clears when it begins.
+    /// The earlier `baoctl pause` request that this run removes from the cluster when it begins.
     pub answers: Option<PauseRequest>,
     /// Whether a step-down is requested directly or through a Job.
     pub step_down: StepDownVia,
@@ -58,14 +59,16 @@ pub struct Engine<'a, K, B, C> {
 }
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Runs until the run ends. Emits every event of the run, the terminal one last.
+    /// Runs until the run ends, and emits its events. The last event is `Finished` or `Halted`,
+    /// unless the run was stopped.
     pub async fn run(self) -> Outcome {
         let supplement = SharedSupplement::default();
         self.run_with(None, None, None, STEP_DOWN_TIMEOUT, supplement)
             .await
     }
 
-    /// Like `run`, with extra inputs that cannot be added to the public [`Engine`] struct.
+    /// Like `run`, with extra inputs. Adding them to the public [`Engine`] struct would break code
+    /// that constructs it.
     pub(crate) async fn run_with(
         mut self,
         verifier: Option<Verifier>,

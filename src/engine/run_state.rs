@@ -41,10 +41,11 @@ pub(super) struct RunState {
     pub(super) conflicts: u32,
     /// The number of actions performed since the run last waited.
     pub(super) in_a_row: u32,
-    /// When the first write was forbidden since the last successful action, if any was.
+    /// When a write first failed as forbidden or unauthenticated since the last successful action.
     pub(super) forbidden_since: Option<Duration>,
     pub(super) slow_step_down_told: bool,
-    /// The next observation confirms the eviction of a hung leader, and does not wait for it.
+    /// Whether the next observation skips waiting for a hung leader, because it only confirms the
+    /// decision to evict that leader.
     pub(super) skips_hung_leader: bool,
     /// The template revision that was last reported to have made upgraded pods outdated.
     pub(super) old_again: Option<String>,

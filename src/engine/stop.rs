@@ -1,4 +1,5 @@
-//! Requests to stop a run, either at the next safe point or immediately.
+//! Requests to stop a run, either immediately or at the next safe point, where the cluster can be
+//! left as it is.
 
 use std::{future::poll_fn, pin::pin, task::Poll};
 
@@ -20,13 +21,13 @@ pub enum StopReason {
     TimedOut,
     /// A pause request was stored in the cluster.
     Paused,
-    /// A blue/green run has reached the phase at which it was asked to stop.
+    /// A blue/green run has reached the phase that `--until` names.
     Reached(Until),
     /// The next action may let the new version lead, which is irreversible.
     AtTheDoor,
     /// The upgrade was handed over to the operator, which finishes it.
     HandedOver,
-    /// The receiver of the events has closed.
+    /// The receiver of the run's events has closed, for example because the output was closed.
     Unwatched,
 }
 

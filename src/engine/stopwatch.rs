@@ -16,7 +16,7 @@ pub(super) struct Stopwatch {
     /// ended.
     step_down: Option<Duration>,
     settled: Option<Duration>,
-    /// The time spent waiting before the pod's release, by cause.
+    /// The time spent waiting before the run triggered the pod's replacement, by cause.
     settle: Duration,
     budget: Duration,
     catch_up: Duration,
@@ -84,8 +84,8 @@ impl Stopwatch {
         }
     }
 
-    /// Adds the wait between two decisions, from `since` to `now`, to the total for its cause. Only
-    /// waits before the pod's release or step-down are counted here.
+    /// Adds the wait between two decisions, from `since` to `now`, to the total for its cause.
+    /// Counts only waits before the run requests a step-down or triggers the pod's replacement.
     pub(super) fn waited(&mut self, blockers: &[Blocker], since: Duration, now: Duration) {
         let Some(begin) = self.begin else { return };
         if self.released.is_some() || self.step_down.is_some() {
@@ -137,7 +137,8 @@ impl Stopwatch {
         }
     }
 
-    /// Returns the timings of a pod that was just verified, and starts timing the next pod.
+    /// Returns the timings of a pod that has just passed its checks, and starts timing the next
+    /// pod. The timings are zero if this pod was not the one being timed.
     pub(super) fn done(&mut self, pod: &PodName, now: Duration) -> PodTimings {
         let account = std::mem::take(self);
         self.begin = Some(now);
@@ -149,7 +150,7 @@ impl Stopwatch {
             _ => Duration::ZERO,
         };
         // After a step-down, the settling time covers the leader change and the following 12 s. Any
-        // further delay before the release is not counted as settling.
+        // further delay before the pod's replacement is triggered does not count as settling.
         let settle = match account.step_down {
             Some(_) => between(account.step_down, account.settled.min(account.release)),
             None => account.settle,

@@ -285,7 +285,8 @@ async fn forwards<B: BaoNodes>(
     .await
 }
 
-/// Whether admission denies this user's writes to the StatefulSet, as the operator's lock does.
+/// Whether an admission policy denies a dry-run write to the voters' StatefulSet. The operator's
+/// policy does so to lock the resources that it manages.
 pub(crate) async fn is_locked_by_admission<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     observed: &Observation,
@@ -300,7 +301,8 @@ pub(crate) async fn is_locked_by_admission<K: Kube, B: BaoNodes, C: Clock>(
     matches!(tried, Err(PortError::Denied { .. }))
 }
 
-/// Completes the parts of the survey that were postponed until the login's ServiceAccount existed.
+/// Observes the cluster again and repeats the survey's requests that need an OpenBao token. They
+/// are postponed if the ServiceAccount for the login does not exist yet.
 pub async fn catch_up<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     survey: &mut Survey,
@@ -346,7 +348,7 @@ async fn room<K: Colours>(
     }
 }
 
-/// The free disk space for the snapshot, if one is still to be taken.
+/// The free disk space for the snapshot, if one is still to be taken and written to disk.
 fn free_bytes(run: &RunRecord, access: &Access) -> Fact<Option<u64>> {
     let Some(file) = run.pending_snapshot().filter(|_| access.keeps_files) else {
         return Fact::Known(None);

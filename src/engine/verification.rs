@@ -1,6 +1,7 @@
-//! Holds a decision back while the user's `--verify` command runs.
+//! Delays the next step of an upgrade while the user's `--verify` command runs.
 //!
-//! The run keeps observing meanwhile, so it still renews its lease and protects the cluster.
+//! The run keeps observing meanwhile, so it still renews its Lease and can halt if the cluster
+//! becomes unhealthy.
 
 use std::time::Duration;
 
@@ -146,8 +147,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                     return Decision::Halt(failed(&point, &format!("could not start: {error}")));
                 }
             },
-            // If the run waits only for a new Raft entry, report a running command as the blocker
-            // instead. The next step requests another entry after the command passes.
+            // The run waits only for caught-up servers to apply one more Raft entry. If the command
+            // is running, report that as the blocker instead: the next step requests another entry
+            // after the command passes.
             None if awaits_only_an_entry(&decision) => {}
             None => return decision,
         }

@@ -1,5 +1,5 @@
-//! Adds a deadline, measured by the engine's clock, to the calls of a port. The exceptions are
-//! [`Workloads::changed`], which waits for an event that may never come, and
+//! Adds a deadline, measured by the engine's clock, to each call to Kubernetes or OpenBao. The
+//! exceptions are [`Workloads::changed`], which waits for an event that may never come, and
 //! [`BaoNodes::snapshot`], which has its own timeout for each stage of the download.
 
 use std::{path::Path, time::Duration};
@@ -43,8 +43,8 @@ use crate::{
     },
 };
 
-/// The deadline for a step-down Job. The executor's own limit is 10 min, but a Job that cannot
-/// start is evident much sooner.
+/// The deadline for a step-down Job. The operator's upgrade executor, which the Job runs, has its
+/// own limit of 10 min, but a Job that cannot start is evident much sooner.
 const JOB: Duration = Duration::from_secs(120);
 
 /// The deadline for connecting to a server. Opening a port-forward and TLS takes about seven round
@@ -62,7 +62,7 @@ const NODE: Duration = Duration::from_secs(5);
 /// there can be hundreds of namespaces.
 const ALL_NAMESPACES: Duration = Duration::from_secs(120);
 
-/// The port `P` with a deadline on each call.
+/// Wraps the Kubernetes or OpenBao client `P`, and adds a deadline to its calls.
 #[derive(Debug)]
 pub struct WithDeadlines<'a, P, C> {
     port: &'a P,
@@ -90,7 +90,7 @@ impl<P, C> Clone for WithDeadlines<'_, P, C> {
 
 impl<P, C> Copy for WithDeadlines<'_, P, C> {}
 
-/// Implements port methods that return `Result<T, PortError>` by calling the inner port with a
+/// Implements trait methods that return `Result<T, PortError>` by calling the wrapped client with a
 /// deadline. Each line gives a method's parameters and its `T`.
 macro_rules! forward {
     (within $limit:expr; $(fn $name:ident($($parameter:ident: $kind:ty),*) -> $value:ty;)*) => {$(

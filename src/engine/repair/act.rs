@@ -107,8 +107,9 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             Ok(None)
         };
         match act {
-            // Do not guard these as a whole: a cancelled guarded write prevents the release of the
-            // Lease. `Files` guards each of its own writes, and `Save` writes only a local file.
+            // Do not wrap these two in `guarded`: if it is cancelled, the Lease is not released,
+            // because a write may be in flight. `Files` guards each of its own writes, and `Save`
+            // writes only a local file.
             Act::Files(..) | Act::Save { .. } => write.await,
             _ => self.guarded(lease, write).await,
         }
@@ -198,8 +199,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         }
     }
 
-    /// Runs a file operation in a helper pod, and returns the pod's output. Returns `None` if the
-    /// claim has no volume.
+    /// Runs a file operation in a helper pod that mounts the server's PVC, and returns the pod's
+    /// output. Returns `None` if the PVC has no volume.
     pub(super) async fn change_files(
         &self,
         volume: &Volume,

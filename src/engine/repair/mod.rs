@@ -1,5 +1,5 @@
 //! Runs a repair: it observes, asks `decide::repair` for the current step's next write, and records
-//! each completed step. It can be stopped at any point.
+//! each completed step in the cluster. It can be stopped at any point.
 
 mod act;
 mod prepare;
@@ -245,7 +245,8 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
     async fn perform(&self, mut repair: Repair, lease: &Ownership) -> Result<Repair, Failure> {
         let mut shown = None;
         loop {
-            // The first write also pauses the operator again, if it was unpaused in the meantime.
+            // Storing the record also pauses the operator again, if it was unpaused in the
+            // meantime.
             self.write_record(RecordWrite::Store(&repair), lease)
                 .await?;
             let Some(step) = repair.step().cloned() else {
@@ -315,7 +316,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
                 Decision::Wait(why) => (why, Vec::new()),
                 Decision::WaitForKeys(why, advice) => {
                     // While waiting for unseal keys, keep extending the deadline so that the step
-                    // has its full timeout afterwards, up to `limit`.
+                    // has its full timeout afterwards. Never extend it beyond `limit`.
                     let now = self.clock.monotonic();
                     let limit = *key_deadline.get_or_insert(now + unseal::TIMEOUT * 3);
                     deadline = deadline.max(limit.min(now + self.settings.step_timeout));
@@ -331,8 +332,9 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
                         has_succeeded: result.is_ok(),
                         age: Duration::ZERO,
                     };
-                    // Do not remember a file operation that failed with a transient error. With
-                    // `--skip-unreachable`, a remembered failure skips the step.
+                    // Do not remember a file operation that failed with a transient error, so that
+                    // it is retried. With `--skip-unreachable`, a remembered failure skips the
+                    // step.
                     let may_pass = matches!(act, Act::Files(..))
                         && result.as_ref().is_err_and(PortError::is_transient);
                     memory.last = Some(attempt).filter(|_| !may_pass);
@@ -387,8 +389,8 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
                 self.tell(Event::Warning(format!("this step is skipped: {error}")));
                 true
             }
-            // Repeat a snapshot transfer only after a conflict, which means that the leader
-            // changed.
+            // Repeat a snapshot transfer only after a conflict, which means that the leader changed
+            // or the pod is gone.
             Act::Save { .. } | Act::Upload => matches!(error, PortError::Conflict { .. }),
             _ => error.is_transient(),
         };

@@ -45,8 +45,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         })
     }
 
-    /// Checks the token's permissions and dry-runs each kind of Kubernetes write, so that a missing
-    /// permission does not stop the repair halfway.
+    /// Checks the token's permissions, dry-runs deleting a server pod and creating each helper pod,
+    /// and tests sending signals, so that a missing permission does not stop the repair halfway.
     async fn check_access(&self, repair: &Repair, view: &View) -> Result<(), Failure> {
         let needed = token_paths(repair);
         if let Some(leader) = view.leader().filter(|_| !needed.is_empty()) {

@@ -27,8 +27,8 @@ use crate::{
     },
 };
 
-/// The timeout for looking up the marker token. A server that is applying a snapshot does not
-/// respond until it has finished.
+/// The timeout for looking up the marker: a token that is created before a restore, and disappears
+/// once a server has applied the snapshot. A server does not respond while it applies one.
 const LOOKUP: std::time::Duration = std::time::Duration::from_secs(5);
 
 impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
