@@ -14,7 +14,8 @@ use tokio::{runtime::Builder, signal::unix::signal};
 
 use crate::{commands::process::signals, engine::Stopper};
 
-/// Turns signals into stop requests and sets `called`. Its thread runs until the process exits.
+/// Starts a thread that turns each signal into a stop request and sets `called`. The thread runs
+/// until the process exits.
 pub(super) fn listen(stopper: Stopper, called: Arc<AtomicBool>) -> io::Result<()> {
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let mut heeded = Vec::new();

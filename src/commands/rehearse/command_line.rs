@@ -17,7 +17,7 @@ pub(super) enum Purpose {
     Upgrade,
     /// Rolls back.
     GoBack,
-    /// Continues after the run stopped at its `until` gate.
+    /// Continues a run that stopped at the phase that the scenario's `until` names.
     Promote,
 }
 
@@ -61,7 +61,7 @@ pub(super) fn with_faults(scenario: &Scenario) -> Command {
     command.words("--faults all --seeds 0..100")
 }
 
-/// The arguments that pass these waivers.
+/// The flags that waive these safety checks.
 pub(super) fn waiver_words(waivers: &[Waiver]) -> Vec<String> {
     let words = |waiver: &Waiver| match waiver {
         Waiver::IgnoreCheck(id) => vec!["--ignore-check".to_owned(), id.clone()],
@@ -135,8 +135,9 @@ fn with_waivers(scenario: &Scenario, purpose: Purpose, waivers: &[Waiver]) -> Ve
     words
 }
 
-/// Returns the scenario's waivers. An irreversible upgrade is accepted by default, because the user
-/// of a rehearsal wants to see it run to the end.
+/// Returns the safety checks that the scenario waives. Unless `exact_waivers` is set, an
+/// irreversible upgrade is accepted by default, because the user of a rehearsal wants to see it run
+/// to the end.
 fn waivers(scenario: &Scenario) -> Vec<Waiver> {
     let mut waivers = scenario.waivers.clone().unwrap_or_default();
     if scenario.cluster.keys_after.is_some() {

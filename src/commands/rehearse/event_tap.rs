@@ -84,7 +84,7 @@ impl Told {
         })
     }
 
-    /// Shows faults that were injected.
+    /// Shows each fault that was injected, or that was due but could not be injected.
     pub(super) fn show_strikes(&mut self, strikes: &[InjectedFault]) -> io::Result<()> {
         strikes.iter().try_for_each(|strike| {
             self.show(&Event {
@@ -112,7 +112,7 @@ pub(super) async fn show_strikes(world: &Shared, told: &Rc<RefCell<Told>>) -> In
     }
 }
 
-/// The renderer of one process.
+/// The renderer of one simulated baoctl process.
 pub(super) struct EventTap {
     world: Shared,
     told: Rc<RefCell<Told>>,

@@ -1,7 +1,7 @@
-//! `baoctl rehearse fleet`: the fleet schedule on simulated clusters.
+//! `baoctl rehearse fleet`: rehearses a fleet upgrade on simulated clusters.
 //!
 //! It runs the commands of `fleet upgrade` on a simulation of each cluster. Each upgrade runs on
-//! its own thread and sends one event at a time. The schedule advances the fleet's clock to the
+//! its own thread and sends one event at a time. The main thread advances the fleet's clock to the
 //! time of each event before it receives the next.
 
 use std::{
@@ -141,7 +141,7 @@ pub(in crate::commands) fn run(
 }
 
 impl Simulated<'_> {
-    /// A simulation of the member before its upgrade.
+    /// A simulation of one of the fleet's clusters before its upgrade.
     fn simulate(&self, member: &Member) -> Result<Simulation, Error> {
         let mut scenario = Scenario::undisturbed(self.shared.to.clone());
         let (shape, reference) = (&mut scenario.cluster, &member.id.cluster);

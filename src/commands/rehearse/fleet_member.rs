@@ -159,7 +159,7 @@ impl Simulation {
         self.play(self.operations().read())?
     }
 
-    /// Runs the dry run, and also returns how much virtual time it took.
+    /// Runs the upgrade as a dry run, and also returns how much virtual time that took.
     pub(super) fn check(&self) -> Result<(Checked, Duration), Error> {
         let began = self.world.lock().now();
         let mut checked = self.play(self.operations().check())??;
@@ -191,7 +191,8 @@ impl Simulation {
         self.play(self.operations().upgrade(approved, Box::new(sink), stop))
     }
 
-    /// Checks the invariants of an upgrade that ended at `now` on the fleet's clock.
+    /// Checks the invariants of an upgrade that ended at `now` on the fleet's clock. Then starts
+    /// the outage, if `--fail` requests one.
     pub(super) fn finish(&mut self, code: ExitCode, now: Timestamp) -> Result<(), Error> {
         self.mark(now);
         let mut world = self.world.lock();
@@ -241,7 +242,8 @@ impl Simulation {
         }))
     }
 
-    /// Runs the health check on a cluster that has run the target since the fleet's clock started.
+    /// Runs the health check on a cluster that needed no upgrade. The cluster counts as healthy
+    /// since the fleet's clock started.
     pub(super) fn health_since_start(
         mut self,
         now: Timestamp,
@@ -271,7 +273,7 @@ impl Simulation {
         }
     }
 
-    /// Connects with the simulation's own credentials, whatever `access` the file specifies.
+    /// Connects with the simulation's own credentials, whatever `access` the fleet file specifies.
     async fn open_session(&self) -> Result<Session<WorldTransport, VirtualClock>, Error> {
         let words = command_line(&self.scenario, Purpose::Upgrade);
         let words: Vec<OsString> = words.into_iter().map(OsString::from).collect();

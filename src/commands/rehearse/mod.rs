@@ -96,7 +96,7 @@ pub(super) fn run(
     single::run(&scenario, pace, arguments, screen, &carried_flags)
 }
 
-/// The scenario that the flags and the file describe.
+/// The scenario that the flags and the `--scenario` file describe.
 fn scenario(target: &TargetArgs, arguments: &RehearseArgs) -> Result<Scenario, Error> {
     let mut scenario = match (&arguments.scenario, &arguments.to) {
         (Some(file), to) => {
@@ -171,7 +171,8 @@ fn scenario(target: &TargetArgs, arguments: &RehearseArgs) -> Result<Scenario, E
     Ok(scenario)
 }
 
-/// Rejects fault numbers that the random generator never produces.
+/// Rejects a `--faults` number, such as the 3 in `F3`, if the random generator cannot inject that
+/// fault.
 fn drawn(faults: &Chance) -> Result<(), Error> {
     let Chance::Of(numbers) = faults else {
         return Ok(());

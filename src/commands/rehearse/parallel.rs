@@ -66,7 +66,7 @@ pub(super) struct List<I> {
 pub(super) struct Played {
     pub(super) billing: Billing,
     pub(super) rehearsed: Rehearsed,
-    /// The result of the last process.
+    /// The result of the last simulated baoctl process.
     pub(super) result: Option<Document>,
 }
 
@@ -143,8 +143,8 @@ pub(super) fn perform_all(
     shown(screen.present(&document), code)
 }
 
-/// How many rehearsals may start before the oldest one is reported. This limits the finished
-/// results that wait in memory.
+/// How many rehearsals may have started without being reported yet. This limits the finished
+/// results that wait in memory for an earlier rehearsal.
 const AHEAD: usize = 256;
 
 /// The stack size of a worker. It equals that of the main thread, which also runs whole rehearsals.

@@ -61,7 +61,8 @@ pub(super) struct Rehearsed {
     pub(super) failure: Option<Error>,
     /// How many processes were killed.
     pub(super) killed: u32,
-    /// How many times baoctl was run again, after a failed preflight or to change direction.
+    /// How many times baoctl was run again: after a failed preflight, to roll back, or to finish an
+    /// upgrade that could not be rolled back.
     pub(super) again: u32,
     /// When the last process ended.
     pub(super) ended_at: Timestamp,
@@ -263,7 +264,7 @@ fn play_processes(
                 again += 1;
                 type_again();
             }
-            // The run stopped at its `until` gate, so the simulated user continues it.
+            // The run stopped at the phase that `until` names, so the simulated user continues it.
             Ended::With(Ok(ExitCode::Paused))
                 if scenario.until.is_some()
                     && !scenario.back
@@ -375,7 +376,7 @@ fn settle(world: &Shared, scenario: &Scenario, finished: bool) -> Verdict {
     world.settle(AFTERMATH, finished)
 }
 
-/// Lets time pass between two processes.
+/// Advances virtual time by `span` between two simulated baoctl processes.
 pub(super) fn pause(stage: &Executor, world: &Shared, span: Duration) {
     let clock = VirtualClock::start(world);
     stage.play(clock.sleep(span));

@@ -46,7 +46,7 @@ pub(super) fn request(cli: &Cli, screen: Screen) -> Result<Request, Error> {
     }
 }
 
-/// One of a rehearsal's processes.
+/// One simulated invocation of baoctl. A rehearsal has several if baoctl is killed or run again.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Process {
     /// The position of this process in the rehearsal, starting at 1.

@@ -52,7 +52,7 @@ pub(super) fn run(
     perform_all(list, report, screen, count)
 }
 
-/// The title of a series.
+/// The title of the report for all seeds.
 fn title(scenario: &Scenario, amount: &Amount) -> String {
     if *amount == Amount::None {
         scenario.name.clone()
@@ -65,7 +65,8 @@ fn with_random_faults(name: &str) -> String {
     format!("{name} with random faults")
 }
 
-/// Returns the scenario and the variation for a seed. They vary only with `--any-cluster`.
+/// Returns the scenario for a seed, and its extra flags and starting state. They depend on the seed
+/// only with `--any-cluster`.
 pub(super) fn clusters(
     scenario: &Scenario,
     seed: u64,

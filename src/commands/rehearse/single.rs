@@ -74,8 +74,8 @@ pub(super) fn run(
             rehearsal.wordy = screen.wordy;
         }
     }
-    // Add the user's flags only after a success. The commands in a halt refer to the simulated
-    // cluster, and must not reach a real one.
+    // Add the user's connection flags to the suggested commands only after a success. The commands
+    // in a halt refer to the simulated cluster, and must not reach a real one.
     if succeeded {
         document = carried_flags.document(document);
     }

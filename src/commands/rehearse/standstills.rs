@@ -41,10 +41,11 @@ impl Still {
 
     /// How long a run may last after the hang begins.
     ///
-    /// Without the API server, the run ends once the Lease has not been renewed for 300 s.
-    /// Otherwise it ends once no pod has appeared for 300 s. If there is still a leader, it instead
-    /// waits for a hung server until the start timeout, or the timeout for a snapshot's first byte.
-    /// Each limit adds over a minute for the deadlines of the requests before and after.
+    /// Without the API server, the run ends once the Lease has not been renewed for 300 s. If the
+    /// cluster hangs, the run ends once no pod has appeared for 300 s, with two exceptions: a
+    /// blue/green run may wait for a hung server until the start timeout, and a snapshot download
+    /// waits until the timeout for its first byte. `OF_DEADLINES` is added to each limit for the
+    /// requests before and after the wait.
     fn longest(self, played: &Played) -> Duration {
         let scenario = &played.billing.scenario;
         match self {
@@ -76,8 +77,8 @@ impl Still {
     }
 }
 
-/// The servers to hang: all of them, or two of three voters for blue/green, whose pod names are not
-/// known in advance.
+/// The servers to hang: all of them or, for blue/green, whose pod names are not known in advance,
+/// the leader and one standby (two of three voters).
 fn hung(scenario: &Scenario) -> Vec<FaultTarget> {
     let shape = &scenario.cluster;
     if shape.is_blue_green() {

@@ -1,4 +1,5 @@
-//! Repeats a rehearsal for each write of an undisturbed run, with a fault injected at that write.
+//! A sweep: runs a scenario once to count baoctl's writes, then repeats it for each write with a
+//! fault injected there.
 
 use crate::{
     cli::rehearse::RehearseArgs,

@@ -1,4 +1,4 @@
-//! What `--any-cluster` varies beyond a scenario: the flags, and who started the upgrade.
+//! What `--any-cluster` varies beyond a scenario: baoctl's flags, and the cluster's starting state.
 
 use std::{io, time::Duration};
 
@@ -15,15 +15,15 @@ use crate::{
 };
 
 /// A hash multiplier that selects the half of the seeds that get a variation. With this value, the
-/// regression seeds get none, so they still reproduce the runs that once failed.
+/// seeds in the regression tests get none, so they still reproduce the runs that once failed.
 const SELECTOR: u64 = 0x1cee_df5b_351e_2db9;
 
 /// The extra flags and the starting state of one rehearsal. The default leaves the scenario
 /// unchanged.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Variation {
-    /// Passes `--snapshot`, and ages any recorded snapshot before each command so that baoctl
-    /// replaces it.
+    /// Passes `--snapshot`, and backdates any recorded snapshot before each command so that baoctl
+    /// takes a new one.
     pub(super) snapshot: bool,
     /// Passes `--verify` to each command.
     verify: bool,
@@ -37,7 +37,7 @@ pub(super) struct Variation {
 enum Start {
     #[default]
     Idle,
-    /// The spec and the status name the target, but the image does not contain it.
+    /// The spec and the status name the target version, but the image contains an older one.
     StaleImage,
     /// The operator has been upgrading for `span`, and each command has `--take-over`.
     Operator {

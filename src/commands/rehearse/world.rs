@@ -92,7 +92,7 @@ pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error
     })
 }
 
-/// The order as the command line spells it.
+/// The value of `--order` for this order.
 pub(super) const fn order_name(order: OrderArg) -> &'static str {
     match order {
         OrderArg::Auto => "auto",
