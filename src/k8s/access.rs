@@ -1,4 +1,5 @@
-//! Access reviews, the caller's user name, login tokens, the cluster's CA and its configuration.
+//! Permission checks, the caller's user name, the API server's version, ServiceAccount tokens, and
+//! the OpenBao cluster's CA and configuration file.
 
 use futures::{StreamExt, stream};
 use http::Request;
@@ -178,12 +179,14 @@ pub async fn serves_clusters(client: &Client) -> Result<bool, PortError> {
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Requests a token for the operator's upgrade ServiceAccount with this audience. Creates the
-    /// account if the operator has not needed it yet (`docs/facts/operator.md` P8).
+    /// Requests a token with this audience for the operator's upgrade ServiceAccount. The operator
+    /// creates that account only when it needs it (`docs/facts/operator.md` P8), so this creates a
+    /// missing one if `allow_account_creation` has been called.
     ///
     /// # Errors
     ///
-    /// A request to the API server fails. The error never contains a token.
+    /// A request to the API server fails, or the account is missing and may not be created. The
+    /// error never contains a token.
     pub async fn login_token(&self, audience: &str) -> Result<SecretString, PortError> {
         self.ensure_upgrade_account().await?;
         self.account_token(&names::upgrade_account(&self.reference), Some(audience))

@@ -41,13 +41,14 @@ const VIEWS: usize = 8;
 /// The identities that baoctl uses for requests to the API server.
 #[derive(Clone)]
 pub struct Access {
-    /// The user's own identity, for every request that the operator's admission lock allows.
+    /// The user's own identity, for every request that the operator's admission policy does not
+    /// restrict.
     pub own: Client,
-    /// The identity for writes that the admission lock restricts (`--as-operator`). If `None`,
-    /// `own` is used.
+    /// The identity for writes to the objects that the operator manages, which its admission policy
+    /// restricts. `--as-operator` sets it. If `None`, `own` is used.
     pub locked: Option<Client>,
-    /// `--maintenance-override`: add the annotation that bypasses the admission lock to each
-    /// restricted write.
+    /// `--maintenance-override`: when writing an object that the operator manages, add the
+    /// annotation that exempts the write from the operator's admission policy.
     pub maintenance_override: bool,
 }
 
@@ -73,13 +74,14 @@ pub struct Kube<C> {
     read: RefCell<Option<(Rc<DynamicObject>, Cluster)>>,
     pub(super) workloads: WorkloadCache,
     schema: OnceCell<Schema>,
-    /// A stand-in for the OpenBaoCluster, if it is deleted or cannot be read.
+    /// A placeholder built from the cluster's name, if the OpenBaoCluster is deleted or cannot be
+    /// read.
     pub(super) by_name: OnceCell<Cluster>,
     /// Set if the cluster is a StatefulSet of the Helm chart.
     chart: OnceCell<Chart>,
-    /// The operator's profile, once it has been discovered.
+    /// The operator's API group and capabilities, once they have been discovered.
     pub(super) profile: OnceCell<OperatorProfile>,
-    /// The annotations of the Lease when it was last seen.
+    /// The annotations of baoctl's Lease, as last read or written.
     pub(super) notes: RefCell<Option<Rc<Notes>>>,
     pub(crate) supplement: SharedSupplement,
     pub(super) server_details: RefCell<Vec<ServerDetails>>,
@@ -122,31 +124,34 @@ impl<C: Clock + 'static> Kube<C> {
         })
     }
 
-    /// Allows a login to create its ServiceAccount if the operator has not needed one yet. Until
-    /// this is called, a login only reads the account, so checks and dry runs write nothing.
+    /// Allows baoctl to create the upgrade ServiceAccount, which it logs in to OpenBao with, if the
+    /// operator has not created it yet. Until this is called, a missing account is an error, so
+    /// that checks and dry runs do not create one.
     pub fn allow_account_creation(&self) {
         self.may_create_account.set(true);
     }
 
-    /// Sets the operator's ServiceAccount, which is used to look up the operator's installation.
+    /// Sets the operator's ServiceAccount. baoctl reads the default image of the step-down Job from
+    /// the Deployments that run as this account.
     pub fn trust_operator(&self, account: OperatorAccount) {
         // The first call wins.
         let _ = self.operator.set(account);
     }
 
-    /// Switches to a stand-in built from the cluster's name alone. For read-only commands, when the
-    /// OpenBaoCluster is deleted or cannot be read.
+    /// Makes the adapter use a placeholder built from the cluster's name instead of the
+    /// OpenBaoCluster. For read-only commands, when the OpenBaoCluster is deleted or cannot be
+    /// read.
     ///
     /// # Errors
     ///
-    /// None is expected, because baoctl builds the stand-in itself.
+    /// The placeholder cannot be parsed, which would be a bug in baoctl.
     pub fn go_by_name(&self) -> Result<Cluster, PortError> {
         let cluster = by_name::cluster(&self.reference, self.operator_profile())?;
         Ok(self.by_name.get_or_init(|| cluster).clone())
     }
 
-    /// Switches to the StatefulSet with the cluster's name, if the Helm chart created it. Returns
-    /// `None` otherwise.
+    /// If the Helm chart created a StatefulSet with the cluster's name, makes the adapter treat
+    /// that StatefulSet as the cluster, and returns the cluster. Returns `None` otherwise.
     ///
     /// # Errors
     ///
@@ -162,7 +167,8 @@ impl<C: Clock + 'static> Kube<C> {
         Ok(Some(cluster))
     }
 
-    /// Describes where the cluster's objects are, for the platform discovered so far.
+    /// Describes where the cluster's objects are. Assumes that the operator manages the cluster
+    /// unless `go_by_chart` has found a StatefulSet of the Helm chart.
     pub(super) fn layout(&self) -> Layout {
         match self.chart.get() {
             Some(chart) => Layout::chart(&self.reference, chart),
@@ -187,7 +193,8 @@ impl<C: Clock + 'static> Kube<C> {
         names::cluster_path(self.group(), &self.reference)
     }
 
-    /// The label selector of everything that belongs to the cluster.
+    /// The label selector of the cluster's pods. Under the operator, it also matches the cluster's
+    /// other objects.
     pub(super) fn selector(&self) -> String {
         self.layout().selector
     }

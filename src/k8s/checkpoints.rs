@@ -1,4 +1,4 @@
-//! Implements the `Checkpoints` port, which stores a run's progress in the cluster.
+//! Implements the `Checkpoints` trait, which stores a run's progress in the cluster.
 
 use jiff::Timestamp;
 use serde_json::json;
@@ -100,8 +100,8 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
         let mut plane = Plane::AdminOps.read(&object);
         status::progress(&mut plane, progress);
         let object = self.apply(&object, Plane::AdminOps, plane, mode).await?;
-        // The progress is now stored, so a later run can resume from it. The conditions only inform
-        // users, so a lost update is not an error.
+        // The progress is now stored, so a later run can resume from it. The phase and conditions
+        // only inform users, so it is not an error if every attempt to write them conflicts.
         self.add(object, mode, |object, plane| {
             status::running(object, plane, progress, now);
         })
@@ -128,7 +128,7 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
                 status::halted(object, plane, halt, at);
             })
             .await?;
-        // Users must see a halt, so here a lost update of the conditions is an error.
+        // Users must see a halt, so fail if every attempt to write the conditions conflicted.
         match told {
             Told::Stored => Ok(()),
             Told::Overtaken => Err(PortError::Conflict { what: self.what() }),

@@ -73,7 +73,7 @@ pub(crate) async fn by_statefulset(
     Ok(found)
 }
 
-/// Names of the plain Helm chart's StatefulSets in a namespace.
+/// Returns the names of the StatefulSets in a namespace that the OpenBao Helm chart installed.
 ///
 /// # Errors
 ///

@@ -1,4 +1,4 @@
-//! The state of an Indexed Job that runs a wave of a fleet.
+//! Reads the state of the Indexed Job that upgrades one wave (a batch of clusters) of a fleet.
 
 use jiff::Timestamp;
 use k8s_openapi::api::batch::v1::Job;
@@ -15,7 +15,7 @@ pub(crate) enum JobState {
     Failed,
 }
 
-/// The Job of a wave.
+/// The creation time and state of a wave's Job.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct WaveJob {
     pub(crate) created: Timestamp,

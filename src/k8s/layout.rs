@@ -1,5 +1,5 @@
-//! Where a cluster's objects are on each platform, so that the adapter need not branch on the
-//! platform.
+//! Where a cluster's objects are under the operator and under the Helm chart, so that the adapter
+//! need not branch on which of the two manages the cluster.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::{core::ApiResource, runtime::watcher};
@@ -28,9 +28,10 @@ pub(super) struct Layout {
     /// The label selector of the pods.
     pub(super) selector: String,
     pub(super) statefulsets: watcher::Config,
-    /// The label selector of the Jobs that can delay a step-down.
+    /// The label selector of the Jobs, such as backups, that can delay the leader's step-down.
+    /// Empty selects every Job in the namespace.
     pub(super) job_selector: String,
-    /// If set, only the Jobs of this CronJob count (`docs/facts/chart.md` H7).
+    /// If set, baoctl waits only for the Jobs that this CronJob created (`docs/facts/chart.md` H7).
     pub(super) snapshot_cron_job: Option<String>,
     /// The label selector of the operator's own pods. `None` for a chart cluster.
     pub(super) operator_selector: Option<&'static str>,

@@ -1,4 +1,4 @@
-//! Implements the `Leases` port with the Lease `baoctl-<cluster>`.
+//! Implements the `Leases` trait with the Lease `baoctl-<cluster>`.
 
 use std::time::Duration;
 

@@ -1,5 +1,5 @@
-//! Lists the clusters of both platforms page by page, so that memory does not grow with their
-//! number.
+//! Lists OpenBaoClusters and Helm chart clusters page by page, so that memory does not grow with
+//! their number.
 
 use std::fmt::Debug;
 
@@ -38,8 +38,8 @@ pub(crate) struct ClusterFilter<'a> {
     pub(crate) group: Option<ApiGroup>,
 }
 
-/// Calls `found` for each cluster. Returns the refusals for the kinds that the user may not list,
-/// and fails if that applies to all of them.
+/// Calls `found` for each cluster. Returns the `Forbidden` errors for the kinds that the user may
+/// not list. Fails if every kind is forbidden, or on any other error of a list request.
 pub(crate) async fn each_cluster(
     client: &Client,
     filter: &ClusterFilter<'_>,

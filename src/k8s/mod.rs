@@ -1,5 +1,5 @@
 //! Accesses the workloads, the OpenBaoCluster and the Lease of one cluster through `kube::Client`.
-//! Each call is one attempt; the engine handles waiting, retries and deadlines.
+//! Most calls make one attempt, and leave waiting and retries to the engine.
 
 mod access;
 mod adapter;

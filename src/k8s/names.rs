@@ -6,23 +6,25 @@ use kube::core::{ApiResource, GroupVersionKind};
 pub(super) use crate::model::names::is_name;
 use crate::model::{cluster::Cluster, names::ClusterRef, platform::ApiGroup};
 
-/// The container of a server pod.
+/// The name of the OpenBao container in a server pod.
 pub(super) const CONTAINER: &str = "openbao";
 /// The label selector of the operator's own pods.
 pub(super) const OPERATOR_LABEL: &str = "app.kubernetes.io/name=openbao-operator";
-/// The annotation that lets authorized users bypass the operator's admission lock.
+/// The annotation that lets authorized users write an object that the operator manages, which its
+/// admission policy otherwise denies.
 pub(super) const MAINTENANCE: &str = "openbao.org/maintenance";
 /// Records that baoctl set the maintenance annotation. The two are removed together.
 pub(super) const MAINTENANCE_OURS: &str = "baoctl.openbao.org/maintenance";
 /// The UID of the OpenBaoCluster that owns an object. Only the operator may set it.
 pub(super) const OWNER_UID: &str = "openbao.org/owner-uid";
-/// On a StatefulSet: the generation of the OpenBaoCluster that the operator rendered last.
+/// On a StatefulSet: the generation of the OpenBaoCluster from which the operator last built it.
 pub(super) const RENDERED_GENERATION: &str = "openbao.org/cluster-generation";
-/// On a StatefulSet: the server image that the operator rendered last.
+/// On a StatefulSet: the server image that the operator last set.
 pub(super) const RENDERED_IMAGE: &str = "openbao.org/resolved-main-image";
-/// On the voters' StatefulSet: a hash of the template that the operator rendered last.
+/// On the voters' StatefulSet: a hash of the pod template that the operator last built.
 pub(super) const TEMPLATE_HASH: &str = "openbao.org/voter-rollout-template";
-/// On the voters' StatefulSet: the operator's marks of an unfinished retry or repair.
+/// On the voters' StatefulSet: the annotations that the operator sets while it retries an upgrade
+/// or repairs the pod template.
 pub(super) const OPERATOR_HOLDS: [&str; 3] = [
     "openbao.org/voter-retry-hold",
     "openbao.org/voter-retry-reset",
@@ -88,7 +90,7 @@ pub(super) fn owner(cluster: &Cluster) -> serde_json::Value {
     })
 }
 
-/// The ServiceAccount whose token logs in with the upgrade role.
+/// The name of the ServiceAccount whose token is used to log in to OpenBao for an upgrade.
 pub(super) fn upgrade_account(cluster: &ClusterRef) -> String {
     format!("{}-upgrade-serviceaccount", cluster.name)
 }

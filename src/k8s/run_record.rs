@@ -1,4 +1,5 @@
-//! The run record as the text of an annotation, which other releases also read and write.
+//! Converts the run record to and from the text of its annotation. Other baoctl releases read and
+//! write the same annotation.
 
 use kube::ResourceExt as _;
 use serde::Deserialize;
@@ -19,10 +20,11 @@ use crate::{
     ports::{Clock, Freshness, PortError},
 };
 
-/// A change to the stored run, which each `RunStore` implements.
+/// A change to the stored run record or pause request.
 #[derive(Clone, Copy)]
 pub(super) enum RunWrite<'a> {
-    /// Stores the record, and removes the pause request in `answered`, if any.
+    /// Stores the record at the start of a run. If `answered` is set, also removes that pause
+    /// request.
     Begin {
         record: &'a RunRecord,
         answered: Option<&'a PauseRequest>,
@@ -47,7 +49,8 @@ pub(super) fn pause_text(request: &PauseRequest) -> Result<String, PortError> {
 /// `PATH_MAX`.
 const LONGEST_IN_RECORD: usize = 4096;
 
-/// Reads a record. An unreadable one is unknown rather than absent: a run may be unfinished.
+/// Parses a run record. Text that cannot be parsed gives `Unknown` rather than "no record", because
+/// a run may be unfinished.
 pub(super) fn parse(text: &str) -> Fact<Option<RunRecord>> {
     #[derive(Deserialize)]
     struct Format {
@@ -108,8 +111,8 @@ fn sanitized_record(mut record: RunRecord) -> RunRecord {
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Loads the extra fields that are stored with the unfinished run's record: the snapshot's
-    /// version, the earlier claims and the last halt.
+    /// Loads the extra fields that are stored with the unfinished run's record: the OpenBao version
+    /// of the snapshot, the volume claims that predate a blue/green upgrade, and the last halt.
     pub(crate) async fn load_supplement(&self, cluster: &Cluster) -> Result<(), PortError> {
         let annotations = match self.layout().store {
             RunStore::Resource => self.object_of(cluster).await?.annotations().clone(),

@@ -69,9 +69,9 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-/// Builds the cluster for a listing. Its pods are read only if the StatefulSet reports outdated
-/// ones. The Lease is always read, because a run or a repair can be unfinished while every pod is
-/// up to date.
+/// Builds the cluster for a list of clusters. Its pods are not read if the StatefulSet's status is
+/// current and reports them all as updated. The Lease is always read, because a run or a repair can
+/// be unfinished while every pod is up to date.
 pub(crate) async fn listed(
     client: &Client,
     set: &StatefulSet,
@@ -164,7 +164,8 @@ fn cluster_of(
     })
 }
 
-/// Returns the chart's details, or `None` if the chart did not create this StatefulSet
+/// Returns the chart's details, or `None` if the StatefulSet does not look like the chart's: it
+/// must select `component=server`, have an `openbao` container and have no owner
 /// (`docs/facts/chart.md` H3).
 pub(crate) fn chart(set: &StatefulSet) -> Option<Chart> {
     let spec = set.spec.as_ref()?;

@@ -22,8 +22,9 @@ use crate::{
 pub(crate) type Notes = BTreeMap<String, String>;
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Returns the annotations of the Lease. The cached copy dates from the last renewal, which
-    /// reads the Lease again if another process has changed it.
+    /// Returns the annotations of the Lease. With `Freshness::Watched`, returns the copy from the
+    /// last read or write of the Lease, if there is one. The Lease is not watched, but each renewal
+    /// updates that copy.
     pub(crate) async fn notes(&self, freshness: Freshness) -> Result<Rc<Notes>, PortError> {
         let seen = self.notes.borrow().clone();
         if let Some(notes) = seen.filter(|_| freshness == Freshness::Watched) {
@@ -66,7 +67,8 @@ impl<C: Clock + 'static> Kube<C> {
         let held_by = |lease: &Lease| lease.spec.as_ref()?.holder_identity.clone();
         if let Some(run) = run {
             let held = stored.as_ref().and_then(held_by);
-            // The last part of the holder identity identifies the process, so it is not compared.
+            // Compare the holder identity without its last `/`-separated part, which identifies the
+            // process rather than the run.
             let held = held.as_deref().and_then(|held| held.rsplit_once('/'));
             if held.is_none_or(|(held, _)| held != run.holder()) {
                 return Err(PortError::Conflict { what });

@@ -37,7 +37,7 @@ pub enum ConnectError {
     /// The kubeconfig is unusable, or there is none and baoctl is not running in a pod.
     #[error("cannot load the Kubernetes configuration: {0}")]
     Configuration(String),
-    /// `--context` names a context that is not in the kubeconfig.
+    /// The kubeconfig does not define the context that `--context` or its `current-context` names.
     #[error("the kubeconfig has no context {wanted:?}")]
     NoContext {
         /// The requested context.
@@ -141,7 +141,7 @@ impl Connection {
         self
     }
 
-    /// Returns a client that uses the user's own identity.
+    /// Returns a client that uses the user's own identity, or the one given with `--as`.
     ///
     /// # Errors
     ///
@@ -150,8 +150,9 @@ impl Connection {
         self.build(&self.config)
     }
 
-    /// Returns a client that impersonates the operator, only for writes that the admission lock
-    /// restricts. It replaces `--as`, because the API server does not support nested impersonation.
+    /// Returns a client that impersonates the operator, only for writes that the operator's
+    /// admission policy restricts. It replaces `--as`, because the API server does not support
+    /// nested impersonation.
     ///
     /// # Errors
     ///

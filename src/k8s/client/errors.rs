@@ -107,7 +107,8 @@ fn refusal(what: &str, status: &Status) -> PortError {
         },
         400 | 422 => PortError::Invalid(message),
         429 => PortError::TooManyRequests(message),
-        // Unlike any other 500, this one is a definite refusal: a retry gets the same response.
+        // An eviction returns this 500 if several budgets select the pod. Unlike other 500s, it is
+        // a definite refusal: a retry gets the same response.
         500 if status.message.contains("more than one PodDisruptionBudget") => PortError::Denied {
             policy: None,
             message,

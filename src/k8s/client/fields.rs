@@ -1,5 +1,5 @@
-//! Reads single fields from a raw Kubernetes object by JSON pointer. Each function returns `None`
-//! if the field is absent, null or of another type.
+//! Reads single fields from a raw Kubernetes object by JSON pointer. The typed readers return
+//! `None` if the field is absent, null or of another type.
 
 use jiff::Timestamp;
 use serde_json::Value;

@@ -78,8 +78,9 @@ impl Sender {
         }
     }
 
-    /// Sends a request, and repeats it once with renewed credentials after a 401. That is safe even
-    /// for a write, because the server has not acted on the rejected request.
+    /// Sends a request. After a 401, renews the credentials and, if they changed, repeats the
+    /// request once. That is safe even for a write, because the server has not acted on the
+    /// rejected request.
     async fn send_authenticated(&self, head: &Parts, body: &Bytes) -> Outcome {
         let login = self.login(None).await?;
         let response = self.send_once(&login, head, body).await?;
@@ -106,7 +107,7 @@ impl Sender {
         if let Some(header) = login.authorization() {
             request.headers_mut().insert(AUTHORIZATION, header.clone());
         }
-        // A pool is always ready, so `poll_ready` is not needed.
+        // The connection pool accepts a request at any time, so `poll_ready` is not needed.
         let response = self.deadline.layer(login.pool()).call(request);
         let response = response.await?;
         if response.status() != StatusCode::UNAUTHORIZED {

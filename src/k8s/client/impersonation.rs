@@ -1,11 +1,11 @@
-//! The account that a client can impersonate.
+//! The operator's ServiceAccount, which `--as-operator` impersonates.
 
 use std::{fmt, str::FromStr};
 
 use crate::{k8s::names::is_name, model::rights::operator_groups};
 
-/// The operator's ServiceAccount. The operator's admission lock allows only this account to write
-/// StatefulSets.
+/// The operator's ServiceAccount. The operator's admission policy allows this account, but not
+/// ordinary users, to write the objects that the operator manages, such as StatefulSets.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OperatorAccount {
     /// The namespace of the ServiceAccount.

@@ -74,7 +74,8 @@ pub(super) fn parse(text: &str) -> Result<Kubeconfig, String> {
         format!("the kubeconfig is not valid YAML{line}")
     })?;
     let first = first.map(document).transpose()?.unwrap_or_default();
-    // kubectl ignores further documents, so they can add entries but cannot cause an error.
+    // kubectl ignores YAML documents after the first, so an invalid one must not be an error. Merge
+    // them until one is invalid.
     let mut others = documents.map_while(|it| document(it.ok()?).ok());
     let merged = others.try_fold(first, Kubeconfig::merge);
     merged.map_err(|error| error.to_string())

@@ -20,8 +20,9 @@ use super::count::verb;
 /// Sleeps for the given duration.
 type Sleep = Arc<dyn Fn(Duration) -> BoxFuture<'static, ()> + Send + Sync>;
 
-/// The time limit for a request, including the response body unless it is a watch or a log. A
-/// healthy API server responds in milliseconds; a half-open connection never does (kube#1798).
+/// The time limit for a request. It includes the response body, except for a watch or a log, and
+/// does not apply to a port-forward or an exec. A healthy API server responds in milliseconds; a
+/// half-open connection never does (kube#1798).
 #[derive(Clone)]
 pub struct RequestDeadline {
     limit: Duration,

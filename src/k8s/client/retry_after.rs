@@ -18,7 +18,8 @@ const MAX_SECONDS: u64 = 32;
 
 type Delays = HashMap<(Method, String), (Instant, StatusCode)>;
 
-/// The delays by method and path, so that a throttled list does not delay the Lease.
+/// The pending `Retry-After` delays. They are kept by method and path, so that a throttled list
+/// request does not delay the renewal of the Lease.
 #[derive(Default)]
 pub(super) struct RetryAfter(Mutex<Delays>);
 
@@ -38,8 +39,8 @@ impl RetryAfter {
         }
         let seconds = response.headers().get(RETRY_AFTER)?.to_str().ok()?;
         let delay = Duration::from_secs(seconds.parse::<u64>().ok()?.clamp(1, MAX_SECONDS));
-        // Do not hold back later evictions. Their 429 reports the disruption budget, which the
-        // engine observes itself.
+        // Do not delay later evictions. Their 429 means that the disruption budget allows none, and
+        // the engine reads the budget itself.
         if !request.uri.path().ends_with("/eviction") {
             let until = Instant::now() + delay;
             self.delays().insert(key(request), (until, status));

@@ -16,8 +16,9 @@ use super::{
 
 const LARGEST_BODY: usize = 64 << 10;
 
-/// Returns the body of the response, whatever its status. The request uses `HTTPS_PROXY` and has
-/// no secret. The server's certificate is not verified, so the body must not be used as proof.
+/// Sends a GET and returns the body of the response, whatever its status. The request honours
+/// `HTTPS_PROXY` and carries no token. The server's certificate is not verified, so the body must
+/// not be trusted.
 pub(crate) async fn get_unverified(
     url: Uri,
     server_name: Option<String>,

@@ -160,8 +160,9 @@ impl Watches {
         .await;
     }
 
-    /// Polls until all received events are in the caches. It yields between polls, because a
-    /// connection delivers one chunk at a time, and only when its own task runs.
+    /// Applies the events that have already arrived to the caches, in at most `CATCH_UP_ROUNDS`
+    /// polls. It yields between polls, because a connection delivers one chunk at a time, and only
+    /// when its own task runs.
     pub(crate) async fn catch_up(&self) {
         let mut quiet = 0;
         for _ in 0..CATCH_UP_ROUNDS {
@@ -192,8 +193,8 @@ impl Watches {
     /// Applies pending events. The streams are always polled with the same waker, which wakes every
     /// waiter, so that a read cannot steal the wake-up from a concurrent `changed`.
     fn drain(&self) -> bool {
-        // If no stream has woken the waker, nothing is pending. A later wake-up sets the flag
-        // again.
+        // If no stream has woken the waker since the last poll, no event is pending. A later
+        // wake-up sets `called` again.
         if !self.wakers.called.swap(false, Ordering::AcqRel) {
             return false;
         }

@@ -1,5 +1,5 @@
-//! The watch cache for one kind of object. It never returns anything older than what baoctl has
-//! already seen in its own reads and writes.
+//! The watch cache for one kind of object. It also records the responses to baoctl's own reads and
+//! writes, so that a lagging watch does not return an older version of those objects.
 
 use std::{collections::BTreeMap, rc::Rc};
 
@@ -13,21 +13,25 @@ use super::wire::revision;
 #[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(crate) struct LocalCopy<K> {
     objects: BTreeMap<String, Rc<K>>,
-    /// What a listing has delivered so far; it replaces `objects` when complete.
+    /// The objects that the watch's initial list has delivered so far. They replace `objects` when
+    /// the list is complete.
     incoming: BTreeMap<String, Rc<K>>,
-    /// A listing is complete and the watch has not failed since.
+    /// Whether the watch's initial list is complete and the watch has not failed since.
     synced: bool,
-    /// A read found that an object is deleted, and the cache may still contain it.
+    /// Whether a direct read found that a cached object is deleted. If so, the cache is not used
+    /// until the watch delivers another change or completes a list.
     doubted: bool,
-    /// Every resourceVersion seen so far was a number.
+    /// Whether every resourceVersion seen so far was a number. If not, versions cannot be compared
+    /// and the cache is not used.
     comparable: bool,
     /// The highest resourceVersion the watch delivered.
     newest: u64,
     /// The result of baoctl's own list request, with the resourceVersion of the list.
     listed: Option<(u64, BTreeMap<String, Rc<K>>)>,
-    /// Whether `listed` was read before the watch's listing began.
+    /// Whether `listed` was read before the watch's initial list began.
     listed_before: bool,
-    /// Objects from responses that are newer than anything the watch has delivered.
+    /// Objects from responses to baoctl's own reads and writes, with their resourceVersions. An
+    /// entry can be older than the watch's copy, so compare the versions before using it.
     newer: BTreeMap<String, (u64, Rc<K>)>,
 }
 
@@ -109,8 +113,8 @@ impl<K: ResourceExt> LocalCopy<K> {
     /// Records that a read did not find the object.
     pub(crate) fn found_gone(&mut self, name: &str) {
         let held = self.newer.remove(name).is_some() || self.objects.contains_key(name);
-        // The cache is stale only if it still contains the object. Missing objects are common: most
-        // clusters have no read replicas, and every fresh observation reports that.
+        // Distrust the cache only if it held the object. Missing objects are common: most clusters
+        // have no StatefulSet for read replicas, so every direct read of it ends here.
         self.doubted |= held;
     }
 

@@ -34,8 +34,8 @@ pub async fn find_operator(client: &Client) -> Result<OperatorAccount, PortError
         .ok_or_else(|| PortError::NotFound("the operator's admission policy".to_owned()))
 }
 
-/// Whether a policy is the operator's admission lock. Helm charts add the release name to the
-/// policy's name, so this matches a substring.
+/// Whether this is the name of the operator's policy that restricts writes to the objects it
+/// manages. Helm charts add the release name to the policy's name, so this matches a substring.
 fn is_the_lock(name: &str) -> bool {
     name.contains("lock-managed-resource") || name.contains("lock-controller-statefulset")
 }
@@ -72,9 +72,10 @@ fn account_in(text: &str) -> Option<OperatorAccount> {
         .find(|account| !matches!(account.namespace.as_str(), "kube-system" | "cert-manager"))
 }
 
-/// Returns the operator's default executor image (`docs/facts/operator.md` P29). Only Deployments
-/// that run as the operator's ServiceAccount, in its namespace, are trusted, because the executor
-/// runs with the upgrade account.
+/// Returns the operator's default image for the executor, the Job that steps the leader down
+/// (`docs/facts/operator.md` P29). Only Deployments that run as the operator's ServiceAccount, in
+/// its namespace, are trusted, because the image gets the upgrade ServiceAccount's access to
+/// OpenBao.
 pub(crate) async fn executor_image(
     client: &Client,
     named: Option<&OperatorAccount>,

@@ -50,8 +50,9 @@ pub(crate) fn status(status: &Value) -> Result<Option<BlueGreenStatus>, PortErro
     }))
 }
 
-/// Writes `status.blueGreen` into a status plane. Fields whose meaning is unchanged keep their
-/// exact stored value, and unknown fields from newer operators are preserved.
+/// Sets `blueGreen` in `plane`, the status fields that the caller will apply. Fields whose meaning
+/// is unchanged keep their exact stored value, and unknown fields from newer operators are
+/// preserved.
 pub(crate) fn write(
     plane: &mut Map<String, Value>,
     wanted: &BlueGreenStatus,
@@ -121,7 +122,7 @@ pub(crate) fn spec(found: &Value) -> BlueGreenSpec {
     }
 }
 
-/// A duration as Go writes it: `10s`, `1h30m`, `0`.
+/// Parses a duration in Go's format, such as `10s`, `1h30m` or `0`.
 fn duration(text: &str) -> Fact<Duration> {
     let parsed = match text {
         "0" => Some(Duration::ZERO),
@@ -141,7 +142,7 @@ fn duration(text: &str) -> Fact<Duration> {
 }
 
 fn hook(hook: &Value) -> Option<PromotionHook> {
-    // Not sanitized, because these are passed to a container rather than displayed.
+    // Do not sanitize the command and arguments: they are passed to a container, not displayed.
     let words = |pointer: &str| {
         let all = at(hook, pointer).and_then(Value::as_array);
         let texts = all.into_iter().flatten().filter_map(Value::as_str);

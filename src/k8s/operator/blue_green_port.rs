@@ -1,4 +1,4 @@
-//! Implements the `Colours` port, which reads and writes the objects of a blue/green upgrade.
+//! Implements the `Colours` trait, which reads and writes the objects of a blue/green upgrade.
 
 use std::rc::Rc;
 
@@ -278,8 +278,8 @@ impl<C: Clock + 'static> Colours for Kube<C> {
         replicas: u32,
         mode: WriteMode,
     ) -> Result<(), PortError> {
-        // Use the user's own identity, because the admission lock does not cover the scale
-        // subresource.
+        // Use the user's own identity, because the operator's admission policy does not restrict
+        // the scale subresource.
         let path = statefulset_path(&self.reference.namespace, &workload.name) + "/scale";
         let body = json!({
             "metadata": { "resourceVersion": workload.resource_version.0 },
@@ -326,8 +326,9 @@ impl<C: Clock + 'static> Colours for Kube<C> {
         };
         let own = wire::delete(&self.own, &object.what, &object.path, &volume.uid, mode);
         match own.await {
-            // Since operator 0.4, the admission lock also covers claims, so retry as a restricted
-            // write.
+            // Since operator 0.4, its admission policy also protects claims. If the deletion is
+            // denied, retry it with `--as-operator` or `--maintenance-override`, if the user passed
+            // either.
             Err(PortError::Denied { .. }) => self.delete_locked(&object, &volume.uid, mode).await,
             ended => ended,
         }
@@ -358,7 +359,7 @@ impl<C: Clock + 'static> Kube<C> {
         }
     }
 
-    /// Fails if the object belongs to something other than this cluster.
+    /// Fails unless the object belongs to this cluster.
     pub(crate) fn is_ours(
         &self,
         object: &impl ResourceExt,

@@ -30,11 +30,12 @@ use crate::{
     ports::PortError,
 };
 
-/// The role that the operator creates if the spec names none (`docs/facts/operator.md` P8).
+/// The OpenBao JWT role for upgrades that the operator creates if the spec names none
+/// (`docs/facts/operator.md` P8).
 const DEFAULT_ROLE: &str = "openbao-operator-upgrade";
 
-/// Parses an OpenBaoCluster of either operator generation, by looking for each field under all of
-/// its names.
+/// Parses an OpenBaoCluster. Operator releases have renamed some fields, so those are looked up
+/// under each of their names.
 pub(crate) fn parse(
     object: &DynamicObject,
     operator: OperatorProfile,

@@ -1,7 +1,8 @@
-//! Finds PersistentVolumeClaims that have green's names but existed before the upgrade began.
+//! Finds PersistentVolumeClaims that have the names that the green StatefulSet uses, but existed
+//! before the blue/green upgrade began.
 //!
-//! Names depend only on the version, image and replica count. The claims that an earlier upgrade
-//! kept therefore look like green's when the spec returns to those values.
+//! The names depend only on the version, image and replica count. Claims that an earlier upgrade
+//! retained therefore look like green's when the spec returns to those values.
 
 use jiff::Timestamp;
 use k8s_openapi::{api::core::v1::PersistentVolumeClaim, apimachinery::pkg::apis::meta::v1::Time};

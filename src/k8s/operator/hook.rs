@@ -175,8 +175,9 @@ fn job(cluster: &Cluster, hook: &PromotionHook, run: &str, maintenance: bool) ->
             "template": {
                 "spec": {
                     "restartPolicy": "Never",
-                    // The operator omits this. A tenant namespace enforces the restricted Pod
-                    // Security Standard, which rejects the pod without it (P9).
+                    // The operator omits this security context. An operator tenant's namespace
+                    // enforces the restricted Pod Security Standard, which rejects the pod without
+                    // it (P9).
                     "securityContext": {
                         "runAsNonRoot": true,
                         "runAsUser": 1000,

@@ -1,4 +1,4 @@
-//! The operator's executor Job as the operator itself would create it
+//! Builds the executor Job, which steps the leader down, as the operator itself would
 //! (`docs/facts/operator.md` P29).
 
 use serde_json::{Value, json};
@@ -14,8 +14,8 @@ const ACTION: &str = "rolling-stepdown-leader";
 /// The maximum length of the readable part of the Job's name.
 const READABLE: usize = 52;
 
-/// The Job's name: a readable part and a hash of the cluster, action and run id. A rolling upgrade
-/// has no revisions, so both are empty in the hash.
+/// The Job's name: a readable part and a hash of the cluster, action and run id. The operator also
+/// hashes the blue and green revisions, which are empty in a rolling upgrade.
 pub(crate) fn name(cluster: &str, run_id: &str) -> String {
     let readable = format!("upgrade-{cluster}-{ACTION}")
         .to_lowercase()

@@ -60,7 +60,8 @@ pub(crate) fn path(namespace: &str, name: &str) -> String {
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Returns the names of the unfinished Jobs.
+    /// Returns the sorted names of the cluster's running Jobs: those of the operator, or the
+    /// snapshot Jobs of a Helm chart cluster.
     pub(crate) async fn unfinished_jobs(&self) -> Result<Vec<String>, PortError> {
         self.watches.catch_up().await;
         let layout = self.layout();
@@ -82,8 +83,8 @@ impl<C: Clock + 'static> Kube<C> {
         Ok(unfinished)
     }
 
-    /// Runs the step-down Job and waits for it to finish. This is the only call of this adapter
-    /// that waits, because its caller treats a Job as a single action.
+    /// Runs the step-down Job and polls until it finishes. Unlike the adapter's other writes, this
+    /// waits, because its caller treats the Job as a single action.
     pub(crate) async fn run_step_down_job(
         &self,
         cluster: &Cluster,
@@ -131,7 +132,8 @@ impl<C: Clock + 'static> Kube<C> {
     async fn remove_job(&self, what: &str, path: &str, job: &Job) -> Result<(), PortError> {
         let uid = job.uid().unwrap_or_default();
         if self.maintenance_override {
-            // To allow a deletion, the maintenance annotation must be on the stored object.
+            // The operator's admission policy allows the deletion only if the stored Job has the
+            // maintenance annotation, so add it first.
             let body = json!({
                 "metadata": {
                     "resourceVersion": job.resource_version(),

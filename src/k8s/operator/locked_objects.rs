@@ -1,5 +1,6 @@
-//! Writes under the operator's admission lock, for objects that baoctl only creates, changes once
-//! or deletes (`docs/facts/operator.md` P12).
+//! Creates, patches and deletes objects that the operator manages. Its admission policy, called the
+//! admission lock, denies these writes unless baoctl impersonates the operator or sets the
+//! maintenance annotation (`docs/facts/operator.md` P12).
 
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -14,7 +15,7 @@ use crate::{
     ports::{Clock, PortError, WriteMode},
 };
 
-/// An object under the operator's admission lock.
+/// An object that the operator's admission policy protects from writes.
 pub(crate) struct LockedObject<'a> {
     /// The object's kind and name, for messages.
     pub(crate) what: String,
@@ -22,7 +23,8 @@ pub(crate) struct LockedObject<'a> {
     pub(crate) path: String,
     /// Whether the object already has the maintenance annotation.
     pub(crate) open: bool,
-    /// The resourceVersion that the decision to write was based on.
+    /// The resourceVersion that the decision to write was based on. If set, a patch fails if the
+    /// object has changed since.
     pub(crate) version: Option<&'a str>,
 }
 
@@ -44,8 +46,9 @@ impl<C: Clock + 'static> Kube<C> {
         self.write_locked(object, kind, body, mode).await
     }
 
-    /// Sets the operator's ownership annotation on a new object if the write impersonates the
-    /// operator. Otherwise removes it, because admission would deny it (P49).
+    /// Prepares the `owner-uid` annotation of a new object. If baoctl impersonates an operator that
+    /// uses the annotation, sets it. Without impersonation, removes it, because admission would
+    /// deny it (P49).
     pub(crate) fn mark_owner(&self, body: &mut Value) {
         let metadata = &mut body["metadata"];
         if !self.as_operator {
@@ -60,8 +63,8 @@ impl<C: Clock + 'static> Kube<C> {
         }
     }
 
-    /// Patches an object. With `--maintenance-override`, adds the maintenance annotation to the
-    /// write and removes it afterwards.
+    /// Patches an object. With `--maintenance-override`, if the object lacks the maintenance
+    /// annotation, adds it in the same patch and removes it afterwards.
     pub(crate) async fn write_locked<T: DeserializeOwned>(
         &self,
         object: &LockedObject<'_>,
@@ -90,8 +93,9 @@ impl<C: Clock + 'static> Kube<C> {
         serde_json::from_value(stored).map_err(|error| PortError::Other(format!("{what}: {error}")))
     }
 
-    /// Deletes the object with this UID. The admission lock checks the stored object, so if the
-    /// maintenance annotation is needed, a dry run can test only the patch that adds it.
+    /// Deletes the object with this UID. With `--maintenance-override`, first adds the maintenance
+    /// annotation if it is missing, because admission checks the stored object. In that case, a dry
+    /// run can test only the patch.
     pub(crate) async fn delete_locked(
         &self,
         object: &LockedObject<'_>,

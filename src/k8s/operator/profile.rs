@@ -1,5 +1,6 @@
-//! Discovers which operator manages a cluster. The evidence is what the operator wrote, never a
-//! version string.
+//! Discovers the API group and capabilities (the profile) of the operator that manages a cluster.
+//! They are inferred from the fields and annotations that the operator wrote, never from a version
+//! string.
 
 use std::rc::Rc;
 
@@ -39,8 +40,9 @@ impl<C: Clock + 'static> Kube<C> {
             return Ok(());
         }
         let lookups = self.lookups().await?;
-        // An API server that has just started forbids everything. The StatefulSets are listed
-        // only after a read succeeded, so that a refusal is not mistaken for a missing permission.
+        // List the StatefulSets only if an OpenBaoCluster could be read. An API server that has
+        // just started returns 403 for everything, which `owned_sets` would mistake for a missing
+        // permission.
         let is_found = lookups.iter().any(|(_, it)| matches!(it, Lookup::Found(_)));
         let sets = if is_found {
             self.owned_sets().await?
@@ -94,8 +96,9 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-/// The groups in which the API server serves OpenBaoClusters, oldest first. Requesting an object
-/// would not show this, because authorization comes first and returns 403 for any group.
+/// The groups in which the API server serves OpenBaoClusters, oldest first. A group whose discovery
+/// is forbidden counts as served. Requesting an object would not show this, because authorization
+/// comes first and returns 403 for any group.
 pub(crate) async fn served_groups(client: &Client) -> Result<Vec<ApiGroup>, PortError> {
     let answers = join_all(ApiGroup::ALL.map(|group| serves(client, group))).await;
     let mut served = Vec::new();
@@ -118,7 +121,8 @@ async fn serves(client: &Client, group: ApiGroup) -> Result<bool, PortError> {
     }
 }
 
-/// The OpenBaoCluster that controls a StatefulSet.
+/// The StatefulSet's owner reference to an OpenBaoCluster. If there are several, prefers the
+/// controller.
 pub(crate) fn owner(set: &StatefulSet) -> Option<&OwnerReference> {
     let owners = set.owner_references().iter();
     let owners = owners.filter(|owner| owner.kind == "OpenBaoCluster");

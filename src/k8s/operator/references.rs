@@ -1,5 +1,6 @@
-//! What the spec of an OpenBaoCluster refers to. The operator's admission policy requires a
-//! permission for each reference on every update (`docs/facts/operator.md` P48).
+//! Finds the objects, such as Secrets, and the restricted features that an OpenBaoCluster's spec
+//! uses. On every update, the operator's admission policy requires the user to have a permission
+//! for each of them (`docs/facts/operator.md` P48).
 
 use serde_json::Value;
 

@@ -17,11 +17,13 @@ use crate::{
     ports::{Clock, PortError, WriteMode},
 };
 
-/// How many times to try removing baoctl's field ownership. A concurrent write fails an attempt.
+/// How many times to try removing baoctl's entries from `managedFields`. An attempt fails if
+/// another client writes the OpenBaoCluster at the same time.
 const TRIES: u32 = 5;
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Changes an annotation and `spec.paused` in one request.
+    /// Stores or removes the run record or the pause request. If `spec.paused` must change too, the
+    /// same request changes it.
     pub(in crate::k8s) async fn write_to_resource(
         &self,
         cluster: &Cluster,

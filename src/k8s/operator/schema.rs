@@ -1,13 +1,13 @@
-//! The optional status fields that the served schema declares. The API server rejects an apply
-//! with any other field (`docs/facts/operator.md` P2). The schema is large, so it is read only to
-//! write a failure.
+//! Finds out which optional fields the OpenBaoCluster CRD declares. The API server rejects an apply
+//! with an undeclared field (`docs/facts/operator.md` P2). The schema is large, so baoctl reads it
+//! only when it has to record a failure in the status.
 
 use kube::{Client, core::DynamicObject};
 use serde_json::Value;
 
 use crate::{k8s::client::wire, model::platform::OperatorProfile, ports::PortError};
 
-/// Which of the fields that differ between operator generations the schema has.
+/// Which of the fields that differ between operator releases the schema has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub struct Schema {
@@ -22,7 +22,7 @@ pub struct Schema {
 }
 
 impl Schema {
-    /// Reads the properties of an OpenAPI v3 schema of the kind.
+    /// Looks up the fields in the OpenAPI v3 schema of OpenBaoCluster.
     fn of(schema: &Value) -> Self {
         let has = |pointer: &str| schema.pointer(pointer).is_some();
         let upgrade = "/properties/status/properties/upgrade/properties";
@@ -34,7 +34,7 @@ impl Schema {
         }
     }
 
-    /// Guesses from the operator's profile and the fields of one object.
+    /// Guesses from the operator's known capabilities and the fields that are set in one object.
     fn guess(object: &DynamicObject, profile: OperatorProfile) -> Self {
         let has = |pointer: &str| object.data.pointer(pointer).is_some();
         let failure = profile.has_only_failure_field() || has("/status/upgrade/failure");

@@ -1,5 +1,5 @@
-//! Builds what baoctl writes into the status planes, which are the parts of the status that each of
-//! the operator's controllers owns.
+//! Builds the changes that baoctl makes to the OpenBaoCluster's status. Each of the operator's
+//! controllers owns one part of the status, called a plane.
 //!
 //! baoctl force-applies a whole plane with its controller's field manager. So a run that dies
 //! leaves no field ownership that would make an unpaused operator's writes fail
@@ -45,7 +45,8 @@ pub(crate) fn lock(
     );
 }
 
-/// The keys in which the operator generations store a failure.
+/// The keys of `status.upgrade` that hold a failure. Which of them exist depends on the operator's
+/// release.
 const FAILURE: [&str; 4] = [
     "failure",
     "lastErrorReason",
@@ -53,15 +54,15 @@ const FAILURE: [&str; 4] = [
     "lastErrorAt",
 ];
 
-/// A merge patch that removes the failure and `startedAt`, which block an operator before 0.4 from
-/// its next step.
+/// A merge patch that removes the failure and `startedAt` from `status.upgrade`. They prevent an
+/// operator older than 0.4 from continuing its upgrade.
 pub(crate) fn failure_and_beginning() -> Value {
     let fields = FAILURE.iter().chain(&["startedAt"]);
     let nulls = fields.map(|key| ((*key).to_owned(), Value::Null));
     json!({ "upgrade": nulls.collect::<Map<_, _>>() })
 }
 
-/// Sets the progress in the plane and removes any failure.
+/// Writes the progress to `upgrade` in the status fields `plane`, and removes any failure from it.
 pub(crate) fn progress(plane: &mut Map<String, Value>, progress: &Progress) {
     let upgrade = plane.entry("upgrade").or_insert_with(|| json!({}));
     let Some(upgrade) = upgrade.as_object_mut() else {
@@ -173,8 +174,9 @@ pub(crate) fn at_rest(
     not_degraded(object, plane, now);
 }
 
-/// Sets `Degraded` as the operator would derive it without an upgrade (P5). Reasons that an upgrade
-/// neither causes nor fixes are kept.
+/// Sets `Degraded` as the operator would if no upgrade were running (P5). Leaves the condition
+/// unchanged if it reports a stored root token or break-glass mode, which an upgrade neither causes
+/// nor fixes.
 fn not_degraded(object: &DynamicObject, plane: &mut Map<String, Value>, now: Timestamp) {
     let reason = plane
         .get("conditions")

@@ -1,9 +1,9 @@
 //! Field ownership in the OpenBaoCluster's status. Each of the operator's controllers applies its
 //! own part of the status, called a plane.
 //!
-//! A server-side apply with a controller's field manager takes every omitted field away from that
-//! controller. So baoctl reads the plane from `managedFields`, whichever fields it has, and merges
-//! its changes into it.
+//! A server-side apply with a controller's field manager removes that controller's ownership of
+//! every field that it omits. So baoctl finds all the fields of the plane in `managedFields`,
+//! merges its changes into them, and applies the whole plane.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use kube::core::DynamicObject;
@@ -26,8 +26,8 @@ pub(crate) enum Plane {
 const CONDITIONS: [&str; 2] = ["Upgrading", "Degraded"];
 
 impl Plane {
-    /// Returns the plane that currently owns the operation lock. A free lock has no owner, so the
-    /// operator's profile decides.
+    /// Returns the plane that currently owns the operation lock. If neither does, returns the plane
+    /// in which this operator release stores the lock.
     pub(crate) fn of_lock(object: &DynamicObject, profile: OperatorProfile) -> Self {
         let holds = |plane: Self| {
             entries(object).any(|entry| {
@@ -60,7 +60,8 @@ impl Plane {
         }
     }
 
-    /// Extracts the plane from the object, without nulls, which the API server rejects in an apply.
+    /// Returns the status fields of this plane: those that its field manager has applied, and those
+    /// that baoctl writes. Omits nulls, which the API server rejects in an apply.
     pub(crate) fn read(self, object: &DynamicObject) -> Map<String, Value> {
         let mut plane = Map::new();
         let Some(status) = status(object) else {

@@ -1,4 +1,5 @@
-//! Writes status planes to the OpenBaoCluster.
+//! Writes the OpenBaoCluster's status. Each of the operator's controllers owns one part of the
+//! status, called a `Plane`.
 
 use std::rc::Rc;
 
@@ -110,8 +111,8 @@ impl<C: Clock + 'static> Kube<C> {
         let Some(nulls) = nulls else { return Ok(()) };
         let object = self.remove(object, &nulls, mode).await?;
         if nulls.get("adminOps").is_some() && mode == WriteMode::Real {
-            // With `lastError` removed, the controller would own nothing in `adminOps`, so apply
-            // its plane again.
+            // With `lastError` removed, the operator's controller would own nothing in `adminOps`,
+            // so apply that controller's fields again.
             let plane = Plane::AdminOps.read(&object);
             self.apply(&object, Plane::AdminOps, plane, mode).await?;
         }

@@ -1,4 +1,5 @@
-//! The ServiceAccount that logs in to OpenBao. The operator creates it only for its own upgrades.
+//! Creates and deletes the ServiceAccount with which an upgrade logs in to OpenBao. The operator
+//! creates it only for its own upgrades.
 
 use k8s_openapi::api::core::v1::ServiceAccount;
 use kube::ResourceExt as _;
@@ -33,8 +34,9 @@ impl<C: Clock + 'static> Kube<C> {
         }
         let all = format!("/api/v1/namespaces/{namespace}/serviceaccounts");
         let mut made = wire::create::<Value>(&self.own, &what, &all, &body, WriteMode::Real).await;
-        // Since operator 0.4, the admission lock also covers ServiceAccounts, so retry a denied
-        // creation as a restricted write.
+        // Since operator 0.4, its admission policy also protects ServiceAccounts. If the creation
+        // is denied, retry it with `--as-operator` or `--maintenance-override`, if the user passed
+        // either.
         if matches!(made, Err(PortError::Denied { .. })) {
             self.mark_owner(&mut body);
             if self.maintenance_override {
@@ -60,7 +62,8 @@ impl<C: Clock + 'static> Kube<C> {
     }
 
     /// Builds the account as the operator would. Without the owner reference or the role label, a
-    /// newer operator treats the account as foreign and stops (`docs/facts/operator.md` P13).
+    /// newer operator does not accept the account as its own and refuses to upgrade
+    /// (`docs/facts/operator.md` P13).
     fn upgrade_account(&self, name: &str) -> Value {
         let mut labels = names::labels(&self.reference);
         labels["openbao.org/service-account-role"] = json!("upgrade");
@@ -83,8 +86,9 @@ impl<C: Clock + 'static> Kube<C> {
         })
     }
 
-    /// Deletes an account that baoctl created without the operator's ownership annotation,
-    /// because it would block a migration between API groups (P44).
+    /// Deletes the account if baoctl created it with `--maintenance-override` and it lacks the
+    /// operator's `owner-uid` annotation. Such an account would block a migration between API
+    /// groups (P44). A failure is only logged.
     pub(crate) async fn remove_unmarked_account(&self) {
         if !self.maintenance_override || !self.operator_profile().marks_owned_objects() {
             return;

@@ -17,8 +17,9 @@ const HELPER: &str = "helper";
 /// server has no non-root `runAsUser`.
 const DEFAULT_USER: i64 = 100;
 
-/// The name of a server's helper pod. It is fixed, so that a helper left by a killed baoctl process
-/// must be deleted before another starts, and cannot run later.
+/// The name of a server's helper pod. It is always the same, so a new helper cannot be created
+/// until one left by a killed baoctl process is deleted. The old helper therefore cannot change the
+/// files later.
 pub(super) fn name(server: &PodName) -> String {
     format!("baoctl-{server}")
 }

@@ -1,4 +1,4 @@
-//! Implements the `RepairKube` port, which provides the Kubernetes operations of a repair.
+//! Implements the `RepairKube` trait, which provides the Kubernetes operations of a repair.
 
 mod helper_pod;
 mod record;
@@ -28,7 +28,7 @@ use crate::{
     },
 };
 
-/// The ConfigMap key that holds the `initialize` stanzas while a repair hides them. No server loads
+/// The ConfigMap key to which a repair temporarily moves the `initialize` stanzas. No server loads
 /// this key.
 const HIDDEN: &str = "config.hcl.baoctl-hidden";
 
@@ -65,8 +65,8 @@ impl<C: Clock + 'static> Kube<C> {
         self.core_object("configmap", &name).await
     }
 
-    /// Moves the text of key `from` to key `to` in the self-init ConfigMap, unless the text is
-    /// empty. `rest` is the new value of `from`; null removes the key.
+    /// Moves the text of key `from` to key `to` in the ConfigMap with the `initialize` stanzas,
+    /// unless the text is empty. `rest` is the new value of `from`; null removes the key.
     async fn move_self_init(&self, from: &str, to: &str, rest: Value) -> Result<(), PortError> {
         let Some(map) = self.self_init().await? else {
             return Ok(());
@@ -180,8 +180,8 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
         let Some(found) = found.filter(|it| it.uid().as_ref() == Some(&pod.uid)) else {
             return Ok(());
         };
-        // Use the restricted deletion on both platforms. Only the operator's pods are under the
-        // admission lock, but the maintenance annotation does not harm the chart's.
+        // Apply `--as-operator` or `--maintenance-override` to any pod. Only the operator's pods
+        // need them, but the maintenance annotation does not harm the Helm chart's pods.
         match self
             .delete_locked(&self.locked("pod", &found), &pod.uid, mode)
             .await

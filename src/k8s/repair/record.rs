@@ -1,5 +1,5 @@
-//! Stores a repair in the run annotation, so that every baoctl release refuses to upgrade during
-//! the repair.
+//! Stores the record of a repair in the annotation that normally holds an upgrade's record. Every
+//! baoctl release checks that annotation, and so refuses to upgrade during the repair.
 
 use kube::ResourceExt as _;
 use serde::{Deserialize, Serialize};

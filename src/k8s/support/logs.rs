@@ -75,8 +75,8 @@ impl<C: Clock + 'static> Kube<C> {
         selector: &str,
         limit: Duration,
     ) -> Result<Vec<Value>, PortError> {
-        // Search only the operator's namespace if it is known, because more users can read that
-        // than all namespaces.
+        // Search only the operator's namespace if it is known, because listing pods in all
+        // namespaces needs a permission that fewer users have.
         let path = match within(self.clock.as_ref(), limit, find_operator(&self.own)).await {
             Ok(account) => format!("/api/v1/namespaces/{}/pods", account.namespace),
             Err(_) => "/api/v1/pods".to_owned(),

@@ -1,7 +1,8 @@
 //! Removes the fields of a Kubernetes object that can hold credentials.
 //!
-//! Built-in kinds have a fixed schema, so their free-form fields are listed. Configuration files
-//! and the OpenBaoCluster's spec can gain settings, so only known settings keep their value.
+//! Built-in kinds have a fixed schema, so only their free-form fields are redacted. Configuration
+//! files and the OpenBaoCluster's spec can gain new settings, so their strings are redacted unless
+//! the setting is known to be safe.
 
 use serde_json::Value;
 
@@ -22,8 +23,8 @@ const FREE_FORM: &[&str] = &[
     "volumeAttributes",
 ];
 
-/// Settings and variables whose values are kept. Variables are listed in lower case, without
-/// the `BAO_` or `VAULT_` prefix.
+/// Settings and environment variables whose values are not redacted. Variables are listed in lower
+/// case, without the `BAO_` or `VAULT_` prefix.
 const SAFE_SETTINGS: &[&str] = &[
     "addr",
     "address",
@@ -82,7 +83,8 @@ fn fields(value: &mut Value) -> impl Iterator<Item = (&String, &mut Value)> {
     value.as_object_mut().into_iter().flatten()
 }
 
-/// Calls `visit` for the fields of an object, or for the items of a list under its own key.
+/// Calls `visit` for each field of an object with the field's name, or for each item of a list with
+/// `key`.
 fn descend(key: &str, value: &mut Value, mut visit: impl FnMut(&str, &mut Value)) {
     match value {
         Value::Array(items) => items.iter_mut().for_each(|item| visit(key, item)),
@@ -116,7 +118,8 @@ fn variable(variable: &mut Value, redactor: &mut Redactor) {
     }
 }
 
-/// Replaces a file with its parsed settings, which also drops its comments.
+/// Replaces a ConfigMap entry with its parsed and redacted settings, which also drops its comments.
+/// Redacts the whole entry if it is not a server configuration or its name suggests a credential.
 fn config_file(name: &str, file: &mut Value, redactor: &mut Redactor) {
     match file.as_str().map(parse_config) {
         Some(Ok(body)) if !body.is_empty() && !is_sensitive(name) => {

@@ -31,7 +31,8 @@ impl Redactor {
 
     pub(crate) fn text(&self, text: &str) -> String {
         let mut text = text.to_owned();
-        // A value sorts after its prefixes, so this replaces the longer one first.
+        // Iterate in reverse order, so that a credential is replaced before any shorter one that is
+        // a prefix of it.
         for known in self.known.iter().rev() {
             text = text.replace(known, REDACTED);
         }

@@ -10,7 +10,8 @@ use kube::{
 
 use crate::{k8s::client::errors::clean, model::budget::DisruptionBudget};
 
-/// The most restrictive budget whose selector matches one of these servers, if any.
+/// The most restrictive budget that selects at least one voter among `pods`, if any.
+/// `read_replicas` is the name of the read replicas' StatefulSet.
 pub(crate) fn strictest(
     budgets: &[Rc<PodDisruptionBudget>],
     pods: &[Rc<Pod>],

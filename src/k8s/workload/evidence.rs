@@ -20,7 +20,7 @@ use crate::{
     ports::{Clock, PodEvidence},
 };
 
-/// How many log lines to request for each run of a container.
+/// How many log lines to request from a container other than the OpenBao server's.
 const LINES: i64 = 40;
 /// How many bytes of log to request, because a container may write without line breaks.
 const BYTES: i64 = 16 * 1024;
@@ -28,7 +28,8 @@ const BYTES: i64 = 16 * 1024;
 const NO_LOG: &str = "unable to retrieve container logs";
 /// The maximum length of a displayed line.
 const WIDTH: usize = 300;
-/// How many lines and bytes of log to search. This covers several hours of a verbose server.
+/// How many lines and bytes of the server's log to read. This covers several hours of a verbose
+/// server.
 const SEARCHED: (i64, i64) = (10_000, 4 << 20);
 /// The maximum length of a matching line, enough for one that lists the members of a large cluster.
 const FOUND_WIDTH: usize = 4096;
@@ -44,7 +45,8 @@ impl<C: Clock + 'static> Kube<C> {
     ) -> PodEvidence {
         let mut log = Vec::new();
         let name = pod.pod.name.as_str();
-        // A panic is followed by hundreds of lines, so the server's log is read in full.
+        // A panic is followed by hundreds of lines, so read much more of the server's log than of
+        // another container's.
         let (container, restarts, size) = match container {
             None => (CONTAINER, pod.restarts, SEARCHED),
             Some(other) => (other.name.as_str(), other.restarts, (LINES, BYTES)),
@@ -60,7 +62,8 @@ impl<C: Clock + 'static> Kube<C> {
         }
     }
 
-    /// The warnings about an object, newest first.
+    /// The newest `EVENTS` warning events about an object, newest first. Empty if they cannot be
+    /// read.
     pub(crate) async fn warnings_about(&self, uid: &str) -> Vec<Warning> {
         // Select by UID, because events of an earlier pod with the same name describe an earlier
         // problem.
@@ -82,7 +85,8 @@ impl<C: Clock + 'static> Kube<C> {
             .collect()
     }
 
-    /// Returns the lines that contain `text` in the last `SEARCHED` lines of the server's log.
+    /// Returns the lines that contain `text` in the end of the server's log, as limited by
+    /// `SEARCHED`.
     pub(crate) async fn find_in_log(&self, pod: &workload::Pod, text: &str) -> Vec<String> {
         let log = self.read_log(pod.pod.name.as_str(), CONTAINER, false, SEARCHED);
         let found = log.await;
@@ -107,7 +111,7 @@ impl<C: Clock + 'static> Kube<C> {
         // Redact before splitting, because a private key spans several lines.
         let log = redacted(&log);
         let lines = log.lines().map(|line| one_line(line, WIDTH));
-        // Also drop the kubelet's placeholder for a removed log.
+        // Drop empty lines, and the message that the kubelet returns in place of a removed log.
         lines
             .filter(|line| !line.is_empty() && !line.starts_with(NO_LOG))
             .collect()

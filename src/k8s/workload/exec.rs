@@ -11,8 +11,8 @@ use crate::{
     ports::{Clock, PortError, within},
 };
 
-/// The maximum output that is read. The largest output is a copy of a ConfigMap, which Kubernetes
-/// limits to this size.
+/// The maximum output that is read. The longest expected output is a configuration file copied from
+/// a ConfigMap, which Kubernetes limits to this size.
 const MAX_OUTPUT_BYTES: u64 = 1 << 20;
 const TIMEOUT: Duration = Duration::from_secs(5);
 

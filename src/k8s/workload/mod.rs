@@ -1,4 +1,5 @@
-//! Objects that both platforms have: StatefulSets, pods and what they depend on.
+//! Objects that exist under both the operator and the Helm chart: StatefulSets, pods and what they
+//! depend on.
 
 pub(super) mod budgets;
 pub(super) mod cache;

@@ -22,7 +22,8 @@ fn is_foreign(entry: &ManagedFieldsEntry) -> bool {
     matches!(entry.manager.as_deref(), Some(MANAGER | UPGRADE_MANAGER))
 }
 
-/// The field managers whose entries must be removed, without duplicates.
+/// The field managers on this object whose entries would block the operator's writes, without
+/// duplicates.
 pub(crate) fn foreign(object: &DynamicObject) -> Vec<String> {
     let mut managers: Vec<String> = entries(object)
         .iter()
@@ -34,7 +35,8 @@ pub(crate) fn foreign(object: &DynamicObject) -> Vec<String> {
     managers
 }
 
-/// Entries that own a field of the main resource.
+/// The `managedFields` entries that own `field`, other than those of a subresource such as
+/// `status`.
 fn owners<'a>(
     object: &'a DynamicObject,
     field: &'a str,
@@ -71,9 +73,9 @@ pub(crate) fn version_owners(object: &DynamicObject) -> Vec<String> {
     owners
 }
 
-/// Builds the JSON patch that removes the blocking `managedFields` entries and the run record, and
-/// restores `spec.paused`. Returns `None` if there is nothing to change. Send it to the main
-/// resource: through `/status`, it would be ignored.
+/// Builds the JSON patch that removes the run record and the `managedFields` entries that block the
+/// operator, and restores `spec.paused` unless a pause is requested. Returns `None` if there is
+/// nothing to change. Send it to the main resource: through `/status`, it would be ignored.
 pub(crate) fn relinquish(object: &DynamicObject, paused: Option<bool>) -> Option<Value> {
     let mut changes = strip(object);
     let annotations = object.metadata.annotations.as_ref();
@@ -86,8 +88,8 @@ pub(crate) fn relinquish(object: &DynamicObject, paused: Option<bool>) -> Option
     }
     let now = object.data.pointer("/spec/paused");
     match (paused, now) {
-        // A pause was requested during the run, so stay paused. The request, which records the
-        // previous value, outlasts the run.
+        // A pause was requested during the run, so stay paused. The request stays after the run,
+        // and records the previous value of `spec.paused`.
         _ if there(PAUSE_REQUESTED) => {}
         (None, Some(_)) => changes.push(json!({ "op": "remove", "path": "/spec/paused" })),
         (Some(wanted), now) if now != Some(&Value::Bool(wanted)) => {
@@ -99,7 +101,8 @@ pub(crate) fn relinquish(object: &DynamicObject, paused: Option<bool>) -> Option
     conditional(object, changes)
 }
 
-/// Builds a JSON patch that only removes the blocking entries, or `None` if there are none.
+/// Builds a JSON patch that only removes the `managedFields` entries that block the operator, or
+/// `None` if there are none.
 pub(crate) fn strip_only(object: &impl ResourceExt) -> Option<Value> {
     conditional(object, strip(object))
 }

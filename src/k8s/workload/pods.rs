@@ -89,8 +89,8 @@ pub(crate) fn parse(
     })
 }
 
-/// Whether the StatefulSet owns the pod. Labels are not enough, because the operator's executor
-/// pods have the same labels (`docs/facts/operator.md` P29).
+/// Whether the StatefulSet owns the pod. Labels are not enough, because the pods of the operator's
+/// upgrade Jobs have the same labels (`docs/facts/operator.md` P29).
 fn is_owned(pod: &Pod, set_uid: &str) -> bool {
     let mut owners = pod.owner_references().iter();
     owners.any(|owner| owner.uid == set_uid)
@@ -118,7 +118,8 @@ fn other_containers(pod: &Pod) -> Vec<OtherContainer> {
     let Some(status) = &pod.status else {
         return Vec::new();
     };
-    // The status cannot tell the two apart: a regular init container also reports `started`.
+    // Identify sidecars by the spec. The status cannot, because a regular init container also
+    // reports `started`.
     let is_sidecar = |name: &str| {
         let specs = pod.spec.iter().filter_map(|it| it.init_containers.as_ref());
         specs

@@ -1,4 +1,4 @@
-//! Implements the `Workloads` port.
+//! Implements the `Workloads` trait, which reads and changes a cluster's StatefulSets and pods.
 
 use std::rc::Rc;
 
@@ -234,9 +234,9 @@ impl<C: Clock + 'static> Kube<C> {
         if freshness == Freshness::Watched {
             match self.watches.read(|kinds| kinds.statefulsets.copy.get(name)) {
                 Some(Some(set)) => return Ok(Some(set)),
-                // Trust the cache's "not found" only for read replicas. The watch may miss a
-                // StatefulSet that lacks the labels, and the voters' must exist, so confirm that
-                // one with a request.
+                // Trust the cache's "not found" only for read replicas. The voters' StatefulSet is
+                // expected to exist, and the watch misses it if it lacks the labels, so confirm its
+                // absence with a request.
                 Some(None) if pool == Pool::ReadReplicas => return Ok(None),
                 _ => {}
             }

@@ -23,8 +23,9 @@ use crate::{
 type Amounts = BTreeMap<String, i64>;
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Reads the remaining quota and the usage of one new pod. The usage is taken from the running
-    /// pod `like`, so it includes what admission added.
+    /// Reads the namespace's remaining quota, and how much of it one new pod would use. That amount
+    /// is taken from the existing pod named `like`, so it includes what admission controllers
+    /// added.
     pub(crate) async fn read_room(&self, like: &PodName) -> Result<Room, PortError> {
         let (quotas, _) = self.list::<ResourceQuota>("resourcequotas", "").await?;
         if quotas.is_empty() {

@@ -1,5 +1,5 @@
-//! Writes to StatefulSets, which the operator's admission lock denies to all other users
-//! (`docs/facts/operator.md` P12).
+//! Writes to StatefulSets. The operator's admission policy denies these writes unless baoctl
+//! impersonates the operator or sets the maintenance annotation (`docs/facts/operator.md` P12).
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::ResourceExt;
@@ -16,11 +16,12 @@ use crate::{
     ports::{Clock, PortError, WriteMode},
 };
 
-/// The update strategy that stops the controller from replacing any pod.
+/// A patch for the spec that sets an update strategy under which the controller does not replace
+/// pods: `OnDelete`, or a partition, which protects the pods with lower ordinals.
 pub(crate) fn held(hold: Hold) -> Value {
     match hold {
         Hold::Partition(partition) => rolling(partition),
-        // Without the null the server refuses the change of type with 422
+        // Without `rollingUpdate: null`, the API server rejects the change of type with 422
         // (`docs/facts/kubernetes.md` K22).
         Hold::OnDelete => {
             json!({ "updateStrategy": { "type": "OnDelete", "rollingUpdate": null } })
@@ -108,8 +109,8 @@ impl<C: Clock + 'static> Kube<C> {
         }
     }
 
-    /// Resets the partition to 0 and removes baoctl's annotations. A maintenance annotation that
-    /// baoctl did not set stays.
+    /// Sets the update strategy to `RollingUpdate` with partition 0, and removes baoctl's
+    /// annotations. A maintenance annotation that baoctl did not set stays.
     pub(crate) async fn release_set(
         &self,
         workload: &Workload,
@@ -117,7 +118,8 @@ impl<C: Clock + 'static> Kube<C> {
     ) -> Result<(), PortError> {
         let set = self.same_set(workload).await?;
         if set.annotations().contains_key(MAINTENANCE_OURS) {
-            // The stored object still has the annotation, so the admission lock allows this write.
+            // The stored object still has the maintenance annotation, so the operator's admission
+            // policy allows the write that removes it.
             let mut body = json!({
                 "metadata": {
                     "resourceVersion": workload.resource_version.0,

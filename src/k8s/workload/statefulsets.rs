@@ -29,8 +29,8 @@ use crate::{
     ports::PortError,
 };
 
-/// The name of a pool's StatefulSet. After a blue/green upgrade, the voters' name keeps a revision
-/// suffix (`docs/facts/operator.md` P1).
+/// The name of the voters' or the read replicas' StatefulSet. After a blue/green upgrade, the
+/// voters' name keeps a revision suffix (`docs/facts/operator.md` P1).
 pub(crate) fn name(cluster: &Cluster, pool: Pool) -> String {
     let base = &cluster.reference.name;
     match (pool, cluster.status.blue_revision()) {
@@ -40,9 +40,11 @@ pub(crate) fn name(cluster: &Cluster, pool: Pool) -> String {
     }
 }
 
-/// Whether an object belongs to this cluster, by its owner reference or, if it has none, by its
-/// label. The name is not enough: the StatefulSet `prod-read` can hold the read replicas of `prod`
-/// or the voters of a cluster named `prod-read`.
+/// Whether an object belongs to this cluster, by its owner reference to an OpenBaoCluster or, if it
+/// has none, by its label. The name is not enough: the StatefulSet `prod-read` can hold the read
+/// replicas of `prod` or the voters of a cluster named `prod-read`.
+///
+/// For a Helm chart cluster, only its own StatefulSet matches.
 pub(crate) fn belongs(object: &impl ResourceExt, cluster: &Cluster) -> bool {
     if cluster.chart.is_some() {
         return object.uid().as_ref() == Some(&cluster.uid);
@@ -72,8 +74,8 @@ pub(crate) fn server(set: &StatefulSet) -> Option<&Container> {
 
 /// The maximum length of a string that is kept in full, in characters.
 const LONGEST: usize = 400;
-/// The maximum number of replicas. Every pass inspects every pod, and no Raft cluster has nearly
-/// this many.
+/// The maximum number of replicas that baoctl accepts, because it inspects every pod each time it
+/// checks the cluster. No Raft cluster has nearly this many.
 const MOST_REPLICAS: u32 = 1000;
 
 /// Parses a StatefulSet. `pods` may include pods of other owners.
@@ -235,8 +237,8 @@ fn leaves(fields: &Value, path: &str, found: &mut Vec<String>) {
     }
 }
 
-/// Parses the update strategy. When idle, the operator sets only the type, which means partition 0
-/// (P3).
+/// Parses the update strategy. Outside an upgrade, the operator sets only the type, which means
+/// partition 0 (P3).
 fn strategy(
     strategy: Option<&k8s_openapi::api::apps::v1::StatefulSetUpdateStrategy>,
 ) -> UpdateStrategy {

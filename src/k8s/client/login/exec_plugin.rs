@@ -50,7 +50,7 @@ struct Status {
     expiration_timestamp: Option<Timestamp>,
 }
 
-/// Kills the plugin when it times out or baoctl exits.
+/// Kills the plugin's process when dropped, such as after a timeout.
 struct Running(Child);
 
 impl Drop for Running {

@@ -46,7 +46,9 @@ pub(super) struct Login {
     credential: Credential,
     pool: Pool,
     obtained: Instant,
-    /// Whether this login replaces a rejected credential and the server has not accepted it yet.
+    /// Whether a plugin or an auth provider supplied this credential to replace a rejected one, and
+    /// the server has not accepted it yet. If so, another rejection within `COOLDOWN` causes no
+    /// renewal.
     is_doubtful: AtomicBool,
 }
 
@@ -106,7 +108,8 @@ impl Session {
         }
     }
 
-    /// The current login. It is renewed first if it has expired or is the `rejected` one.
+    /// Returns the current login. Renews it first if it has expired or is the `rejected` one, but
+    /// `COOLDOWN` limits how often.
     pub(super) async fn login(
         &self,
         rejected: Option<&Arc<Login>>,

@@ -43,8 +43,8 @@ impl Oidc {
         Self { settings, store }
     }
 
-    /// Returns the ID token and when to refresh it. Refreshes it first if it is missing, about to
-    /// expire or rejected.
+    /// Returns the ID token and when to refresh it. Refreshes it first if it is missing or about to
+    /// expire, or if it was rejected and there is a refresh token.
     pub(super) async fn token(
         &mut self,
         mut is_rejected: bool,
