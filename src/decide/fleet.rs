@@ -1,4 +1,5 @@
-//! The gate after each wave of a fleet: whether a cluster is healthy, and has been for its soak.
+//! The health gate after each wave of a fleet upgrade. An upgraded cluster passes once it has been
+//! healthy for the whole soak period.
 
 use std::time::Duration;
 
@@ -22,8 +23,9 @@ use crate::model::{
 
 /// How many times a disruption may restart a cluster's soak. One more fails the gate.
 const SOAK_RESTARTS: u32 = 2;
-/// A server reports its time in whole seconds, and a response takes time, so the start of a
-/// leadership differs slightly between observations.
+/// The tolerance for deciding that a disruption is new. A server reports its time in whole seconds,
+/// and a response takes time, so the computed time at which the leader became active differs
+/// slightly between observations.
 const JITTER: SignedDuration = SignedDuration::from_secs(5);
 
 /// Why a cluster fails the gate.
@@ -114,14 +116,15 @@ impl Soak {
     }
 }
 
-/// The version that a cluster is upgraded from: that of its voters, or the oldest one that a
-/// server reports if they differ. Returns `None` if no server responds.
+/// The version that a cluster is upgraded from: the one that all voters report, or else the oldest
+/// one that any server reports. Returns `None` if no server responds.
 pub(crate) fn from_version(observed: &Observation) -> Option<&Version> {
     let oldest = || observed.nodes.values().filter_map(NodeView::version).min();
     image_version::of_voters(observed).or_else(oldest)
 }
 
-/// Checks that every pod is Ready and runs version `to` under one leader, and returns since when.
+/// Checks that the cluster is healthy, has no unfinished upgrade, and that every pod is Ready and
+/// runs version `to`. On success, returns when the last disruption ended.
 pub(crate) fn health(
     observed: &Observation,
     evidence: &Evidence,

@@ -35,7 +35,7 @@ use crate::model::{action::Action, blocker::Blocker, blue_green_run::Until, halt
 pub enum Decision {
     /// Perform this action, then observe again.
     Act(Action),
-    /// No action is safe now. [`requeue::after`] returns when to observe again.
+    /// No action is safe now. [`requeue::after`] returns how long to wait before observing again.
     Wait {
         /// Every reason for the wait.
         blockers: Vec<Blocker>,

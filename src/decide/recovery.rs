@@ -108,8 +108,8 @@ fn unheld_pods(run: &RunRecord, observed: &Observation) -> Option<String> {
     })
 }
 
-/// Whether the status already records the green revision as the new blue one, so that only the
-/// final writes remain.
+/// Whether `status.blueGreen` already names the run's green revision as blue, which means that the
+/// upgrade has only its final cleanup left.
 fn is_renamed(run: &RunRecord, cluster: &Cluster) -> bool {
     let green = run.blue_green.as_ref().map(|colours| &colours.green);
     green.is_some() && green == cluster.status.blue_revision()
@@ -213,7 +213,8 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
     }
 }
 
-/// Whether volumes are all that is left of a green that never joined.
+/// Whether green's volume claims remain although its StatefulSet is gone and its servers never
+/// joined Raft. Returns false during a rollback, or if the run may delete those claims.
 fn has_discarded_green(run: &RunRecord, observed: &Observation) -> bool {
     let (Some(colours), Some(cluster)) = (&run.blue_green, observed.cluster.known()) else {
         return false;
@@ -232,7 +233,7 @@ fn has_discarded_green(run: &RunRecord, observed: &Observation) -> bool {
         && !members.is_some_and(|members| names.iter().any(|pod| members.peer(pod).is_some()))
 }
 
-/// Whether a pod of the target fails in a way that another image could fix.
+/// Whether a pod on the target revision fails in a way that another image could fix.
 fn is_failing_on_target(pod: &Pod, run: &RunRecord, observed: &Observation) -> bool {
     let set = observed.set_of(&pod.pod.name);
     pod_failure::new_template_may_fix(pod) && set.is_some_and(|set| gates::is_new(pod, set, run))
@@ -292,7 +293,8 @@ fn missing_green(run: &RunRecord, beginning: &Beginning<'_>) -> Option<String> {
     }
 }
 
-/// What the OpenBaoCluster itself shows about the operator's progress.
+/// The reasons why the operator is not making progress, as the OpenBaoCluster's spec and status
+/// show them.
 fn operator_problems(cluster: &Cluster, stage: Stage) -> Vec<String> {
     let status = &cluster.status;
     let mut problems = Vec::new();

@@ -1,4 +1,4 @@
-//! The paths and functions that only callers of earlier releases use.
+//! Aliases and wrappers that keep the public API of earlier baoctl releases working.
 
 #![allow(
     missing_docs,
@@ -47,8 +47,8 @@ pub mod advice {
     use super::*;
     use crate::decide::diagnosis::advice::Halted;
 
-    /// The next steps as text, one line each. `image_in_question` means that nothing points to
-    /// another container or to the server's environment as the cause.
+    /// The next steps after a halt, one line each. `image_in_question` means that the image may be
+    /// the cause: nothing points to another container or to the server's environment.
     #[must_use]
     pub fn advice(
         halt: &Halt,
@@ -72,7 +72,8 @@ pub mod advice {
 pub mod another_target {
     use super::*;
 
-    /// The rollback as text. `on` is `NAME -n NAMESPACE`, and `resume` the command that resumes.
+    /// The instructions for a rollback, as text. `on` is `NAME -n NAMESPACE`, and `resume` is the
+    /// command that resumes the run.
     #[must_use]
     pub fn how_to_go_back(run: &RunRecord, on: &str, resume: &str) -> String {
         let from = &run.from;
@@ -103,8 +104,8 @@ pub mod in_the_way {
         next_step::lines(&obstacles(about, run, observed))
     }
 
-    /// The command that promotes a pod to a voter, which autopilot carries out in its next round.
-    /// The command uses the Raft ID, which can differ from the pod's name.
+    /// The command that requests a pod's promotion to voter, which autopilot applies in its next
+    /// round. The command uses the Raft ID, which can differ from the pod's name.
     #[must_use]
     pub fn give_vote(pod: &PodName, members: Option<&Membership>) -> String {
         promotion(pod, members).to_string()

@@ -27,7 +27,7 @@ pub struct World<'a> {
 }
 
 impl<'a> World<'a> {
-    /// Finds a pod by name in any pool.
+    /// Finds a pod by name in any of the cluster's StatefulSets.
     #[must_use]
     pub fn pod(&self, name: &PodName) -> Option<&'a Pod> {
         self.observed.pod(name)
