@@ -15,7 +15,7 @@ use crate::{
 };
 
 pub(super) struct Split {
-    /// The observation without the responses of the foreign servers.
+    /// The observation without the responses of the servers that belong to other clusters.
     pub(super) own: Observation,
     /// The pods whose servers belong to the other clusters.
     pub(super) foreign: Vec<PodName>,

@@ -29,7 +29,8 @@ use crate::model::{
 };
 
 pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment {
-    // Every other conclusion would mix the clusters, so the foreign servers are set aside first.
+    // Exclude the servers of other clusters first, so that their responses do not affect the rest
+    // of the assessment.
     let split = clusters::split(observed, evidence);
     let own = split.as_ref().map_or(observed, |split| &split.own);
     let foreign = split.as_ref().map_or(&[][..], |split| &split.foreign);

@@ -1,4 +1,4 @@
-//! When a member's data may be replaced, and the commands that a problem suggests.
+//! Decides whether it is safe to replace a server's data, and suggests `baoctl repair` commands.
 
 use crate::{
     decide::facts::members,
@@ -12,7 +12,8 @@ use crate::{
     },
 };
 
-/// Adds a `baoctl repair` command to each problem that one can solve.
+/// Adds a `baoctl repair` command to each problem that it can solve. If replacing a damaged or
+/// disconnected server's data may be unsafe, adds a warning to keep the volume instead.
 pub(super) fn add_steps(assessment: &mut Assessment, observed: &Observation) {
     // Suggest no command during a blue/green upgrade, which creates and removes its own servers, or
     // if the run record is unreadable and so may describe such an upgrade.
@@ -67,7 +68,9 @@ pub(super) fn add_steps(assessment: &mut Assessment, observed: &Observation) {
     }
 }
 
-/// Whether the leader's cluster is known to have all the data worth keeping from `pod`.
+/// Whether the data of `pod` may be replaced with the leader's. That is so if the leader lists the
+/// pod as a member, the pod is empty or belongs to another cluster, or its applied index is not
+/// ahead of the leader's.
 pub(crate) fn has_data_of(
     leader: &PodName,
     pod: &PodName,
