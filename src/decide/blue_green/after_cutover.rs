@@ -1,5 +1,6 @@
-//! The steps after the cutover: soak, remove the outgoing servers from Raft, delete their
-//! resources, and release the OpenBaoCluster.
+//! The steps after the cutover: wait for the soak period, remove the outgoing servers from Raft,
+//! delete their resources, and return control to the operator. The outgoing side (`falling`) is
+//! blue in an upgrade and green in a rollback.
 
 use std::time::Duration;
 
@@ -127,11 +128,11 @@ fn stopping(set: &Workload) -> Decision {
     Decision::Wait { blockers }
 }
 
-/// The final steps, once the status names the incoming revision: record the current version, delete
-/// the remaining outgoing resources, and release the OpenBaoCluster.
+/// The final steps, once the status names the incoming revision as blue: record the current
+/// version, delete the remaining outgoing resources, and return control to the operator.
 pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) -> Decision {
-    // Fix the configuration before waiting for any pod: with the one that green was created with, a
-    // server that has lost its data cannot rejoin.
+    // Rewrite the server configuration before waiting for any pod. Green's initial configuration
+    // joins blue's pods, so a server that has lost its data could not rejoin.
     if let Some(action) = voter_config(cluster, colours) {
         return Decision::Act(action);
     }
@@ -165,8 +166,8 @@ pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) 
         return retention::before_deletion(colours, set)
             .unwrap_or_else(|| delete(ColourPart::StatefulSet));
     }
-    // Do not delete the ConfigMap of a blue that has no revision suffix: the operator uses it for
-    // every revision.
+    // Keep the ConfigMap if the outgoing StatefulSet has no revision suffix in its name: the
+    // operator uses that ConfigMap for every revision.
     if colours.config(falling).is_some() && falling.revision.controller_revision().is_none() {
         return delete(ColourPart::ConfigMap);
     }
@@ -180,8 +181,8 @@ pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) 
 }
 
 /// Rewrites the incoming side's configuration for a voter, if it still joins blue's pods as a
-/// non-voter. The operator would correct that, but it may stay paused or absent. No pod restarts:
-/// servers read the file only at startup, and the pod template does not change.
+/// non-voter. The operator would correct that, but it may stay paused or absent. This restarts no
+/// pod: servers read the file only at startup, and the pod template does not change.
 fn voter_config(cluster: &Cluster, colours: &Colours<'_>) -> Option<Action> {
     let file = colours.config(&colours.rising)?;
     green::voter_config(&file.text, &cluster.reference.name).map(|_| Action::WriteVoterConfig {

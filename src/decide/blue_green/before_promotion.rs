@@ -8,7 +8,8 @@ use crate::{
     model::{blocker::Blocker, blue_green::BlueGreenPhase, blue_green_run::Until, names::Pool},
 };
 
-/// The problems of the incoming StatefulSet: its pods, servers, Raft membership and indexes.
+/// The reasons why the incoming servers (green, or blue in a rollback) are not all healthy, on the
+/// target version, Raft members and caught up. A missing leader is also reported.
 ///
 /// Readiness and health are not enough: a server that has initialized its own cluster passes both,
 /// and so does one on an old volume (`docs/facts/openbao.md` O25, O26).
@@ -45,8 +46,8 @@ pub(super) fn trouble(world: &World<'_>, colours: &Colours<'_>) -> Vec<Blocker> 
     found
 }
 
-/// The gates before green's first promotion: the minimum sync time, the hook, and the user's
-/// approval. Returns `None` if promotion may proceed.
+/// The gates before green's first promotion: the minimum sync time, the pre-promotion hook, and the
+/// stop that `--until ready` requests. Returns `None` if promotion may proceed.
 pub(super) fn gate(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
     if colours.back || is_opened(colours) {
         return None;
@@ -80,8 +81,9 @@ fn is_opened(colours: &Colours<'_>) -> bool {
     phase.is_some_and(|phase| phase.rank() > BlueGreenPhase::Syncing.rank())
 }
 
-/// Whether the promotion gate still applies. If a green server already votes, this run did not
-/// promote it, so blue keeps its votes and neither the hook nor the sync time is skipped.
+/// Whether the promotion gate still applies, even if a green server already votes. This run cannot
+/// have promoted that server, so blue keeps its votes and neither the hook nor the sync time is
+/// skipped.
 pub(super) fn is_held(colours: &Colours<'_>) -> bool {
     !colours.back && !is_opened(colours) && colours.votes(&colours.falling)
 }

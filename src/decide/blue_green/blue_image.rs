@@ -12,7 +12,8 @@ use crate::{
     },
 };
 
-/// The next step; `None` once blue's template and pods have the old image again.
+/// The next step to restore blue's image in a rollback. Returns `None` in an upgrade, and once
+/// blue's template and pods have the old image again.
 pub(super) fn restored(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
     let blue = colours.rising.set.filter(|_| colours.back)?;
     let (run, observed) = (world.run, world.observed);
@@ -20,7 +21,8 @@ pub(super) fn restored(world: &World<'_>, colours: &Colours<'_>) -> Option<Decis
         gates::version_trouble(pod, run, observed).is_some()
             || pod_failure::new_template_may_fix(pod) && !run.target.is_image(pod.image.as_deref())
     };
-    // A template whose image a working pod runs is correct, even if it is spelled differently.
+    // Accept the template's image if a Ready pod on the old version runs it, even if the image
+    // reference differs from the one in the run record.
     let mut working = blue.pods.iter().filter(|pod| pod.ready && !is_wrong(pod));
     let is_proven = working.any(|pod| pod.image == blue.image);
     if !run.target.is_image(blue.image.as_deref()) && !is_proven {

@@ -1,5 +1,5 @@
-//! The blue and green StatefulSets as observed in one pass, by role: incoming (`rising`) or
-//! outgoing (`falling`).
+//! The blue and green StatefulSets in one observation, by role: incoming (`rising`) or outgoing
+//! (`falling`). Green is incoming in an upgrade, and blue in a rollback.
 
 use crate::{
     decide::{Decision, facts::leadership, world::World},
@@ -38,7 +38,8 @@ pub(super) struct Colours<'a> {
     pub parts: &'a ColourParts,
     /// The Raft configuration, as the leader reports it.
     pub members: &'a Membership,
-    /// UIDs of green's claims that existed before the upgrade, and must not be deleted.
+    /// UIDs of the volume claims with green's names that existed before the upgrade. A rollback
+    /// must not delete them.
     pub kept_claims: &'a [String],
     /// The IDs of the servers that autopilot never promotes, and demotes if they vote.
     non_voters: &'a [String],

@@ -1,4 +1,5 @@
-//! Moves the votes and the leadership from the outgoing side to the incoming side.
+//! The cutover: promotes the incoming servers, demotes the outgoing ones, and moves leadership. The
+//! incoming side (`rising`) is green in an upgrade and blue in a rollback.
 
 use jiff::Timestamp;
 
@@ -22,8 +23,8 @@ use crate::{
     },
 };
 
-/// The next step. Returns `None` once the incoming side votes, leads and serves clients, and the
-/// outgoing side has no voters.
+/// The next step of the cutover. Returns `None` once all incoming servers are voters, one of them
+/// leads, the Service's endpoints are their pods, and the outgoing side has no voters.
 pub(super) fn next(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
     let (rising, falling) = (&colours.rising, &colours.falling);
     let leader = leadership::leader(world.observed);
@@ -126,9 +127,9 @@ fn stepped_down(world: &World<'_>, colours: &Colours<'_>) -> Decision {
     }
 }
 
-/// The outgoing pods that still respond but were removed from Raft. Each reports the current leader
-/// for as long as it runs (`docs/facts/openbao.md` O17), so the servers would never agree on the
-/// next leader.
+/// Blockers for the outgoing pods that still respond but were removed from Raft. A removed server
+/// keeps naming the last leader that it knew (`docs/facts/openbao.md` O17), so the servers would
+/// never agree on the next leader.
 fn removed_by_hand(world: &World<'_>, colours: &Colours<'_>) -> Vec<Blocker> {
     let answers = |pod: &&PodName| {
         let node = world.observed.node(pod);

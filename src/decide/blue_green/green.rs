@@ -1,4 +1,5 @@
-//! Creates green, making sure that it neither reuses old volumes nor initializes a new cluster.
+//! Creates the green StatefulSet, making sure that its servers neither reuse leftover volumes nor
+//! initialize a new cluster.
 
 use crate::model::{
     action::{Action, ColourPart},
@@ -11,8 +12,8 @@ use crate::model::{
 use super::colours::Colours;
 use crate::decide::{Decision, world::World};
 
-/// The next write that creates green. Returns `None` once its StatefulSet exists and none of its
-/// pods can initialize a new cluster.
+/// The next step to create green. Returns `None` once its StatefulSet exists with all its replicas,
+/// and none of its pods can initialize a new cluster.
 pub(super) fn made(
     world: &World<'_>,
     cluster: &Cluster,

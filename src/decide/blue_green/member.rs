@@ -1,4 +1,5 @@
-//! Decides every Raft membership change of a blue/green run.
+//! Decides every Raft membership change of a blue/green run. The incoming side (`rising`) is green
+//! in an upgrade and blue in a rollback; the other side is outgoing (`falling`).
 //!
 //! A requested promotion or demotion takes effect in autopilot's next round
 //! (`docs/facts/openbao.md` O23). To fit several changes into one round, the next may be requested
@@ -29,8 +30,9 @@ use crate::{
 /// one test, a real leader acknowledged three promotions sent within 0.3 s and dropped one.
 pub(super) const ASK_AGAIN: Duration = Duration::from_secs(15);
 
-/// How long to keep requesting the same change from one leader. Under load, autopilot alternates
-/// between reporting members healthy and unhealthy (`docs/facts/openbao.md` O18).
+/// How long to keep requesting the same change from one leader before the run halts. Under load,
+/// autopilot alternates between reporting members healthy and unhealthy (`docs/facts/openbao.md`
+/// O18).
 const UNHEARD: Duration = Duration::from_secs(5 * 60);
 
 /// Requests `change` for the next of `pods`, or waits for the requests to take effect. Returns
@@ -65,7 +67,7 @@ pub(super) fn changed(
     if !wanted && may_lose_others(world, colours) {
         return Some(Decision::Wait { blockers: pending });
     }
-    // Include all earlier requests in the margin check, however old: none takes effect while there
+    // Include all earlier requests in the quorum check, however old: none takes effect while there
     // is no leader, so they may still be pending.
     let was_asked = |pod: &PodName| {
         let asked = world.history.members_asked.get(pod);
@@ -75,12 +77,13 @@ pub(super) fn changed(
         left.iter()
             .filter(|other| **other != pod && was_asked(other))
     };
-    // Do not count the demotion of a voter that is down: it can only lower the quorum.
+    // Do not count the demotion of a voter that is down: it removes no live vote, and can only
+    // reduce the number of votes that a quorum requires.
     let counts = |pod: &PodName| wanted || is_alive(world, pod);
     let changes = asked().chain([&pod]).filter(|pod| counts(pod)).count();
     if !keeps_margin(world, colours, changes, change) {
-        // Wait for the earlier requests to take effect. If there are none, the current membership
-        // is the obstacle.
+        // Wait for the earlier requests to take effect. If there are none, report why the current
+        // membership cannot tolerate the change.
         return Some(match quorum::margin(world, None) {
             Some(blocker) if asked().next().is_none() => Decision::wait(blocker),
             _ => Decision::Wait { blockers: pending },
@@ -149,8 +152,8 @@ fn ask(
             node: pending.node.name.clone(),
         });
     }
-    // Do not wait for the leader to settle. A new leader can handle the request, and the old leader
-    // should be demoted before it can stand for election again.
+    // Do not wait until the leader has been active for a minimum time. A new leader can handle the
+    // request, and the old leader should be demoted before it can stand for election again.
     match leadership::leader(world.observed) {
         Ok(leader) if blockers.is_empty() => Decision::Act(Action::ChangeMember {
             leader: leader.pod.pod.clone(),
@@ -171,10 +174,10 @@ fn is_asked(world: &World<'_>, pod: &PodName, change: MemberChange) -> bool {
     })
 }
 
-/// Whether demotions requested by an earlier process may still take effect and, together with new
-/// ones, leave too few voters. In a rollback those are blue's demotions, so demoting green too
-/// would leave a single voter. They are visible after one and a half autopilot rounds under the
-/// same leader.
+/// Whether to delay this process's first demotion, because demotions that an earlier process
+/// requested may still be pending. Together, they could leave too few voters: in a rollback, for
+/// example, demoting green while blue's demotions are pending would leave a single voter. Pending
+/// demotions take effect within `ASK_AGAIN` under the same leader.
 fn may_lose_others(world: &World<'_>, colours: &Colours<'_>) -> bool {
     let history = world.history;
     let mut asked = history.members_asked.values();

@@ -112,8 +112,9 @@ pub(super) fn next(
     after_cutover::next(world, cluster, &colours)
 }
 
-/// Moves the public Service while the Raft configuration is unavailable: to a new leader that the
-/// other servers do not report yet, or to its side as soon as the old leader has stepped down.
+/// Moves the public Service while the Raft configuration cannot be read, as is usual during a
+/// change of leader. The Service moves to the side of a new leader even if the other servers do not
+/// report it yet, or to the incoming side as soon as the old leader has accepted a step-down.
 /// Writes fail until the Service moves.
 fn led_unlisted(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let observed = world.observed;

@@ -10,7 +10,8 @@ use crate::model::{
 use super::{before_promotion, colours::Colours};
 use crate::decide::{Decision, world::World};
 
-/// Writes the current phase of an upgrade before the first action of that phase.
+/// Writes the upgrade's current phase to the status, before the first action of that phase. Returns
+/// `None` if the status already has it.
 ///
 /// `Cleanup` is not written until blue is due for removal, because an operator that sees it removes
 /// blue at once.
@@ -82,8 +83,8 @@ fn seen(world: &World<'_>, colours: &Colours<'_>) -> BlueGreenPhase {
     }
 }
 
-/// Whether the status is idle with the incoming revision as blue, and the outgoing side has stopped
-/// and left Raft.
+/// Whether the status is idle and names the run's target revision as blue, and the servers that the
+/// run replaces have stopped and left Raft.
 pub(super) fn is_at_rest(colours: &Colours<'_>) -> bool {
     colours.status.is_idle()
         && colours.status.green_revision.is_none()
@@ -97,7 +98,7 @@ pub(super) fn is_at_rest(colours: &Colours<'_>) -> bool {
 ///
 /// With `OrderedReady`, an unready pod is deleted only if all lower pods are Ready
 /// (`docs/facts/kubernetes.md` K30). Two unready pods therefore remain until their StatefulSet is
-/// deleted, which happens last, after the status names the other side.
+/// deleted, which baoctl does only after the status is idle again.
 pub(super) fn has_stopped(set: &Workload) -> bool {
     let Some(highest) = set.pods.iter().max_by_key(|pod| pod.ordinal) else {
         return set.replicas == 0;

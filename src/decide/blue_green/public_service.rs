@@ -1,4 +1,5 @@
-//! Points the public Service, which clients use, at the side that has the leader.
+//! Points the public Service, which clients use, at the side (blue or green) that has the leader.
+//! The incoming side is green in an upgrade and blue in a rollback; the other side is outgoing.
 
 use super::colours::{Colours, Side};
 use crate::{
@@ -14,9 +15,10 @@ use crate::{
 /// Keeps the Service on the leader's side.
 ///
 /// If the Service selects the other side, clients reach standbys that have lost their connection to
-/// the leader (`docs/facts/operator.md` P39), and writes fail. So it moves as soon as exactly one
-/// server claims to lead, without waiting for the others to agree. In 6 of 11 step-downs on real
-/// servers, they agreed 14-370 ms later, and the Raft configuration is not read until they do.
+/// the leader (`docs/facts/operator.md` P39), and writes fail. So the Service moves as soon as
+/// exactly one server claims to lead, without waiting for the others to agree. In 6 of 11
+/// step-downs on real servers, they agreed 14-370 ms later, and the Raft configuration is not read
+/// until they do.
 pub(super) fn led(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let (rising, falling) = world.run.rising_and_falling()?;
     let rising = Side::of(world, cluster, rising);

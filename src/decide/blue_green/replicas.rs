@@ -10,8 +10,8 @@ use crate::{
     model::names::Pool,
 };
 
-/// The next step towards the run's target. Returns `None` if this observation verifies every read
-/// replica at the target, or if there are none.
+/// The next step to move the read replicas to the run's target. Returns `None` if they are all
+/// healthy and on the target, or if there are none.
 pub(super) fn moved(world: &World<'_>) -> Option<Decision> {
     match statefulset_step::next(world, Pool::ReadReplicas) {
         statefulset_step::Next::Done => None,

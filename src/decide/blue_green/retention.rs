@@ -1,9 +1,9 @@
 //! Keeps volume claims when their StatefulSet is scaled down and deleted.
 //!
 //! The garbage collector deletes a claim because of its owner references. The StatefulSet
-//! controller derives those from the retention policy, later and only for pods that exist
-//! (`docs/facts/kubernetes.md` K32). So the policy changes while the pods still run, and
-//! the claims themselves are checked before the StatefulSet is deleted.
+//! controller derives those from the retention policy, asynchronously and only for pods that exist
+//! (`docs/facts/kubernetes.md` K32). So baoctl changes the policy while the pods still run, and
+//! checks the claims' owners before it deletes the StatefulSet.
 
 use serde_json::json;
 
@@ -22,7 +22,7 @@ pub(in crate::decide) fn must_retain(run: &BlueGreenRun, blue: &Workload) -> boo
     !run.delete_blue_volumes && !blue.retention.retains()
 }
 
-/// Whether a claim of the outgoing StatefulSet must survive the run.
+/// Whether a claim of the outgoing StatefulSet (blue, or green in a rollback) must survive the run.
 pub(super) fn is_kept(colours: &Colours<'_>, volume: &Volume) -> bool {
     if colours.back {
         colours.kept_claims.contains(&volume.uid)
@@ -40,7 +40,8 @@ fn keeps_any(colours: &Colours<'_>) -> bool {
     }
 }
 
-/// The policy change that must precede a scale-down or a deletion, if one is needed.
+/// Sets the outgoing StatefulSet's retention policy to keep its claims, if that is needed before a
+/// scale-down or a deletion.
 pub(super) fn policy_change(colours: &Colours<'_>) -> Option<Decision> {
     let set = colours.falling.set?;
     (keeps_any(colours) && !set.retention.retains()).then(|| {

@@ -5,7 +5,8 @@ use crate::{
     model::{observation::Observation, record::RunRecord, revision::Revision},
 };
 
-/// Whether a cutover is partly done. That is the case if:
+/// Whether a cutover to the incoming side (green, or blue in a rollback) is partly done. That is
+/// the case if:
 ///
 /// - The incoming side leads, but the Service still selects standbys that can no longer forward
 ///   to the leader (`docs/facts/operator.md` P39).
@@ -36,7 +37,7 @@ pub(in crate::decide) fn is_changing_over(run: &RunRecord, observed: &Observatio
         return public_service == Some(rising) && takes_clients == run.target.replicas as usize;
     }
     // If the Service or the Raft configuration is unknown, treat the cutover as unfinished. Both
-    // will be readable in a moment.
+    // are normally readable again in a moment.
     let (Some(Some(parts)), Some(members)) =
         (observed.colour_parts.known(), observed.membership.known())
     else {
