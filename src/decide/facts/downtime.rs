@@ -4,18 +4,20 @@ use crate::model::{
     action::ReleaseBy, observation::Observation, record::RunRecord, waiver::Waiver,
 };
 
-/// Whether replacing a pod stops the cluster.
+/// Whether the run restarts the pods of a cluster with one or two voters, so that each restart
+/// causes an outage.
 pub(crate) fn is_unavoidable(run: &RunRecord) -> bool {
     run.kind().replaces_pods() && run.target.replicas <= 2
 }
 
-/// Whether replacing a pod stops the cluster, and the user accepted that.
+/// Whether each restart causes an outage, and the user accepted that with `--allow-downtime`.
 pub(crate) fn is_accepted(run: &RunRecord) -> bool {
     is_unavoidable(run) && run.waivers.contains(&Waiver::AllowDowntime)
 }
 
-/// Whether `--allow-downtime` makes the run delete pods. The Helm chart's budget for one or
-/// two replicas never allows an eviction (`docs/facts/chart.md` H8).
+/// Whether the run has to delete pods instead of evicting them, which requires `--allow-downtime`.
+/// The Helm chart's PodDisruptionBudget for one or two replicas never allows an eviction
+/// (`docs/facts/chart.md` H8).
 pub(crate) fn needs_deletion(run: &RunRecord, observed: &Observation) -> bool {
     let never = observed.budget.as_ref().is_some_and(|it| it.never_allows);
     never && is_unavoidable(run) && !run.kind().uses_partition()

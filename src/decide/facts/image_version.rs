@@ -51,8 +51,8 @@ pub(crate) fn by_tag(image: &str, observed: &Observation) -> Option<Version> {
     })
 }
 
-/// Returns the version that the tag states if it contradicts `version`. A tag with a vendor suffix
-/// may omit the pre-release part, so it is also accepted if only the release number matches.
+/// Returns the version in the image's tag if it differs from `version`. A tag with a vendor suffix
+/// may omit the pre-release part, so it matches if the release number is the same.
 pub(crate) fn contradiction(
     image: &str,
     version: &Version,
@@ -64,15 +64,16 @@ pub(crate) fn contradiction(
     (!fits).then_some(stated)
 }
 
-/// The version that a server running this exact image reports. A tag such as `latest` can
-/// resolve to another image at the next pull, so it proves nothing.
+/// The version that a server running this exact image reports. Returns `None` unless the image has
+/// a digest or a version tag, because a tag such as `latest` can resolve to another image at the
+/// next pull.
 pub(crate) fn by_server<'a>(image: &str, observed: &'a Observation) -> Option<&'a Version> {
     let is_fixed = image.contains('@') || tagged(image).is_some();
     reported(observed).find_map(|(other, version)| (is_fixed && other == image).then_some(version))
 }
 
-/// The newest version among the voters, if the chart's template has an older one. Any pod that
-/// restarts is then downgraded.
+/// The newest version among the voters of a Helm chart cluster, if the pod template has an older
+/// one. A pod on that version is downgraded when it is recreated.
 pub(crate) fn downgraded_from(observed: &Observation) -> Option<Version> {
     observed.cluster.known()?.chart.as_ref()?;
     let voters = observed.voters.known()?;

@@ -40,8 +40,8 @@ impl Leader<'_> {
     }
 }
 
-/// Whether no server claims to be the leader, and every running server other than `pod` has
-/// responded to confirm that.
+/// Whether the cluster is known to have no leader: no server claims to lead, and every running
+/// server in `workload`, except the one in `pod`, has responded.
 #[must_use]
 pub fn nobody_leads_but_for(observed: &Observation, workload: &Workload, pod: &Pod) -> bool {
     let runs = |other: &Pod| matches!(other.container, ContainerState::Running { .. });
@@ -58,8 +58,9 @@ pub fn nobody_leads_but_for(observed: &Observation, workload: &Workload, pod: &P
 /// Returns the agreed leader.
 ///
 /// Exactly one server must report `is_self`, a majority (including that server) must name it as
-/// leader, and no server may name another. A standby that names another server has not yet seen a
-/// change of leader, and baoctl does not act during a change.
+/// leader, and no server may name another. Servers that a blue/green run is removing are ignored. A
+/// standby that names another server has not yet seen a change of leader, and baoctl does not act
+/// during a change.
 ///
 /// # Errors
 /// Returns a blocker if the voters cannot be read, or if there is no leader, more than one, or no

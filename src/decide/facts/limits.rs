@@ -8,14 +8,14 @@ use std::time::Duration;
 /// (`docs/facts/openbao.md` O6: exit after 10.0 s, gap 9.98 s). This adds a margin of 2 s.
 pub const LEADER_SETTLES: Duration = Duration::from_secs(12);
 
-/// The minimum time between the two readings at which a server must be caught up. It equals the
-/// update interval of autopilot's state (O29), and is long enough for a leader under load to commit
-/// more than one batch of entries.
+/// The minimum time between the two checks that a server must pass to count as caught up. It equals
+/// the update interval of autopilot's state (O29), and is long enough for a leader under load to
+/// commit more than one batch of entries.
 pub const READING_INTERVAL: Duration = Duration::from_secs(2);
 
 /// How long the OpenBaoCluster and the StatefulSets must stay unchanged after the operator
-/// acknowledges the pause, and before the status is completed. This outlasts a reconciliation that
-/// was in progress: the operator reacts to a status write within about 0.1 s
+/// acknowledges the pause, and again before baoctl writes the final status. A reconciliation in
+/// progress finishes within this time: the operator reacts to a status write within about 0.1 s
 /// (`docs/facts/operator.md` P19).
 pub const STILL_ACKNOWLEDGED: Duration = Duration::from_secs(1);
 
@@ -28,12 +28,12 @@ pub const STILL_UNACKNOWLEDGED: Duration = Duration::from_secs(10);
 /// six consecutive step-downs alternated between the same two servers (O7).
 pub const TRIES_TO_LEAD_FIRST: usize = 4;
 
-/// How many times a run may evict pods with the same name: once for the upgrade, and once more if
-/// the pod broke or was lost meanwhile. A third eviction would indicate a loop.
+/// How many times one process may evict pods with the same name: once for the upgrade, and once
+/// more if the pod broke or was lost meanwhile. A third eviction would indicate a loop.
 pub const REPLACEMENTS_OF_ONE_POD: usize = 2;
 
-/// The maximum number of step-downs for the last old leader, if it is re-elected or ignores the
-/// request (`docs/facts/openbao.md` O31).
+/// The maximum number of times that baoctl asks a leader to step down, if that server is re-elected
+/// or ignores the request (`docs/facts/openbao.md` O31).
 pub const TRIES_TO_STEP_DOWN: usize = 3;
 
 /// The minimum time between two step-down attempts (invariant L4).
@@ -70,9 +70,9 @@ pub const TRANSFER_BEGINS: Duration = Duration::from_millis(450);
 /// The polling interval while leadership moves.
 pub const RECHECK_LEADER: Duration = Duration::from_millis(50);
 
-/// The polling interval during a blue/green cutover, while clients wait to be routed to the new
-/// leader. It adds directly to their outage. On real servers, writes stopped for 676 ms with a 50
-/// ms interval, compared with 606 ms for a step-down alone.
+/// The polling interval during a blue/green cutover. Clients wait for baoctl to point the Service
+/// at the new leader, so this interval adds to their outage. On real servers, writes stopped for
+/// 676 ms with an interval of 50 ms, compared with 606 ms for a step-down alone.
 pub const RECHECK_CUTOVER: Duration = Duration::from_millis(15);
 
 /// The polling interval for state that only the servers report.

@@ -9,8 +9,8 @@ use crate::model::{
     workload::{ContainerState, Pod},
 };
 
-/// Classes of broken pods. Each has its own timeout: an image that is missing
-/// stays missing, a volume may take minutes to move.
+/// Why a pod fails to start. Each class has its own timeout: for example, a missing image stays
+/// missing, but a volume may need minutes to move to another node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Class {
     /// The image cannot be pulled.
@@ -92,8 +92,8 @@ pub fn own(pod: &Pod) -> Option<Class> {
     of(&pod.container, pod.restarts)
 }
 
-/// Whether a new image could fix the pod: the OpenBao container cannot be pulled or keeps exiting.
-/// A missing object that its configuration references does not count.
+/// Whether a new image could fix the pod: the OpenBao container's image cannot be pulled, or the
+/// container keeps exiting. A configuration error, such as a missing Secret, does not count.
 #[must_use]
 pub fn new_template_may_fix(pod: &Pod) -> bool {
     pod.unschedulable.is_none() && matches!(own(pod), Some(Class::Image | Class::CrashLoop))

@@ -22,7 +22,7 @@ pub fn not_ready(pod: &Pod) -> Blocker {
 }
 
 /// Returns `Sidecar` or `ReadinessGate` if one of those keeps the pod from being Ready although the
-/// OpenBao container is ready. That may resolve, but does not depend on OpenBao.
+/// OpenBao container is ready. The pod may still become Ready, but that does not depend on OpenBao.
 fn beside(pod: &Pod) -> Option<&'static str> {
     if !pod.container_ready {
         None

@@ -31,12 +31,13 @@ const SETUP_FAILED: &str = "its setup after unsealing failed";
 /// Part of the error with which an old server fails to become active.
 pub(crate) const NEWER_HAS_LED: &str = "failed to load response wrapping policy";
 
-/// Whether a server logged that it cannot lead because a newer version has.
+/// Whether this log line shows that the server cannot become active because a newer version has
+/// been leader.
 pub(crate) fn shows_newer_leader(line: &str) -> bool {
     can_be_a_failure(line) && line.contains(NEWER_HAS_LED) && line.contains("check-and-set")
 }
 
-/// The newest cause that a log names.
+/// The most recent cause of failure that a log shows.
 #[must_use]
 pub fn cause(log: &[String]) -> Option<Cause<'_>> {
     causes(log).next()
@@ -87,7 +88,7 @@ pub(crate) fn causes(log: &[String]) -> impl Iterator<Item = Cause<'_>> {
         if !can_be_a_failure(text) {
             return None;
         }
-        // A later start shows that a startup error is resolved.
+        // Ignore a startup error or corruption if the server started successfully afterwards.
         let is_resolved = started.is_some_and(|started| index < started);
         let what = startup_error(text).filter(|_| !is_resolved);
         let is_corrupt = is_crash(text)
@@ -168,8 +169,8 @@ fn is_crash(line: &str) -> bool {
     starts.iter().any(|start| line.starts_with(start))
 }
 
-/// Whether a stack trace starts in the database library, which panics on damaged pages and faults
-/// on a truncated file.
+/// Whether a stack trace starts in bbolt, the database that stores the Raft data. It panics on
+/// damaged pages, and causes a memory fault on a truncated file.
 fn crashed_in_database(trace: &[String]) -> bool {
     let lines = trace
         .iter()
@@ -188,8 +189,8 @@ pub(crate) fn is_setup_failure(cause: &Cause<'_>) -> bool {
     [TOO_OLD_TO_LEAD, AUDIT_SETUP_FAILED, SETUP_FAILED].contains(&cause.what)
 }
 
-/// The lines to show as evidence: the one that names the cause. Without one, the error that the
-/// server repeats most, or else its last lines.
+/// The log lines to show as evidence: the one that names the cause. If the cause is unknown,
+/// returns the error that the server repeats most often, or else the last three lines.
 pub(crate) fn quotable<'a>(log: &'a [String], cause: Option<Cause<'a>>) -> Vec<&'a str> {
     const LAST_LINES: usize = 3;
     let lines = || log.iter().map(String::as_str);

@@ -22,7 +22,8 @@ pub(crate) fn is_locked(run: &RunRecord, observed: &Observation) -> bool {
     })
 }
 
-/// Whether the stored record equals `run`, and the operator is paused if the run requires that.
+/// Whether the record stored in the cluster equals `run`, and the operator is paused if the run
+/// requires that.
 pub(crate) fn is_recorded(run: &RunRecord, observed: &Observation) -> bool {
     seen(observed, |cluster| {
         let stored = cluster.run.known().and_then(Option::as_ref);
@@ -30,9 +31,10 @@ pub(crate) fn is_recorded(run: &RunRecord, observed: &Observation) -> bool {
     })
 }
 
-/// Whether the run has set the template's image but has not yet pinned the resulting revision. An
-/// admission webhook may have rewritten the image, and the response that showed this may be lost.
-/// In that case, baoctl's `managedFields` entry shows that it set the image.
+/// Whether a `--set-image` run has written the image to the pod template, but has not yet stored
+/// the resulting revision in its record. The template may show another image, because an admission
+/// webhook can rewrite it and the response to the write can be lost. In that case, a new revision
+/// and baoctl's `managedFields` entry show that the write succeeded.
 pub(crate) fn has_set_its_image(run: &RunRecord, voters: &Workload) -> bool {
     let has_moved = || run.target.revision.as_ref() != Some(&voters.update_revision);
     run.template_image == Some(TemplateImage::Pending)
@@ -51,10 +53,10 @@ pub(crate) fn is_declared(run: &RunRecord, cluster: &Cluster) -> bool {
         && cluster.spec.image.as_deref() == Some(run.target.image.as_str())
 }
 
-/// Whether the run has only taken control of the cluster: the spec still has the original version,
-/// and the status shows no upgrade in progress. During a blue/green phase, green may have voters
-/// even if `spec.version` was reverted, and an operator that finds that combination deletes green
-/// (`docs/facts/operator.md` P33).
+/// Whether the upgrade itself has not started: the spec still has the original version, which
+/// differs from the target, and the status shows no upgrade in progress. The spec alone is not
+/// enough. During a blue/green phase, green may have voters even if `spec.version` was reverted,
+/// and the operator would then delete green (`docs/facts/operator.md` P33).
 #[must_use]
 pub fn is_untouched(run: &RunRecord, cluster: &Cluster) -> bool {
     let has_colours = match &cluster.status.blue_green {

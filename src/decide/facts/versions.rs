@@ -1,5 +1,5 @@
-//! Rules about OpenBao versions. The data is in `model::version_data`; a run uses the built-in
-//! copy.
+//! Rules about OpenBao versions. The data is in `model::version_data`; a run uses the copy that is
+//! built into baoctl.
 
 use crate::model::{
     blue_green_run::Until, record::RunRecord, version::Version, version_data::VersionData,
@@ -15,14 +15,15 @@ pub fn is(text: &str, version: &Version) -> bool {
     text.parse().is_ok_and(|parsed: Version| parsed == *version)
 }
 
-/// Whether an upgrade is irreversible: after a server of the target has been the leader, no server
-/// of the source can lead again.
+/// Whether an upgrade is irreversible: once a server on `to` has been the leader, no server on
+/// `from` can lead again. That moment is the upgrade's point of no return.
 #[must_use]
 pub fn is_one_way(from: &Version, to: &Version) -> bool {
     VersionData::built_in().is_irreversible(from, to)
 }
 
-/// Whether the upgrade is irreversible and, by its record, has not passed its point of no return.
+/// Whether the run has yet to pass a point of no return: the upgrade is irreversible, the record
+/// does not show that the new version has led, and the run does not stop before promoting green.
 #[must_use]
 pub fn has_point_of_no_return_ahead(run: &RunRecord) -> bool {
     let passed = run
@@ -32,8 +33,8 @@ pub fn has_point_of_no_return_ahead(run: &RunRecord) -> bool {
     is_one_way(&run.from, &run.target.version) && !passed && !stops_before_the_door(run)
 }
 
-/// Whether a blue/green run was asked to stop before promotion, while only the old version can
-/// lead.
+/// Whether a blue/green run was asked to stop before green is promoted (`--until ready`). Until
+/// then, only the old version can lead.
 #[must_use]
 pub fn stops_before_the_door(run: &RunRecord) -> bool {
     run.blue_green
