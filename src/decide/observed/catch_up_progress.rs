@@ -11,8 +11,8 @@ pub struct CatchUp {
     closer_at: Duration,
 }
 
-/// The lag must shrink by at least 1/`STEPS` of its initial value to count as progress. This
-/// ensures that the wait for a server that never quite catches up times out.
+/// The lag must shrink by at least 1/`STEPS` of its initial value to count as progress. Progress
+/// restarts the timeout, so smaller gains could keep the run waiting indefinitely.
 const STEPS: u64 = 60;
 
 impl CatchUp {

@@ -1,4 +1,5 @@
-//! Counts the readings that show that a server has caught up with the leader.
+//! Checks that a server has caught up with the leader. Each observation of its applied Raft index
+//! is a reading, and two readings must reach the required index.
 
 use std::time::Duration;
 
@@ -7,7 +8,7 @@ use crate::decide::facts::limits::READING_INTERVAL;
 /// The catch-up readings of one pod.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Reading {
-    /// The index that the server must apply for the next reading to count.
+    /// The index that the server must have applied for the next reading to count.
     pub mark: Option<u64>,
     /// The number of readings that counted, at most 2.
     pub count: u8,
@@ -17,13 +18,14 @@ pub struct Reading {
 
 impl Reading {
     /// Records a reading of the server's applied index. It counts if the server has applied an
-    /// index that the leader had committed *earlier*. A follower learns the commit index only with
-    /// the next append, so under load it may always trail by one (`docs/facts/openbao.md` O19).
+    /// index that the leader had committed *earlier*, and `READING_INTERVAL` has passed since the
+    /// last reading that counted. A follower learns the commit index only with the next append, so
+    /// under load it may always trail by one (`docs/facts/openbao.md` O19).
     ///
-    /// The first reading requires an entry committed after the server started. Equal indexes prove
-    /// nothing: after a restart, the leader may dial the old pod's address for 10 s, while the new
-    /// server is Ready and responds but receives no entries. On a real cluster, removing another
-    /// voter then stopped writes for up to 4.5 s.
+    /// The first reading requires an entry that was committed after the server first responded.
+    /// Equal indexes prove nothing: after a restart, the leader may dial the old pod's address for
+    /// 10 s, while the new server is Ready and responds but receives no entries. On a real cluster,
+    /// removing another voter then stopped writes for up to 4.5 s.
     pub(crate) fn note(&mut self, applied: u64, committed: Option<u64>, now: Duration) {
         let Some(mark) = self.mark else {
             self.mark = committed.map(|index| index + 1);

@@ -1,8 +1,8 @@
-//! State accumulated across observations: readings of the applied index, how long resources have
-//! been unchanged, and how long each wait has lasted.
+//! State accumulated across observations, such as each server's catch-up progress, how long
+//! resources have been unchanged, and how long each wait has lasted.
 //!
-//! It is kept only in memory. A resumed run starts with an empty history, which only makes it wait
-//! longer.
+//! It is kept only in memory. A resumed run starts with an empty history, so it repeats its checks
+//! and restarts its timeouts.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -54,7 +54,7 @@ pub struct History {
     pub commits: Commits,
     /// When the leader's committed index was last seen to change.
     pub last_commit_at: Duration,
-    /// The catch-up readings of each pod, by UID.
+    /// How often each pod's server was observed to have caught up with the leader, by pod UID.
     pub readings: BTreeMap<String, Reading>,
     /// The progress of each pod that is still catching up, by UID.
     pub catch_ups: BTreeMap<String, CatchUp>,
@@ -69,11 +69,12 @@ pub struct History {
     pub step_downs: Vec<StepDown>,
     /// The evidence needed to evict a leader whose step-down hangs.
     pub step_down_watch: StepDownWatch,
-    /// The evidence that no voter of the old version can lead.
+    /// The evidence that the cluster has no leader because the old version can no longer lead.
     pub stranded: OutageWatch,
-    /// The UIDs of the pods that this process released for replacement, and when.
+    /// The pods that this process evicted or allowed a controller to replace, by UID, with the time
+    /// at which it did so.
     pub released: BTreeMap<String, Duration>,
-    /// The names of the pods that this process evicted, with one entry for each eviction.
+    /// The names of the pods that this process evicted or deleted, with one entry for each time.
     pub evicted: Vec<PodName>,
     /// The UIDs of the pods whose servers have shown that they can become active.
     pub could_lead: BTreeSet<String>,
@@ -81,7 +82,8 @@ pub struct History {
     pub could_not_lead: BTreeSet<String>,
     /// Set if another user or controller unpaused the operator while this process ran the upgrade.
     pub unpaused: Option<Unpaused>,
-    /// Whether this process itself has the operator unpaused.
+    /// Tracks whether this process has temporarily unpaused the operator to render the pod
+    /// template.
     pub rendering: RenderWindow,
     /// The latest refused eviction.
     pub refused: Option<Refusal>,
@@ -93,9 +95,10 @@ pub struct History {
     /// Whether this process has stored its run record and, if the run requires it, paused the
     /// operator.
     pub begun: bool,
-    /// The pools whose pod template this process has set to the target image.
+    /// The StatefulSets whose pod template this process has set to the target image.
     pub image_set: Vec<Pool>,
-    /// The progress last published, as `(partition, completed)`.
+    /// The progress that this process last wrote to `status.upgrade`: the partition and the
+    /// ordinals of the upgraded pods.
     pub published: Option<(u32, Vec<u32>)>,
     /// Whether this process has written the final status.
     pub completed: bool,
@@ -107,7 +110,7 @@ pub struct History {
     pub hook: HookSeen,
     /// The Raft node ID of each new server, by pod UID; `None` if it could not be determined.
     pub identities: BTreeMap<String, Option<Identity>>,
-    /// The latest reading of the Services, if the run tracks any.
+    /// The result of the latest read of the Services, if the run checks any.
     pub services: Option<Fact<Vec<Service>>>,
     /// The number of leader changes observed.
     pub leader_moves: u32,
@@ -134,9 +137,9 @@ impl History {
             .known()
             .is_some_and(|it| self.rendering.observe(it))
         {
-            // The operator was just paused again after rendering. Wait for it to finish its
-            // reconciliation, and publish the progress again to remove the failure that held it
-            // back.
+            // The operator was just paused again after rendering the template. Wait for it to
+            // finish its reconciliation. Also write `status.upgrade` again, to remove the failure
+            // that baoctl put there to keep the operator from replacing pods.
             (self.operator_quiet, self.published) = (false, None);
         }
         // Remember an external unpause even after the operator is paused again, because the effects
@@ -231,8 +234,8 @@ impl History {
         self.readings = seen;
     }
 
-    /// The number of readings (at most 2) at which this pod had caught up, and the index that it
-    /// must apply next.
+    /// How many times (at most 2) this pod's server was observed to have caught up, and the index
+    /// that it must apply for the next observation to count.
     #[must_use]
     pub fn readings(&self, pod: &PodRef) -> (u8, Option<u64>) {
         self.readings
@@ -246,14 +249,15 @@ impl History {
         self.catch_ups.get(&pod.uid)
     }
 
-    /// How often this process evicted a pod of this name.
+    /// How many times this process evicted or deleted a pod with this name.
     #[must_use]
     pub fn times_replaced(&self, name: &PodName) -> usize {
         let same = self.evicted.iter().filter(|evicted| *evicted == name);
         same.count()
     }
 
-    /// How long the cluster resource and the StatefulSets have been unchanged.
+    /// How long the cluster resource, the StatefulSets and the set of active Jobs have been
+    /// unchanged.
     #[must_use]
     pub fn still_for(&self, now: Duration) -> Duration {
         now.saturating_sub(self.still_since)
@@ -297,8 +301,8 @@ impl History {
                 }
             }
             Action::ClearFailure { pod } => drop(self.released.insert(pod.uid.clone(), now)),
-            // The hold cancels any release by partition, so those pods are no longer about to be
-            // replaced.
+            // Raising the partition or setting `OnDelete` stops Kubernetes from replacing the pods
+            // that a lower partition had released.
             Action::Hold { .. } => self.released.clear(),
             Action::Begin { .. } => self.begun = true,
             Action::SetImage { pool, .. } => self.image_set.push(*pool),
@@ -339,9 +343,10 @@ impl History {
         }
     }
 
-    /// Records that an action's response was lost. A step-down is assumed to be in progress: if it
-    /// is not, the leader keeps responding and the step-down expires. A hold is also assumed to
-    /// have succeeded: if it did not, the partition still shows which pods are released.
+    /// Records an action whose response was lost. A step-down, `Hold`, membership change or unpause
+    /// is assumed to have succeeded. If a step-down did not, the leader keeps responding and the
+    /// step-down expires. If a `Hold` did not, the observed partition still shows which pods
+    /// Kubernetes may replace.
     pub fn unanswered(&mut self, action: &Action, now: Duration) {
         if matches!(
             action,

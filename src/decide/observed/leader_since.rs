@@ -6,7 +6,7 @@ use jiff::Timestamp;
 
 use crate::{decide::facts::leadership::Leader, model::names::PodRef};
 
-/// A period of leadership.
+/// An uninterrupted period in which one server is the leader.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LeaderSince {
     /// The leader's pod.
@@ -45,9 +45,9 @@ impl LeaderSince {
     /// seconds for an unresponsive server after the leader has responded.
     pub(crate) fn has_begun_again(&self, leader: &Leader<'_>) -> bool {
         let active = active_time(leader);
-        // Allow one second, because the server's time is truncated to whole seconds. Also require a
-        // changed start time: if the server's clock was set back, the start is in the future at
-        // every observation.
+        // Allow one second, because the server's time is truncated to whole seconds. Also require
+        // that `active_time` has changed: if the server's clock was set back, an unchanged
+        // `active_time` would look like a new election at every observation.
         active != self.active_time
             && matches!((active, self.seen_at), (Some(active), Some(seen))
                 if active > seen + Duration::from_secs(1))

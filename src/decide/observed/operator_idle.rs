@@ -1,4 +1,5 @@
-//! Whether the operator has stopped, based on its status condition and on changes to resources.
+//! Detects that the paused operator has stopped working, from its status condition and from changes
+//! to the resources that it manages.
 
 use crate::model::{cluster::Cluster, observation::Observation};
 

@@ -1,4 +1,5 @@
-//! The evidence that `no_old_leader` requires before it acts on an outage.
+//! Collects the evidence that the cluster has no leader because the old version can no longer lead.
+//! `no_old_leader` acts on it.
 
 use std::time::Duration;
 

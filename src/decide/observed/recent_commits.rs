@@ -1,8 +1,8 @@
 //! Checks that a server is still following the leader.
 //!
-//! A server that was caught up at two readings may have been cut off since, and would keep
-//! reporting its old index. Only an entry committed during the last few observations shows that it
-//! still receives entries, and so that the remaining voters could commit.
+//! A server that had caught up may have been cut off since, and would keep reporting its old index.
+//! Only a recently committed entry shows that it still receives entries. baoctl checks this before
+//! it removes a pod, so that the remaining voters can still commit.
 
 use std::time::Duration;
 

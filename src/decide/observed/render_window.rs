@@ -1,4 +1,5 @@
-//! The period in which this process has the operator unpaused to render a template.
+//! Tracks the period during which this process unpauses the operator so that it renders the pod
+//! template.
 
 use crate::model::cluster::Cluster;
 
@@ -24,8 +25,8 @@ impl RenderWindow {
         self.opened_at = Some(self.generation);
     }
 
-    /// Returns true if this observation shows the operator paused again. That requires a newer
-    /// generation: at the same one, the write that unpauses it may still arrive.
+    /// Returns true if this is the first observation that shows the operator paused again. That
+    /// requires a newer generation: at the same one, the write that unpauses it may still arrive.
     pub(crate) fn observe(&mut self, cluster: &Cluster) -> bool {
         self.generation = cluster.generation;
         let is_paused = cluster.spec.paused == Some(true);

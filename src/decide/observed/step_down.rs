@@ -1,4 +1,5 @@
-//! A requested step-down, and the evidence that `hung_step_down` requires about it.
+//! Tracks a requested step-down, and collects the evidence needed to evict the leader if the
+//! step-down hangs.
 
 use std::{collections::BTreeSet, time::Duration};
 

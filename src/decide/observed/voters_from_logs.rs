@@ -12,8 +12,8 @@ use crate::model::{
 
 use super::history::History;
 
-/// Text that appears in every log line that lists the members. A leader logs such a line at each
-/// change, and every server logs one at startup.
+/// Text that appears in every log line that lists the Raft members. The leader logs such a line at
+/// each membership change, and every server logs one at startup.
 pub const LISTS_MEMBERS: &str = " configuration: ";
 
 /// The members as a log lists them.
@@ -33,8 +33,9 @@ pub fn newest<'l>(lines: impl IntoIterator<Item = &'l str>, pods: &[PodName]) ->
     lists.max_by_key(|listed| listed.at)
 }
 
-/// Stores the list in the history, unless a leader has reported the members more recently. Returns
-/// true if the stored members changed.
+/// Stores the list in the history, unless a leader has reported the members since the list was
+/// logged. `at` is the current wall-clock time, and `now` the same moment on the history's clock.
+/// Returns true if the stored members changed.
 pub fn learn(history: &mut History, listed: Listed, at: Timestamp, now: Duration) -> bool {
     let ago = |(_, led): &(PodName, Duration)| now.saturating_sub(*led);
     let told = history.last_led.as_ref().map(ago);
