@@ -32,15 +32,16 @@ pub fn at_rest_with(cluster: &Cluster, version: &str) -> bool {
         && cluster.status.operation_lock.is_none()
 }
 
-/// Whether the final status was written for this run. A restart changes no version, and the lock
-/// may have been removed externally, so a restart counts only if this process completed it.
+/// Whether the cluster is idle on the run's target version, which shows that the final status was
+/// written. That proves nothing for a restart, because the version does not change and the lock may
+/// have been removed externally. A restart therefore counts only if this process wrote the status.
 pub(crate) fn is_at_rest(world: &World<'_>, cluster: &Cluster) -> bool {
     at_rest_with(cluster, &world.run.target.version.to_string())
         && (world.history.completed || !world.run.is_restart())
 }
 
-/// Whether this process or an earlier one completed the status, so that only the final cleanup
-/// remains.
+/// Whether the spec requests the run's target, and the status has it as the current version with no
+/// upgrade in progress. This is so once any process has written the final status.
 pub(crate) fn is_completed(run: &RunRecord, cluster: &Cluster) -> bool {
     let current = cluster.status.current_version.as_deref();
     current.is_some_and(|current| is(current, &run.target.version))
@@ -58,8 +59,8 @@ pub(crate) fn asks_for_target(run: &RunRecord, cluster: &Cluster) -> bool {
         }
         let before = run.from_image.as_deref();
         let own = repository(&target.image);
-        // An upgrade that was taken over uses the template's image, which the operator may have
-        // pinned to a digest.
+        // If the run took over the operator's upgrade, its target is the template's image, which
+        // the operator may have pinned to a digest.
         let is_own = target.image == format!("{own}:{}", cluster.spec.version)
             || run.took_over && run.superseded.is_none();
         before.is_none_or(|before| repository(before) == own) && is_own
@@ -69,8 +70,9 @@ pub(crate) fn asks_for_target(run: &RunRecord, cluster: &Cluster) -> bool {
         && image.map_or_else(is_the_operators, |image| *image == target.image)
 }
 
-/// The next step to restore a StatefulSet to the operator's idle state. Returns `None` if it is
-/// already in that state or does not exist.
+/// The next step to restore a StatefulSet's normal update strategy and remove the annotations added
+/// for the upgrade. Returns `None` once the controller has observed that, or if the StatefulSet was
+/// not observed.
 #[must_use]
 pub fn unheld(world: &World<'_>, kind: Pool) -> Option<Decision> {
     let workload = world.observed.workload(kind)?;

@@ -99,9 +99,9 @@ pub(crate) fn add_rendering(plan: &mut Plan, run: &RunRecord, observed: &Observa
     }
 }
 
-/// The next step of a hand-over. Every pod must be healthy, the old pods must be held by the
-/// partition, and the status must show the progress. The operator keeps the partition until it
-/// upgrades the next pod.
+/// The next step of a hand-over. Before the operator is unpaused, every pod must be healthy, the
+/// partition must be above all old pods, and the status must show the progress. The operator keeps
+/// the partition until it upgrades the next pod.
 pub(crate) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
     if let Fact::Unknown(why) = &world.observed.read_replicas {
         return Decision::unseen("the read replicas", why);
@@ -116,8 +116,8 @@ pub(crate) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
         }
         let old = not_on_target(world, workload);
         let needed = old.iter().map(|pod| pod.ordinal + 1).max().unwrap_or(0);
-        // Always use a partition here, even if `OnDelete` is the safer hold during a run: the
-        // unpaused operator turns `OnDelete` into a partition of 0 (`docs/facts/operator.md` P20).
+        // Always use a partition here, even if `OnDelete` is safer during a run: the unpaused
+        // operator turns `OnDelete` into a partition of 0 (`docs/facts/operator.md` P20).
         let holds = matches!(workload.strategy, UpdateStrategy::RollingUpdate { partition, .. } if partition >= needed);
         if !holds {
             let hold = Hold::Partition(needed);

@@ -1,5 +1,5 @@
-//! Keeps baoctl from changing a cluster that moves between API groups. A change to the old
-//! object stops the migration, and the new operator does not see it
+//! Keeps baoctl from changing an OpenBaoCluster that is being migrated to another API group. A
+//! change to the object in the old group stops the migration, and the new operator does not see it
 //! (`docs/facts/operator.md` P44).
 
 use crate::model::{

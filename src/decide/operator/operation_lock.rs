@@ -40,9 +40,9 @@ pub(crate) fn own(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         return Some(Decision::Done);
     }
     if world.history.begun && stored.is_none() {
-        // Hold the pods before halting, because replacing the whole OpenBaoCluster removes
-        // `spec.paused` as well as the record. Write only a partition: the unpaused operator would
-        // undo `OnDelete`.
+        // Keep Kubernetes from replacing the old pods before halting. If the whole OpenBaoCluster
+        // was overwritten, `spec.paused` is gone along with the record. Write only a partition: the
+        // unpaused operator would undo `OnDelete`.
         let lasts = |act: &Action| {
             matches!(
                 act,
@@ -118,9 +118,9 @@ pub(crate) fn record_removed() -> Halt {
     )
 }
 
-/// Handles an operator that was unpaused during the run. Holds the pods with the partition, which
-/// the operator does not change, then pauses it again and halts so that the user can decide who
-/// continues.
+/// Handles an operator that another user or controller unpaused during the run. Keeps Kubernetes
+/// from replacing the old pods, pauses the operator again, and halts so that the user can decide
+/// whether baoctl or the operator continues.
 fn unpaused(world: &World<'_>, paused: bool) -> Option<Decision> {
     let unpaused = world.history.unpaused.as_ref()?;
     if let Some(hold) = safe_to_unpause::before_leaving(world) {
@@ -156,7 +156,8 @@ fn lock(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     match &cluster.status.operation_lock {
         Some(lock) if lock.holder == holder => None,
         Some(lock) => {
-            // This process holds the lease, so a lock held by baoctl belongs to a dead run.
+            // This process holds the Lease that allows only one baoctl process at a time, so any
+            // other baoctl holder of the lock is no longer running.
             let takes_over = world.driver_change.takes_over() && lock.may_be_taken_over();
             let may = takes_over || lock.is_baoctl();
             // During a takeover, take the lock again if a reconciliation that began before the
@@ -216,8 +217,8 @@ pub fn is_held_by(run: &RunRecord, cluster: &Cluster) -> bool {
         && matches!(&cluster.run, Fact::Known(Some(stored)) if stored == run)
 }
 
-/// Whether the run holds the lock but has not yet written its record. Stopping here would leave a
-/// lock that `resume` cannot find a run for.
+/// Whether the run holds the lock but has not yet written its record. Stopping here would leave the
+/// cluster locked, with no run for `resume` to continue.
 #[must_use]
 pub fn is_only_locked(run: &RunRecord, cluster: &Cluster) -> bool {
     is_locked_by(run, cluster) && cluster.run == Fact::Known(None)
@@ -228,8 +229,9 @@ fn is_locked_by(run: &RunRecord, cluster: &Cluster) -> bool {
     lock.is_some_and(|lock| lock.holder == run.holder())
 }
 
-/// Waits until the operator has stopped. Returns `None` once it has acknowledged the pause or has
-/// written nothing for a whole reconciliation period.
+/// Waits until the paused operator has stopped working. Returns `None` once it has no active Job,
+/// and the OpenBaoCluster and StatefulSets have been unchanged for long enough. That time is longer
+/// if the operator has not acknowledged the pause.
 pub(crate) fn quiet(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     if world.history.operator_quiet {
         return None;
@@ -245,7 +247,7 @@ pub(crate) fn quiet(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     None
 }
 
-/// Why the operator does not count as stopped yet.
+/// Why the paused operator may still be working. Returns `None` if it has stopped.
 #[must_use]
 pub fn unquiet(world: &World<'_>, cluster: &Cluster) -> Option<Blocker> {
     match &world.observed.active_jobs {

@@ -1,4 +1,5 @@
-//! A run's target is pinned: the run halts if the spec is changed to anything else (S9).
+//! Detects changes to the spec that conflict with the run's target. The target is fixed, so such a
+//! change halts the run (S9).
 
 use serde_json::json;
 
@@ -31,9 +32,9 @@ pub(crate) fn target_changed(world: &World<'_>, cluster: &Cluster) -> Option<Hal
         return halt(what);
     }
     let declared = is(&cluster.spec.version, &run.target.version);
-    // Check the image only after this process has published its progress, or in a restart. A run
-    // may be resumed with another image, and the spec keeps the earlier one until the new one is
-    // declared.
+    // Check the image only after this process has written `status.upgrade`, or in a restart. A run
+    // may be resumed with another image, and the spec keeps the earlier one until baoctl updates
+    // it.
     let image = cluster.spec.image.as_deref();
     if declared
         && (world.history.published.is_some() || run.is_restart())
@@ -49,7 +50,8 @@ pub(crate) fn target_changed(world: &World<'_>, cluster: &Cluster) -> Option<Hal
 }
 
 /// Describes an unexpected `spec.version` and who wrote it. The target is always expected. The
-/// run's earlier versions are expected only until the target is published.
+/// run's original version and earlier targets are expected only until `status.upgrade` names the
+/// target.
 #[must_use]
 pub fn version_changed(run: &RunRecord, cluster: &Cluster) -> Option<String> {
     let version = cluster.spec.version.as_str();
@@ -76,10 +78,10 @@ pub fn version_changed(run: &RunRecord, cluster: &Cluster) -> Option<String> {
     ))
 }
 
-/// Describes the spec if it was reverted during a blue/green run. Phases are written only after the
-/// target is declared (S9), so a phase without that target means that the spec was changed. An
-/// operator that finds the current version in the spec during a phase deletes green
-/// (`docs/facts/operator.md` P33).
+/// Describes the spec if it was changed away from the target during a blue/green upgrade. baoctl
+/// writes a phase to the status only after it has written the target to the spec (S9), so a phase
+/// without that target means that the spec was changed. If the spec has the current version again
+/// during a phase, the operator deletes green (`docs/facts/operator.md` P33).
 #[must_use]
 pub fn taken_back(run: &RunRecord, cluster: &Cluster) -> Option<String> {
     let colours = run
@@ -120,8 +122,8 @@ pub(crate) fn patch_to_target(run: &RunRecord, cluster: &ClusterRef) -> Command 
     command.merge_patch(&json!({ "spec": spec }))
 }
 
-/// Whether the target was declared and published, by this process or an earlier
-/// one of the same run.
+/// Whether `status.upgrade` names the run's target. baoctl writes that only after it has updated
+/// the spec.
 fn has_begun(run: &RunRecord, cluster: &Cluster) -> bool {
     let upgrade = cluster.status.upgrade.as_ref();
     upgrade.is_some_and(|upgrade| is(&upgrade.target_version, &run.target.version))

@@ -1,4 +1,5 @@
-//! The progress in `status.upgrade`, which the operator and people read.
+//! Publishes a rolling upgrade's progress by writing it to the OpenBaoCluster's `status.upgrade`,
+//! where the operator and users read it.
 
 use super::at_rest::is_completed;
 use crate::{
@@ -20,8 +21,9 @@ use crate::{
     },
 };
 
-/// Publishes the progress only if the run would otherwise wait or stop. The write must not delay
-/// the replacement of a pod, or clients that are waiting for a leader.
+/// Replaces `decision` with a pending progress write, unless it is an action or a wait that is
+/// about to end. The write must not delay the replacement of a pod, or the handling of a step-down
+/// while clients wait for a leader.
 pub(crate) fn publish_meanwhile(
     world: &World<'_>,
     cluster: &Cluster,

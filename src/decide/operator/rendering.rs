@@ -31,7 +31,8 @@ use crate::{
     },
 };
 
-/// The ID of the preflight check. If it is waived, baoctl sets the image itself.
+/// The ID of the preflight check for template rendering. If the user waives it, baoctl sets only
+/// the image and keeps the operator paused.
 pub(crate) const CHECK: &str = check_id::OPERATOR_TEMPLATE;
 
 /// The maximum number of times that one process unpauses the operator.
@@ -56,7 +57,7 @@ impl fmt::Display for Reason {
 }
 
 /// Why the operator has to render the template. Returns `None` if that is unnecessary, impossible
-/// or already done. Ignores the waiver.
+/// or already done. Does not consider whether the user waived the check.
 pub(crate) fn needed(run: &RunRecord, observed: &Observation, to: DriverChange) -> Option<Reason> {
     let is_rendered = |workload: &Workload| {
         let rendered = workload.rendered.as_ref();
@@ -73,8 +74,8 @@ pub(crate) fn due(run: &RunRecord, observed: &Observation, to: DriverChange) -> 
     needed(run, observed, to).filter(|_| !is_waived(run))
 }
 
-/// Whether the operator refuses the run's versions, and so renders nothing until the run has
-/// finished.
+/// Whether the operator refuses to upgrade between the run's versions. If so, it renders no
+/// template until the run has finished.
 pub(crate) fn is_refused(run: &RunRecord, cluster: &Cluster) -> bool {
     let to = &run.target.version;
     cluster.operator.refuses_upgrade(&run.from, to)
@@ -92,8 +93,8 @@ fn reason(run: &RunRecord, cluster: &Cluster, to: DriverChange) -> Option<Reason
     let (RunKind::Rolling, Platform::Operator(profile)) = (run.kind(), cluster.platform()) else {
         return None;
     };
-    // Skip former targets that the operator refuses, because it never rendered their listener
-    // configuration.
+    // Ignore earlier targets of this run that the operator refuses to upgrade to, because it never
+    // rendered their listener configuration.
     let former_targets = run.abandoned.iter().chain(&run.superseded);
     let mut earlier = former_targets
         .filter(|version| !profile.refuses_upgrade(&run.from, version))
@@ -191,8 +192,8 @@ pub(crate) fn start(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         return Some(Decision::Halt(halt));
     }
     for (pool, workload) in pools(observed) {
-        // Hold the pods with a partition: the unpaused operator turns `OnDelete` into a rollout
-        // (P20).
+        // Keep the pods from being replaced with a partition, not with `OnDelete`: the unpaused
+        // operator turns `OnDelete` into a rollout (P20).
         if !is_partitioned(workload) {
             let hold = Hold::Partition(workload.replicas);
             return Some(Decision::Act(Action::Hold { pool, hold }));
@@ -213,7 +214,9 @@ pub(crate) fn start(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     })
 }
 
-/// The next step while this process has the operator unpaused.
+/// The next step while this process has the operator unpaused: wait for the rendered template,
+/// record its image, and pause the operator again. Pauses it at once if Kubernetes could replace a
+/// pod.
 pub(crate) fn meanwhile(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let pause = pause_again(world)?;
     let mut pools = pools(world.observed).map(|(_, workload)| workload);

@@ -1,4 +1,6 @@
-//! Chooses how to keep Kubernetes from replacing the old pods: a partition or `OnDelete`.
+//! Chooses the *hold*: the update strategy that keeps Kubernetes from replacing the old pods. It is
+//! either a partition or `OnDelete`. baoctl *releases* a pod by evicting it or by lowering the
+//! partition.
 //!
 //! Each has a weakness. If the operator is unpaused, it turns `OnDelete` into `RollingUpdate`
 //! without a partition within 2 s, and Kubernetes then replaces every old pod, including an old
@@ -7,9 +9,9 @@
 //! the old revision, which cannot lead after the point of no return.
 //!
 //! baoctl therefore uses a partition while an old server leads, except while a pod below it is
-//! being recreated on the new revision. After the point of no return, it uses `OnDelete` if a new
-//! pod would otherwise be recreated as old. The leader is then new, so an unpaused operator would
-//! not replace it.
+//! being recreated on the new revision. After the point of no return (a new server has led in an
+//! irreversible upgrade), it uses `OnDelete` if a new pod would otherwise be recreated as old. The
+//! leader is then new, so an unpaused operator would not replace it.
 //!
 //! `minReadySeconds`, which the operator does not own either, is unsuitable as a hold.
 //! `OrderedReady` creates no pod until all lower ordinals are available, so a value left behind by
@@ -31,7 +33,7 @@ use crate::{
     },
 };
 
-/// The hold to use for a pool with these old pods. Returns `None` if there are no old pods.
+/// The hold to use for a StatefulSet with these old pods. Returns `None` if there are no old pods.
 #[must_use]
 pub fn fitting(world: &World<'_>, workload: &Workload, kind: Pool, old: &[&Pod]) -> Option<Hold> {
     let partition = old.iter().map(|pod| pod.ordinal).max()? + 1;
@@ -119,7 +121,8 @@ pub(crate) fn held(
         return decision;
     }
     // Keep `OnDelete` if an eviction is imminent: a refused eviction is retried within seconds, a
-    // wait for an entry ends with the next commit, and a server is probed in this same pass.
+    // wait for a caught-up server to apply another entry ends with the next commit, and a server's
+    // ability to lead is probed right away.
     let evicts = match &decision {
         Decision::Act(Action::Release { by, .. }) => by.is_direct(),
         Decision::Wait { blockers } => blockers.iter().all(|blocker| {
@@ -181,7 +184,8 @@ pub(crate) fn against_a_rollout(
     Some(Action::Hold { pool: kind, hold })
 }
 
-/// Checks each pool for a rollout that this run did not start, before any pod is replaced.
+/// Returns the hold that stops a rollout that this run did not start, for the first StatefulSet
+/// that has one.
 pub(crate) fn against_rollouts(world: &World<'_>) -> Option<Action> {
     [Pool::ReadReplicas, Pool::Voters]
         .into_iter()
@@ -205,7 +209,8 @@ fn is_anyone_away(world: &World<'_>, workload: &Workload) -> bool {
     })
 }
 
-/// The pods that the current template, or the target's template once it is set, would replace.
+/// The pods that still have to be replaced: those on an outdated revision, or all of them if the
+/// template does not have the target image yet.
 pub(crate) fn not_on_target<'a>(world: &World<'_>, workload: &'a Workload) -> Vec<&'a Pod> {
     workload
         .pods

@@ -1,5 +1,5 @@
-//! Determines which pods would be replaced if the operator were unpaused, and the hold that
-//! prevents it.
+//! Determines which pods would be replaced if the operator were unpaused, and the *hold* (a
+//! partition or `OnDelete`) that prevents it.
 
 use super::{
     rendering,
@@ -17,17 +17,18 @@ use crate::{
     },
 };
 
-/// The hold to write before a run stops, or after the operator was unpaused externally. Returns
-/// `None` if every pod that is not on the target is already held. If the spec no longer requests
-/// the run's target, all pods are held, as long as the old version can still lead.
+/// The action that keeps Kubernetes from replacing pods, before a run stops or after the operator
+/// was unpaused externally. This is a hold, or a pause if this process has unpaused the operator.
+/// Returns `None` if every outdated pod is already held. If the spec no longer requests the run's
+/// target, all pods are held, as long as the old version can still lead.
 ///
 /// A pod that is being replaced at that moment is recreated on the old revision, and is replaced
 /// again when the upgrade continues.
 #[must_use]
 pub fn before_leaving(world: &World<'_>) -> Option<Action> {
     if !world.run.kind().uses_partition() {
-        // No hold is needed: these StatefulSets normally use `OnDelete`, and switching them to a
-        // partition could only release pods.
+        // No hold is needed: the voters of Helm chart and blue/green clusters normally use
+        // `OnDelete`, and switching to a partition could only cause pods to be replaced.
         return None;
     }
     let cluster = world.observed.cluster.known()?;
@@ -36,7 +37,7 @@ pub fn before_leaving(world: &World<'_>) -> Option<Action> {
     }
     let declared = is(&cluster.spec.version, &world.run.target.version);
     if !declared && cluster.status.upgrade.is_none() {
-        // The target is not declared yet, so the operator cannot render a template for it.
+        // The spec does not have the target yet, so the operator cannot render a template for it.
         return None;
     }
     [Pool::ReadReplicas, Pool::Voters]
@@ -98,8 +99,8 @@ fn changes_template(run: &RunRecord, cluster: &Cluster, workload: &Workload) -> 
     target.is_image(workload.image.as_deref()) && !asks_for_it
 }
 
-/// Whether this run released every old pod at or above the partition. That is at most one pod,
-/// which passed every safety gate.
+/// Whether every old pod at or above the partition is one that this process allowed to be replaced.
+/// That is at most one pod, which passed every safety check.
 fn is_let_go(world: &World<'_>, workload: &Workload, partition: u32) -> bool {
     not_on_target(world, workload)
         .iter()
