@@ -17,21 +17,21 @@ pub fn known_bad(from: &Version, to: &Version) -> Option<&'static str> {
     VersionData::built_in().bad_pair(from, to)
 }
 
-/// Seal types that a version no longer has built in, though an older one did.
+/// The seal types that are built into `from` but not into `to`.
 #[must_use]
 pub fn removed_seals(from: &Version, to: &Version) -> &'static [&'static str] {
     static ALL: LazyLock<Vec<&str>> = LazyLock::new(|| removed(Feature::Seal, &OLDEST, &NEWEST));
     part_of(&ALL, &removed(Feature::Seal, from, to))
 }
 
-/// Storage types that a version no longer has.
+/// The storage types that `from` supports but `to` does not.
 #[must_use]
 pub fn removed_storage(from: &Version, to: &Version) -> &'static [&'static str] {
     static ALL: LazyLock<Vec<&str>> = LazyLock::new(|| removed(Feature::Storage, &OLDEST, &NEWEST));
     part_of(&ALL, &removed(Feature::Storage, from, to))
 }
 
-/// Auth methods and secrets engines that a version no longer has built in.
+/// The auth methods and secrets engines that are built into `from` but not into `to`.
 #[must_use]
 pub fn removed_plugins(from: &Version, to: &Version) -> &'static [&'static str] {
     static NAMES: LazyLock<Vec<String>> =
