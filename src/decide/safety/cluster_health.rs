@@ -83,14 +83,14 @@ pub fn cluster_health(observed: &Observation, before: Option<&Membership>) -> Cl
         }
         health.versions.push((name, version));
     }
-    // Without a Raft configuration, both blue and green servers were counted as voters. Cap the
-    // count at the size of one StatefulSet.
+    // Without a Raft configuration, the loop above counts both blue and green servers as voters.
+    // Cap the count at the size of one StatefulSet.
     health.serving = health.serving.min(listed);
     health
 }
 
-/// Returns the error if no server responds although a quorum of pods is Ready. In that case the
-/// connection to the servers is broken, not the servers themselves.
+/// Returns the error if no voter responds although a quorum of their pods is Ready. That indicates
+/// a problem with the connection to the servers, not with the servers themselves.
 #[must_use]
 pub fn nodes_unseen(observed: &Observation) -> Option<String> {
     let voters = observed.voters.known()?;

@@ -45,8 +45,8 @@ pub fn settled_leader<'a>(
     Ok(leader)
 }
 
-/// Returns the reasons why a pod is not healthy, regardless of the version that it runs. Invariants
-/// S2 and S7 both use these checks.
+/// Returns the reasons why a pod is not healthy, regardless of the version that it runs. The same
+/// checks apply before a disruption (invariant S2) and before a pod counts as upgraded (S7).
 #[must_use]
 pub fn trouble(
     pool: Pool,
@@ -219,8 +219,8 @@ pub fn is_new(pod: &Pod, workload: &Workload, record: &RunRecord) -> bool {
         && !record.restarts(&pod.pod)
 }
 
-/// Returns a blocker if a pod on the target revision reports another version, which means that the
-/// image does not contain the version in its tag.
+/// Returns a blocker if the pod's server reports a version other than the target. For a pod on the
+/// target revision, that means that the image does not contain the expected version.
 #[must_use]
 pub fn version_trouble(pod: &Pod, record: &RunRecord, observed: &Observation) -> Option<Blocker> {
     let version = observed.node(&pod.pod.name)?.version()?;

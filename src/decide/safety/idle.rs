@@ -23,7 +23,9 @@ pub(crate) fn cannot_write(observed: &Observation) -> bool {
     observed.membership.known().is_some_and(|it| it.assumed)
 }
 
-/// Whether a standby is not behind, but waits for an entry that nothing will commit.
+/// Whether this blocker is for a standby that has applied every committed entry, but needs a new
+/// one to show that it follows the leader. Requires that the run has no token and the cluster is
+/// idle, so that no entry is expected.
 pub(crate) fn needs_write(blocker: &Blocker, world: &World<'_>) -> bool {
     let Blocker::NotCaughtUp {
         applied, wanted, ..

@@ -1,5 +1,5 @@
-//! Rules for irreversible upgrades. The newest version that leads now, or is recorded as having
-//! led, determines whether an older version can still become leader.
+//! Rules for irreversible upgrades. Such an upgrade passes its *point of no return* when a server
+//! of the new version first becomes leader. After that, the old version can no longer lead.
 
 use crate::{
     decide::{
@@ -66,16 +66,17 @@ pub(crate) fn is_ahead(run: &RunRecord, observed: &Observation) -> bool {
     has_point_of_no_return_ahead(run) && shut_by(&run.from, run, observed).is_none()
 }
 
-/// Whether a snapshot taken now can replace the run's first one: there is a leader, and only the
-/// old version has led or the point of no return is still ahead. A rollback may also take one under
-/// the new version, provided that the old one can read its data.
+/// Whether a snapshot taken now can replace the one in the run record. There must be a leader, and
+/// either only the old version has led or the point of no return is still ahead. A rollback may
+/// also take one under the new version, provided that the old one can read its data.
 pub(crate) fn can_refresh_snapshot(run: &RunRecord, observed: &Observation) -> bool {
     let leader = leadership::leader(observed).ok();
     leader.is_some_and(|it| it.node.version().is_some()) && !is_too_late_for_snapshot(run, observed)
 }
 
-/// Whether a newer version has led and no irreversible step is ahead, so that the run's first
-/// snapshot must stay in its record.
+/// Whether it is too late to replace the snapshot in the run record. In an upgrade, that is so once
+/// a newer version has led and no point of no return is ahead. In a rollback, it is so once the old
+/// version can no longer lead.
 pub(crate) fn is_too_late_for_snapshot(run: &RunRecord, observed: &Observation) -> bool {
     match run.abandoned {
         Some(_) => shut_by(&run.from, run, observed).is_some(),
@@ -92,15 +93,17 @@ pub(crate) fn is_leaderless(observed: &Observation) -> bool {
     nodes.any(|node| node.leader.known().is_some()) && !leadership::is_claimed(observed)
 }
 
-/// The newer version that may have been leader without being observed or recorded. Returns `None`
-/// while any server claims to lead. Without a leader, only the servers' logs can settle this.
+/// The new version of an irreversible upgrade, if it may have been leader without being observed or
+/// recorded. Returns `None` while any server claims to lead. Without a leader, only the servers'
+/// logs can show whether it has led.
 pub(crate) fn may_have_led<'a>(run: &'a RunRecord, observed: &Observation) -> Option<&'a Version> {
     let newest = run.abandoned.iter().chain([&run.target.version]).max()?;
     let is_unknown = is_leaderless(observed) && shut_by(&run.from, run, observed).is_none();
     (is_unknown && is_one_way(&run.from, newest)).then_some(newest)
 }
 
-/// Whether the old version is known to be able to lead, so that a rollback is safe to suggest.
+/// Whether a rollback is safe to suggest: no newer version is known or suspected to have passed the
+/// point of no return.
 pub(crate) fn is_known_reversible(run: &RunRecord, observed: &Observation) -> bool {
     shut_by(&run.from, run, observed).is_none() && may_have_led(run, observed).is_none()
 }
@@ -112,8 +115,8 @@ pub(crate) fn needs_new_leader(run: &RunRecord, observed: &Observation) -> bool 
 }
 
 /// Whether an action can pass the point of no return, by causing an election that a new server
-/// could win. The record write just before a step-down also counts, because later runs treat it as
-/// proof that the point was passed.
+/// could win. Recording the new version as leader just before a step-down also counts, because
+/// later runs treat that record as proof that the point was passed.
 #[must_use]
 pub fn opens(action: &Action, run: &RunRecord, observed: &Observation) -> bool {
     let is_beyond = |version: &Version| is_one_way(&run.from, version);
@@ -146,9 +149,9 @@ pub fn opens(action: &Action, run: &RunRecord, observed: &Observation) -> bool {
         && ((restarts && (alone || leaderless || forces_election)) || (leads && another))
 }
 
-/// Corrects the record after a denied step-down. The record names the new version before the
-/// request is sent. If an old server still leads, the new version has not led, and a rollback is
-/// possible (`docs/facts/openbao.md` O1).
+/// Corrects the run record after a step-down request was denied. baoctl records the new version as
+/// having led before it sends the request. If an old server still leads, the new version has not
+/// led, and a rollback is possible (`docs/facts/openbao.md` O1).
 pub(crate) fn after_denied_step_down(world: &World<'_>) -> Option<Action> {
     let leading = leadership::leader(world.observed).ok()?.node.version()?;
     let recorded = world.run.newest_active.as_ref()?;
@@ -161,9 +164,9 @@ pub(crate) fn after_denied_step_down(world: &World<'_>) -> Option<Action> {
     })
 }
 
-/// The pod to upgrade if all voters are unsealed and run the old version, but none can lead. This
-/// happens if a new server led unobserved and its pod, being below the partition, was then
-/// recreated on the old version.
+/// The pod to upgrade if there is no leader although all voters are unsealed, and all run the old
+/// version. This happens if a new server led unobserved and its pod, being below the partition, was
+/// then recreated on the old version. The caller checks that there is no leader.
 #[must_use]
 pub(crate) fn pod_to_end_outage<'a>(run: &RunRecord, observed: &'a Observation) -> Option<&'a Pod> {
     let target = &run.target;

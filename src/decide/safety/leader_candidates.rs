@@ -1,5 +1,6 @@
-//! Checks that every voter that a step-down can elect is able to become active, and records whether
-//! that passes the point of no return.
+//! Checks that every voter that a step-down can elect is able to become active. Also records the
+//! newest version among them, because in an irreversible upgrade its election is the point of no
+//! return: the old version can no longer lead afterwards.
 //!
 //! A new server whose post-unseal setup fails still appears Ready, unsealed, caught up and a voter.
 //! If it is elected, it fails to become active but still passes the point of no return
@@ -85,8 +86,8 @@ pub(crate) fn unproven_successors(world: &World<'_>, workload: &Workload) -> Vec
     }
     heirs(workload, leader.pod)
         .filter(|pod| gates::is_new(pod, workload, world.run))
-        // Skip servers that have already passed the probe. Each runs its setup only once, so it is
-        // probed again only before a step-down.
+        // Skip servers that have already shown that they can become active. Each runs its
+        // post-unseal setup only once, so it is checked again only before a step-down.
         .filter(|pod| !world.history.could_lead.contains(&pod.pod.uid))
         .filter_map(|pod| unproven(world, pod))
         .collect()

@@ -55,8 +55,8 @@ pub fn disturbing(world: &World<'_>, workload: &Workload, kind: Pool) -> Vec<Blo
 }
 
 /// Replaces an action with a wait if a voter has not applied a recent entry, because it may have
-/// been cut off since it caught up. Call this after all other checks, because the entry must come
-/// from the last few observations. `down` names a pod to skip because it is already down.
+/// been cut off since it caught up. Call this after all other checks, because an entry counts as
+/// recent for only a few observations. `down` names a pod to skip because it is already down.
 #[must_use]
 pub fn in_step(world: &World<'_>, decision: Decision, down: Option<&PodName>) -> Decision {
     if !matches!(decision, Decision::Act(_)) {

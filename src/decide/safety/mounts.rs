@@ -1,5 +1,5 @@
-//! Whether a new server serves every mount that the old leader does. The comparison needs an old
-//! leader, so it ends before the point of no return.
+//! Checks that a new server serves every mount (secrets engine or auth method) that the old leader
+//! does. The comparison is possible only while an old server leads.
 
 use std::collections::BTreeSet;
 
@@ -52,7 +52,7 @@ pub(crate) fn is_waived(run: &RunRecord) -> bool {
     run.waivers.contains(&waiver)
 }
 
-/// Whether a log includes the time at which the server loaded its mounts.
+/// Whether a log goes back to the server's post-unseal setup, in which it loads its mounts.
 pub(crate) fn shows_setup(log: &[String]) -> bool {
     log.iter().any(|line| line.contains(SETUP))
 }

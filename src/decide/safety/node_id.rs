@@ -13,11 +13,13 @@ use crate::{
     },
 };
 
-/// Text that the log lines with the node ID and with the member list both contain.
+/// Text that selects the relevant log lines: both the line with the node ID and the line with the
+/// member list contain it.
 pub(crate) const RAFT_LOG: &str = "storage.raft";
 const MAX_ID_LENGTH: usize = 300;
 
-/// Reads the node ID from a server's log. `None` if the log level hides INFO lines.
+/// Reads from a server's log its node ID, and the ID that Raft listed for its pod. Returns `None`
+/// if the node ID is not in the log, for example because the log level hides INFO lines.
 pub(crate) fn from_log(pod: &PodName, lines: &[String]) -> Option<Identity> {
     let id = lines.iter().rev().find_map(|line| {
         let (_, rest) = line.split_once("creating Raft")?.1.split_once("LocalID:")?;

@@ -21,8 +21,9 @@ use crate::{
     },
 };
 
-/// Returns a blocker if a voter has no pod, or if removing one voter would lose the quorum. `down`
-/// names the pod to be removed, if it is already down.
+/// Returns a blocker if the Raft configuration is unknown, a voter has no pod, or stopping one
+/// voter would lose the quorum. The last check is skipped for a single voter, and for two with
+/// `--allow-downtime`. `down` names the pod to be stopped, if it is already down.
 #[must_use]
 pub fn margin(world: &World<'_>, down: Option<&PodName>) -> Option<Blocker> {
     world.observed.voters.known()?;

@@ -16,7 +16,8 @@ use crate::{
     },
 };
 
-/// The ID of the preflight check. Ignoring it also turns off the gates in this file.
+/// The ID of the preflight check for Service selectors. Ignoring it also turns off the checks in
+/// this file.
 pub(crate) const CHECK: &str = check_id::SERVICE_SELECTORS;
 
 /// Labels that identify a single pod. A Service that selects by one of them is not tracked, because
@@ -26,7 +27,8 @@ const PER_POD: [&str; 2] = [
     "apps.kubernetes.io/pod-index",
 ];
 
-/// The Services that reach the leader now, with the labels that new pods must have too.
+/// The Services to check during the run: those that reach the leader now, each with the selector
+/// labels that new pods must also have.
 pub(crate) fn to_track(services: &[Service], observed: &Observation) -> Vec<TrackedService> {
     let (Ok(leader), Some(voters)) = (leadership::leader(observed), observed.voters.known()) else {
         return Vec::new();

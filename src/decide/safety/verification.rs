@@ -32,8 +32,9 @@ enum Step {
     Completes,
 }
 
-/// The next verification point that must pass before `decision` is carried out. `passed` lists the
-/// points that passed in this process, in order, so a resumed run verifies the new pods again.
+/// The next point at which the `--verify` command must succeed before `decision` is carried out.
+/// `passed` lists, in order, the points at which it succeeded in this process. A resumed run starts
+/// with an empty list, so it verifies the new pods again.
 pub(crate) fn due(
     decision: &Decision,
     world: &World<'_>,
@@ -41,7 +42,7 @@ pub(crate) fn due(
     passed: &[VerifyPoint],
 ) -> Option<VerifyPoint> {
     let point = |phase| VerifyPoint { phase, pod: None };
-    // A point counts only if no other pod was upgraded since it passed.
+    // An earlier success counts only if no other pod was upgraded since.
     let recent = passed.iter().rev().take_while(|point| point.pod.is_none());
     let pending = |phase| (!recent.clone().any(|it| it.phase == phase)).then(|| point(phase));
     let step = step(decision, world);
@@ -74,7 +75,8 @@ pub(crate) fn is_suspended(decision: &Decision, world: &World<'_>) -> bool {
     !leadership::is_claimed(world.observed) && step(decision, world) != Some(Step::Completes)
 }
 
-/// Whether a decision replaces a healthy pod, moves leadership or gives a new server a vote.
+/// Whether a decision advances the upgrade. For example, it replaces a healthy pod, moves
+/// leadership or promotes a new server.
 pub(super) fn advances(decision: &Decision, world: &World<'_>) -> bool {
     matches!(
         step(decision, world),
