@@ -1,5 +1,5 @@
-//! Detects that another process continued the run while this command waited for confirmation or for
-//! the lease.
+//! Detects that another baoctl process continued the run while this command waited for the user's
+//! confirmation or for the Lease.
 
 use crate::{
     decide::{Decision, operator::at_rest::is_at_rest, world::World},

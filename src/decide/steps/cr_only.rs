@@ -1,6 +1,6 @@
 //! `--cr-only`: makes an operator older than 0.4 replace the last old pod of its own stuck upgrade.
-//! This is for users whom the admission lock allows to write only the `OpenBaoCluster`
-//! (`docs/facts/operator.md` P41).
+//! This is for users who can write only the `OpenBaoCluster`, because the operator's admission
+//! policy denies changes to the resources that it manages (`docs/facts/operator.md` P41).
 //!
 //! The operator is not paused until that pod has been replaced.
 
@@ -42,8 +42,8 @@ pub fn refused(cluster: &Cluster, observed: &Observation) -> Option<&'static str
     } else if voters.is_none_or(|voters| voters.replicas == 1) {
         Some("--cr-only requires more than one server, so that another server can become leader")
     } else if voters.is_none_or(|voters| old(voters).len() > 1) {
-        // With several old pods, the operator mistakes one that is still Ready for its replacement,
-        // and continues with the next (P26).
+        // With several old pods, the operator mistakes an old pod that is still Ready for the new
+        // one that replaces it, and continues with the next pod too early (P26).
         Some(
             "--cr-only requires that only one old pod remains: otherwise the operator would \
              replace several pods at once",

@@ -51,7 +51,7 @@ pub(crate) fn next(world: &World<'_>) -> Option<Decision> {
     Some(next_pod::passed_over(set, Pool::Voters, pod, eviction))
 }
 
-/// Describes the eviction in the plan of a run that can use it.
+/// The plan's note that a hung leader is evicted. Returns `None` if this run would never do that.
 pub(crate) fn in_plan(run: &RunRecord, observed: &Observation) -> Option<String> {
     let members = observed.membership.known();
     let applies = match run.blue_green {
@@ -96,8 +96,9 @@ pub(crate) fn warning(world: &World<'_>, decision: &Decision) -> Option<String> 
     ))
 }
 
-/// After a `NoLeader` halt: the last old pod, if it runs but does not respond while the upgraded
-/// voters name it as their leader. An earlier process's step-down may hang there.
+/// The pod to suspect after a `NoLeader` halt: the only remaining old pod, if it runs but does not
+/// respond while a quorum of upgraded voters name it as their leader. It may be stuck in a
+/// step-down that an earlier baoctl process requested.
 pub(crate) fn suspect<'a>(run: &RunRecord, observed: &'a Observation) -> Option<&'a Pod> {
     let set = observed
         .voters
@@ -120,7 +121,8 @@ pub(crate) fn suspect<'a>(run: &RunRecord, observed: &'a Observation) -> Option<
     (hangs && has_quorum).then_some(pod)
 }
 
-/// The leader whose step-down has timed out, while no server is active.
+/// The leader that has exceeded the step-down timeout and stopped responding, with its StatefulSet.
+/// Returns `None` if any server is active or the pod is already being replaced.
 fn hung_leader<'w>(world: &World<'w>) -> Option<(&'w Pod, &'w Workload)> {
     let history = world.history;
     let watch = &history.step_down_watch;
@@ -159,8 +161,9 @@ fn not_due(world: &World<'_>, pod: &Pod, set: &Workload) -> Option<&'static str>
         let is_due = run.target.is_image(set.image.as_deref()) && !gates::is_new(pod, set, run);
         return (!is_due).then_some("it is not due for replacement yet");
     }
-    // A blue/green cutover steps down only the outgoing side. That side is still needed for a
-    // rollback, so evict the pod only if it restarts unsealed and with the same image.
+    // A blue/green run steps down only the leader of the StatefulSet that it is leaving. Those
+    // servers are still needed for a rollback, so evict the pod only if it restarts unsealed and
+    // with the same image.
     if unseal::is_by_people(run) {
         return Some("it would restart sealed");
     }

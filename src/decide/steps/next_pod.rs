@@ -1,4 +1,5 @@
-//! Chooses the next old pod to replace, and whether to evict it or lower the partition.
+//! Chooses the next old pod to replace, and how to *release* it for replacement: by evicting it, or
+//! by lowering the StatefulSet's partition.
 
 use crate::{
     decide::{
@@ -75,8 +76,9 @@ pub(crate) fn choose(world: &World<'_>, workload: &Workload, kind: Pool, old: &[
     in_step(world, decision, None)
 }
 
-/// Whether a pod is a spare non-voter, which is replaced first because that tests the new version
-/// without losing a vote. This needs leader-last order: a partition cannot skip pods.
+/// Whether to replace this pod before the others. That applies to a permanent non-voter in a
+/// cluster with at least three voters, because it tests the new version while no voter is down. It
+/// requires leader-last order: a partition cannot skip pods.
 pub(crate) fn goes_first(pod: &PodName, run: &RunRecord, observed: &Observation) -> bool {
     run.order == Order::LeaderLast && members::is_spare(pod, observed)
 }
@@ -141,7 +143,7 @@ fn replace_broken(world: &World<'_>, workload: &Workload, kind: Pool, pod: &Pod)
 }
 
 /// Replaces a broken pod while no server claims to be the leader. The pod serves no clients, and
-/// its replacement may supply the missing vote, or be the only voter. The usual health checks are
+/// its replacement may restore the quorum or be the only voter. The usual health checks are
 /// skipped, because no pod can pass them without a leader.
 pub(crate) fn where_nobody_leads(
     world: &World<'_>,
@@ -149,9 +151,9 @@ pub(crate) fn where_nobody_leads(
     kind: Pool,
     old: &[&Pod],
 ) -> Option<Decision> {
-    // When rolling back an irreversible upgrade, a pod that has started may have led on its own and
+    // When rolling back an irreversible upgrade, a pod that has started may have become leader and
     // passed the point of no return, so it must keep its version. A crash-looping pod may still
-    // recover, so replace it only if the run is abandoning its version.
+    // recover, so replace it only in the rollback of a reversible upgrade.
     let left = world.run.abandoned.as_ref();
     let door = left.is_some_and(|left| is_one_way(&world.run.target.version, left));
     let pod = old.iter().find(|pod| {
@@ -164,9 +166,9 @@ pub(crate) fn where_nobody_leads(
         };
         !let_go && fails
     })?;
-    // A hung leader can be unresponsive for hours. A pod whose image was never pulled cannot be
-    // that leader, so it can be evicted even if other servers do not respond. That helps only if
-    // the StatefulSet recreates it immediately.
+    // Normally every other server must respond, because one that does not may be a hung leader. But
+    // that can last for hours, and a pod whose image was never pulled cannot be that leader, so
+    // evict such a pod anyway. That helps only if the StatefulSet recreates it immediately.
     let replaced_at_once = pod_failure::never_ran(pod)
         && matches!(leadership::leader(world.observed), Err(Blocker::NoLeader))
         && workload.held_up_by(&pod.pod.name).is_none();
@@ -291,12 +293,14 @@ pub(crate) fn evict(world: &World<'_>, kind: Pool, pod: &Pod, healthy: bool) -> 
     })
 }
 
-/// Whether the wait is for an exhausted budget, which does not apply to a pod that is already down.
+/// Whether the wait is for an exhausted disruption budget. Such a budget does not block a deletion,
+/// or the eviction of a pod that is already down.
 fn is_exhausted(wait: &Decision) -> bool {
     matches!(wait, Decision::Wait { blockers } if blockers.contains(&Blocker::BudgetExhausted))
 }
 
-/// Waits if the disruption budget allows no eviction or cannot be read.
+/// Waits if the disruption budget cannot be read, or if it allows no eviction and the pod is a
+/// voter.
 fn no_budget(world: &World<'_>, kind: Pool) -> Option<Decision> {
     match &world.observed.disruptions_allowed {
         Fact::Unknown(why) => Some(Decision::unseen("the PodDisruptionBudget", why)),

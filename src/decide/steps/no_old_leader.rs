@@ -26,7 +26,8 @@ use crate::{
     },
 };
 
-/// How long the cluster must have had no leader. The slowest measured election took 18.9 s (O30).
+/// How long the cluster must have had no leader before baoctl acts. The slowest measured election
+/// took 18.9 s (O30).
 const LEADERLESS_FOR: Duration = Duration::from_secs(20);
 
 /// The minimum time between two searches of the logs.
@@ -50,8 +51,9 @@ fn in_doubt<'w>(world: &World<'w>) -> Option<&'w Version> {
 }
 
 /// Keeps a rollback from reverting the template while there is no leader, because only the new
-/// version may be able to end the outage. Waits until an old server leads or the logs show that
-/// none can, unless a broken pod needs repair.
+/// version may be able to end the outage. If the logs show that the new version has led, records
+/// that, which halts the rollback. Otherwise waits for a leader, unless the template is already
+/// reverted or a pod is broken.
 pub(crate) fn during_rollback(world: &World<'_>) -> Option<Decision> {
     let newest = in_doubt(world)?;
     if world.history.stranded.confirmed {
@@ -89,7 +91,8 @@ pub(crate) fn next(world: &World<'_>) -> Option<Decision> {
     matches!(release, Decision::Act(_)).then_some(release)
 }
 
-/// Explains the release of a pod while there is no leader.
+/// The warning that explains why a pod is upgraded while there is no leader. Returns `None` for any
+/// other decision.
 pub(crate) fn warning(world: &World<'_>, decision: &Decision) -> Option<String> {
     let Decision::Act(Action::Release { pod, .. }) = decision else {
         return None;
@@ -109,7 +112,8 @@ pub(crate) fn warning(world: &World<'_>, decision: &Decision) -> Option<String> 
     })
 }
 
-/// The pod to upgrade if the logs confirm the cause.
+/// The pod to upgrade, with its StatefulSet, if the logs turn out to show that a newer version has
+/// led.
 fn candidate<'w>(world: &World<'w>) -> Option<(&'w Pod, &'w Workload)> {
     let (run, history) = (world.run, world.history);
     let since = history.stranded.leaderless_since?;
@@ -139,8 +143,9 @@ fn candidate<'w>(world: &World<'w>) -> Option<(&'w Pod, &'w Workload)> {
     (is_due && !next_pod::is_past(set, pod) && set.pods.iter().all(is_idle)).then_some((pod, set))
 }
 
-/// The old voter with the highest ordinal, if at least two remain and no new server was elected in
-/// time. The new servers may all be non-voters, which cannot be checked without a leader.
+/// The old voter with the highest ordinal, if at least two old voters remain and there is still no
+/// leader `LEADERLESS_FOR` after all servers were unsealed. Waiting longer may not help: the new
+/// servers may all be non-voters, which cannot be checked without a leader.
 fn electing_each_other<'w>(world: &World<'w>) -> Option<&'w Pod> {
     let (run, observed) = (world.run, world.observed);
     let voters = observed.voters.known()?;

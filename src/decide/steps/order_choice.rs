@@ -13,10 +13,10 @@ use crate::{
 
 /// Returns the order and the reason for it.
 ///
-/// `auto` prefers reverse-ordinal order if ordinal 0 is already the leader and there is no spare
-/// non-voter: it matches the operator and needs no eviction. Otherwise it uses leader-last, which
-/// moves leadership once regardless of which pod leads. If the writes for leader-last are denied,
-/// it falls back to reverse-ordinal, which may need several step-downs.
+/// `auto` prefers reverse-ordinal order if ordinal 0 is already the leader and no permanent
+/// non-voter can be replaced first: it matches the operator and needs no eviction. Otherwise it
+/// uses leader-last, which moves leadership once regardless of which pod leads. If the writes for
+/// leader-last are denied, it falls back to reverse-ordinal, which may need several step-downs.
 #[must_use]
 pub fn choose(choice: OrderChoice, run: &RunRecord, survey: &Survey) -> (Order, String) {
     if run.kind().only_evicts() {

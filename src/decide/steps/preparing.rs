@@ -32,16 +32,17 @@ use crate::{
     },
 };
 
-/// Takes the snapshot, moves leadership to ordinal 0 if the order needs that, and declares the
-/// target.
+/// The next preparatory step: take the snapshot, move leadership to ordinal 0 for reverse-ordinal
+/// order, write the target to the spec, and write `status.upgrade`. Returns `None` once all are
+/// done.
 pub(crate) fn prepare(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let run = world.run;
     if run.is_restart() {
-        // A restart has no new target to declare.
+        // A restart does not change the spec.
         return snapshot(world);
     }
-    // Also check the template: if the spec already declares an image-only change, the status looks
-    // complete although the template still has the old image.
+    // Also check the template. If only the image changes and the spec already has the new one, the
+    // spec and the status look finished although the template still has the old image.
     let voters = world.observed.voters.known();
     let is_pending = voters.is_some_and(|voters| !run.target.is_image(voters.image.as_deref()));
     if is_completed(run, cluster) && !is_pending {
@@ -77,7 +78,8 @@ pub(crate) fn prepare(world: &World<'_>, cluster: &Cluster) -> Option<Decision> 
     None
 }
 
-/// Takes the requested snapshot before any disruption (S14).
+/// Takes the requested snapshot before any disruption (S14). Returns `None` if none is pending, or
+/// if the run must continue without it for now.
 pub(crate) fn snapshot(world: &World<'_>) -> Option<Decision> {
     let run = world.run;
     let file = run.pending_snapshot()?;
@@ -102,8 +104,9 @@ pub(crate) fn snapshot(world: &World<'_>) -> Option<Decision> {
     })
 }
 
-/// Whether a pod has the target image, regardless of the template. Such a leader is not stepped
-/// down: it is not replaced again, and after an irreversible upgrade no old server could take over.
+/// Whether the pod itself has the target image, regardless of the template. baoctl does not step
+/// such a leader down to make ordinal 0 lead: the pod is not replaced again, and after an
+/// irreversible upgrade no old server could take over.
 pub(crate) fn runs_the_target(run: &RunRecord, pod: &Pod) -> bool {
     run.target.is_image(pod.image.as_deref())
 }

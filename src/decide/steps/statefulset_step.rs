@@ -24,16 +24,17 @@ use crate::{
     },
 };
 
-/// Whether a pool needs another step.
+/// Whether a StatefulSet needs another step.
 #[derive(Debug)]
 pub enum Next {
-    /// All its pods were verified on the target in this observation.
+    /// It needs no step: this observation shows all its pods healthy and on the target, or it has
+    /// none.
     Done,
-    /// The pool's next step.
+    /// The StatefulSet's next step.
     Decided(Decision),
 }
 
-/// The next step of the first pool that needs one. Read replicas come first.
+/// The next step of the first StatefulSet that needs one. Read replicas come before voters.
 pub(crate) fn first(world: &World<'_>) -> Option<Decision> {
     let mut pools = [Pool::ReadReplicas, Pool::Voters].into_iter();
     pools.find_map(|kind| match next(world, kind) {
@@ -42,7 +43,7 @@ pub(crate) fn first(world: &World<'_>) -> Option<Decision> {
     })
 }
 
-/// Decides the next step for one pool.
+/// Decides the next step for the StatefulSet of the voters or of the read replicas.
 #[must_use]
 pub fn next(world: &World<'_>, kind: Pool) -> Next {
     let workload = match (kind, &world.observed.voters, &world.observed.read_replicas) {
@@ -58,7 +59,7 @@ pub fn next(world: &World<'_>, kind: Pool) -> Next {
     };
     match (workload.replicas, kind) {
         (0, Pool::ReadReplicas) => return Next::Done,
-        // The status is already complete, so only the final cleanup remains.
+        // The final status is already written, so only the cleanup remains.
         (0, Pool::Voters) if is_completed(world) => return Next::Done,
         (0, Pool::Voters) => {
             let what = format!(
@@ -79,8 +80,9 @@ pub fn next(world: &World<'_>, kind: Pool) -> Next {
     pods(world, workload, kind)
 }
 
-/// Holds every StatefulSet before the target is declared. If the operator is then unpaused and
-/// applies the new template, no pod is replaced.
+/// Raises each StatefulSet's partition above all its pods, unless it uses `OnDelete`. This comes
+/// before the target is written to the spec, so that no pod is replaced if the operator is unpaused
+/// and applies the new template.
 #[must_use]
 pub fn hold(world: &World<'_>) -> Option<Decision> {
     for kind in [Pool::ReadReplicas, Pool::Voters] {
@@ -107,8 +109,8 @@ pub(crate) fn is_held(workload: &Workload) -> bool {
     }
 }
 
-/// Sets the image, but only after the StatefulSet is held and its controller has observed the hold
-/// (invariants R1, R7).
+/// Sets the template's image. First ensures that the update strategy keeps Kubernetes from
+/// replacing any pod, and that the controller has observed that strategy (invariants R1, R7).
 fn image(world: &World<'_>, workload: &Workload, kind: Pool) -> Decision {
     // Halt if this process has already set the image, or if the run is a restart, which sets none.
     // In both cases, another user or controller changed it.
@@ -166,8 +168,9 @@ fn pods(world: &World<'_>, workload: &Workload, kind: Pool) -> Next {
         return match (kind, leadership::leader(world.observed)) {
             (Pool::Voters, Err(blocker)) => Next::Decided(Decision::wait(blocker)),
             (Pool::Voters, Ok(_)) if !is_completed(world) => {
-                // Finish only if this one observation also shows that every voter still follows the
-                // leader and that Raft lists no other voters (S8).
+                // Finish only if this same observation also shows that every voter still follows
+                // the leader, Raft lists no other voters (S8), and the tracked Services reach the
+                // leader.
                 let mut blockers = out_of_step(world, None);
                 blockers.extend(quorum::stranger(world));
                 blockers.extend(services::leader_unreached(world));
@@ -202,7 +205,7 @@ fn is_completed(world: &World<'_>) -> bool {
         && cluster.is_some_and(|cluster| is_at_rest(world, cluster))
 }
 
-/// The pods of all pools that are verified on the target now.
+/// The voters and read replicas that are healthy and on the target in this observation.
 #[must_use]
 pub fn done(world: &World<'_>) -> BTreeSet<PodName> {
     let mut done = BTreeSet::new();
