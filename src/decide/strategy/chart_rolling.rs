@@ -24,7 +24,8 @@ use crate::{
     },
 };
 
-/// The next step. The record is removed once a single observation has verified every pod (S8).
+/// The next step of the run. The last step removes the run record, once a single observation shows
+/// every pod healthy and on the target (S8).
 pub(super) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
     before_the_pods(world, cluster)
         .or_else(|| common::guards(world, cluster))
@@ -33,8 +34,9 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
         .unwrap_or(Decision::Act(Action::RemoveRecord))
 }
 
-/// Writes the record and checks that the template is still the pinned one (S9). Returns `None` once
-/// the run can proceed to the pods.
+/// The steps before any pod is replaced: checks that the template is still the one in the run
+/// record (S9), writes the record, waits for snapshot Jobs, and takes the snapshot. Returns `None`
+/// once the run can proceed to the pods.
 fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let run = world.run;
     // Wait instead of halting: some chart upgrades delete the StatefulSet without its pods, and
@@ -92,9 +94,9 @@ fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     preparing::snapshot(world)
 }
 
-/// The steps after baoctl sets the image: pin the new revision in the record, then give up
-/// ownership of the template. The order matters, because baoctl's `managedFields` entry may be the
-/// only evidence that it set the image.
+/// The steps after baoctl sets the image: store the new revision in the run record, then remove
+/// baoctl's `managedFields` entry for the template. The order matters, because that entry may be
+/// the only evidence that baoctl set the image.
 fn image_set(world: &World<'_>, voters: &Workload) -> Option<Decision> {
     let run = world.run;
     // Wait for the controller: the new revision may be the only sign that baoctl set the image.
@@ -122,7 +124,8 @@ fn image_set(world: &World<'_>, voters: &Workload) -> Option<Decision> {
 }
 
 /// Halts if the update strategy is not `OnDelete`. Kubernetes would then replace each pod,
-/// including the leader, as soon as the previous one is Ready.
+/// including the leader, as soon as the previous one is Ready. The user can waive this, unless
+/// baoctl has yet to set the image.
 fn replaces_by_itself(run: &RunRecord, voters: &Workload) -> Option<Halt> {
     let waiver = Waiver::IgnoreCheck(check_id::CHART_STRATEGY.to_owned());
     let sets_image = run.template_image == Some(TemplateImage::Pending);

@@ -1,4 +1,4 @@
-//! The rules that come before the steps of a strategy.
+//! The checks and steps that the strategies share, which come before their own steps.
 
 use crate::{
     decide::{
@@ -43,9 +43,9 @@ pub(super) fn under_operator(world: &World<'_>, cluster: &Cluster) -> Option<Dec
         .or_else(|| guards(world, cluster))
 }
 
-/// The checks that precede every step: they record which version has led, keep a rollback from
-/// crossing the point of no return, pause the operator again after rendering, and evict a hung
-/// leader.
+/// The checks that precede each upgrade step. They record which version has led, stop a rollback if
+/// the old version may be unable to lead, pause the operator again after it has rendered the
+/// template, and evict a leader whose step-down hangs.
 pub(super) fn guards(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     learned(world)
         .or_else(|| no_old_leader::during_rollback(world))
@@ -55,8 +55,8 @@ pub(super) fn guards(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         .or_else(|| hung_step_down::next(world))
 }
 
-/// Immediately records facts that a later run could not observe: the admitted image, and the newest
-/// version that has led.
+/// Immediately records facts that a later run might be unable to observe: the image as an admission
+/// webhook or the operator rewrote it, and the newest version that has led.
 fn learned(world: &World<'_>) -> Option<Decision> {
     let run = world.run;
     let stored = world.observed.cluster.known()?.run.known()?.as_ref();

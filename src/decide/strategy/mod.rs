@@ -8,7 +8,7 @@ pub mod safe_point;
 use super::{Decision, blue_green, waiting::timeouts, world::World};
 use crate::model::{fact::Fact, record_supplement::RecordSupplement, run_kind::RunKind};
 
-/// The next step of a run. Every pass applies the same rules to the current observation, so no step
+/// The next step of a run. Each call applies the same rules to the current observation, so no step
 /// counter is stored and a run can resume at any point.
 pub(crate) fn decide(world: &World<'_>, supplement: &RecordSupplement) -> Decision {
     timeouts::bounded(next(world, supplement), world)

@@ -44,8 +44,8 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
     publish(world, cluster).unwrap_or_else(|| finish(world, cluster))
 }
 
-/// Finishes the run once a single observation has verified every pod (S8): restores the update
-/// strategy, completes the status, and returns control to the operator.
+/// Finishes the run once a single observation shows every pod healthy and on the target (S8):
+/// restores the update strategy, writes the final status, and returns control to the operator.
 fn finish(world: &World<'_>, cluster: &Cluster) -> Decision {
     for kind in [Pool::ReadReplicas, Pool::Voters] {
         if let Some(decision) = unheld(world, kind) {

@@ -10,13 +10,14 @@ use crate::{
     model::{names::Pool, observation::Observation, record::RunRecord, workload::Pod},
 };
 
-/// Whether the run may stop now. It may not while a pod is being replaced, a step-down is pending,
-/// or an old voter remains after the point of no return. That voter cannot lead, so the cluster
-/// tolerates fewer failures than it appears to.
+/// Whether the run may stop now. It may not while it holds the lock without a record, a pod is
+/// being replaced, or a step-down is pending. In an irreversible upgrade (`one_way`), it also may
+/// not while an old voter remains after the new version has led. That voter cannot lead, so the
+/// cluster tolerates fewer failures than it appears to.
 ///
 /// A new pod that waits for its unseal keys does not prevent a stop, because the key holders can
-/// unseal it without the run. A blue/green run replaces no pods, but may not stop in the middle of
-/// a cutover: clients must be routed to the side that has the leader.
+/// unseal it without the run. A blue/green run replaces no voters, but may not stop in the middle
+/// of a cutover: clients must be routed to the StatefulSet that has the leader.
 #[must_use]
 pub fn safe_point(
     run: &RunRecord,
