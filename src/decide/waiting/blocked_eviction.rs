@@ -39,7 +39,8 @@ fn can_become_healthy(voters: &Workload) -> i64 {
     voters.pod_names().filter(can).map(|_| 1).sum()
 }
 
-/// What to do about the budget. The caller adds the command that resumes the run.
+/// The steps to unblock an eviction that the disruption budget refuses. The caller adds the command
+/// that resumes the run.
 pub(crate) fn advice(
     run: &RunRecord,
     observed: &Observation,

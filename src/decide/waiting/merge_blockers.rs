@@ -104,8 +104,9 @@ pub fn joined(mut blockers: Vec<Blocker>, world: &World<'_>) -> Vec<Blocker> {
     blockers
 }
 
-/// The blocker for the pod that keeps the StatefulSet from creating `missing`. A pod that may still
-/// become Ready is not blamed, because the longer start timeout would then apply.
+/// The blocker for the failing, sealed or terminating pod that keeps the StatefulSet from creating
+/// `missing`. A pod that is starting normally is not reported, because the longer start timeout
+/// would then apply.
 fn held_up_by(missing: &PodName, world: &World<'_>) -> Option<Blocker> {
     let pod = world.observed.set_of(missing)?.held_up_by(missing)?;
     if pod.terminating {

@@ -81,7 +81,7 @@ pub(crate) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
             }
         }
         // The server may respond and catch up long before its pod is Ready. Keep polling so that
-        // its first reading is not delayed.
+        // its first catch-up check is not delayed.
         Blocker::PodNotReady { pod, .. } => {
             let answers = world.observed.node(pod).is_some_and(NodeView::is_unsealed);
             if answers {
@@ -90,8 +90,8 @@ pub(crate) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
                 RECHECK_NODE
             }
         }
-        // Poll at the rate for server state. This includes `AwaitingReplacement`, because a
-        // released pod that becomes leader must be held again immediately (R4).
+        // Poll at the rate for server state. This includes `AwaitingReplacement`: if the pod
+        // becomes leader before it is deleted, the partition must be raised again immediately (R4).
         Blocker::AwaitingReplacement { .. }
         | Blocker::NoLeader
         | Blocker::TwoLeaders { .. }
@@ -132,7 +132,7 @@ pub(crate) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
     }
 }
 
-/// Whether the next observation is likely to lead to the release of a pod. That decision requires a
+/// Whether the next observation is likely to lead to a pod's replacement. That decision requires a
 /// direct read from the API server, so reading the watch cache first would cost an extra
 /// observation.
 #[must_use]
@@ -154,7 +154,8 @@ fn since_step_down(world: &World<'_>) -> Option<Duration> {
     last.map(|step_down| world.now.saturating_sub(step_down.at))
 }
 
-/// The time until a pod's next catch-up reading can count.
+/// When to check again whether a pod's server has caught up. It must pass two checks, at least
+/// `READING_INTERVAL` apart.
 fn reading(pod: &PodName, world: &World<'_>) -> Duration {
     let last = world
         .pod(pod)
@@ -162,8 +163,8 @@ fn reading(pod: &PodName, world: &World<'_>) -> Duration {
     match last {
         Some(Reading { count: 1, last, .. }) => {
             let since = world.now.saturating_sub(*last);
-            // If the reading was due but did not count, the server is behind, so poll at the normal
-            // rate.
+            // If the second check was due but the server did not pass, it is behind, so poll at the
+            // normal rate.
             READING_INTERVAL
                 .checked_sub(since)
                 .filter(|left| !left.is_zero())

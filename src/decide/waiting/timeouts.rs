@@ -55,7 +55,8 @@ pub fn left(blockers: &[Blocker], world: &World<'_>) -> Option<Duration> {
         .min()
 }
 
-/// How long until autopilot removes a server that one of these waits is for.
+/// How long until autopilot's dead server cleanup removes a server that the run is waiting for.
+/// Returns `None` if no such removal is expected.
 pub(crate) fn until_removal(
     cleanup: Cleanup,
     blockers: &[Blocker],
@@ -204,8 +205,9 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         }
     };
     match blocker {
-        // Halt early after a connection error that does not resolve by itself. baoctl has already
-        // reloaded the CA, and a renewed Secret reaches a pod within about 90 s.
+        // Halt early after a connection error that does not resolve by itself, unless the user
+        // changed the start timeout. Two minutes is enough: baoctl has already reloaded the CA, and
+        // a renewed Secret reaches a pod within about 90 s.
         Blocker::NodeSilent { why, .. }
             if ConnectionFailure::in_error(why).is_some_and(ConnectionFailure::is_permanent)
                 && world.start_timeout == START_TIMEOUT =>
@@ -221,7 +223,7 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         // One minute is enough: a change of the spec wakes the operator at once (P23), and
         // verifying an image takes seconds.
         Blocker::AwaitingTemplate { .. } => (MINUTE, HaltReason::TemplateNotRendered),
-        // Outlast the operator's executor Job, which gives up after 10 min
+        // Wait longer than the operator's executor Job runs: it gives up after 10 min
         // (`docs/facts/operator.md` P29).
         Blocker::JobsRunning { .. } => (12 * MINUTE, HaltReason::WaitedTooLong),
         // The slowest election measured took 18.9 s (`docs/facts/openbao.md`
