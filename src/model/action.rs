@@ -1,4 +1,4 @@
-//! The actions of an upgrade. Every change that an upgrade makes is one of these.
+//! The actions of an upgrade: the changes that the decision rules can ask the engine to make.
 
 use std::fmt;
 
@@ -15,8 +15,8 @@ use super::{
 };
 
 /// One change to the cluster. Actions are safe to repeat: baoctl performs each at most once per
-/// observation, first checks whether it has already taken effect, and sends a precondition
-/// (resourceVersion or UID) from that observation.
+/// observation, and first checks whether it has already taken effect. If the Kubernetes API allows
+/// it, the request carries a precondition (resourceVersion or UID).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(
@@ -31,8 +31,8 @@ pub enum Action {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         displaced: Option<String>,
     },
-    /// Write the run record and `spec.paused=true` in a single request, so that the operator is
-    /// never paused without a record that explains why.
+    /// Write the first run record. If an operator manages the cluster, the same request sets
+    /// `spec.paused=true`, so that the operator is never paused without a record that explains why.
     Begin {
         /// The new run record.
         record: Box<RunRecord>,
@@ -44,7 +44,7 @@ pub enum Action {
         /// The path of the snapshot file.
         file: String,
     },
-    /// Update the run record with information that a resumed run could not observe.
+    /// Write the run record, to save what a resumed run could not observe in the cluster.
     Record {
         /// The updated run record.
         record: Box<RunRecord>,
@@ -56,7 +56,7 @@ pub enum Action {
         /// The new value of `spec.image`.
         image: String,
     },
-    /// Publish progress in `status.upgrade`, the phase and the Upgrading condition.
+    /// Write the progress to `status.upgrade`, `status.phase` and the Upgrading condition.
     Publish {
         /// Pods with this ordinal or a higher one have been upgraded.
         current_partition: u32,
@@ -120,8 +120,8 @@ pub enum Action {
         /// The complete new value of `status.blueGreen`.
         status: Box<BlueGreenStatus>,
     },
-    /// Clear the self-init configuration, so that no green pod initializes a separate cluster. The
-    /// operator restores the configuration once it is unpaused.
+    /// Empty the ConfigMap with OpenBao's self-initialization settings, so that no green pod
+    /// initializes a separate cluster. The operator restores the settings once it is unpaused.
     EmptySelfInit,
     /// Create the green ConfigMap.
     CreateConfig {
@@ -183,7 +183,7 @@ pub enum Action {
         /// The number of replicas that the run requires.
         replicas: u32,
     },
-    /// Delete a remaining resource of the blue or green revision.
+    /// Delete a resource of the blue or green revision that is no longer needed.
     DeletePart {
         /// The revision that the resource belongs to.
         revision: Revision,
@@ -304,9 +304,10 @@ impl ReleaseBy {
 }
 
 impl Action {
-    /// Returns true if the action can make a server unavailable, move leadership or end the run's
-    /// control of the cluster. Before such an action is sent, the decision is repeated with a fresh
-    /// read from the API server.
+    /// Returns true if the action can make a server unavailable, move leadership, change the Raft
+    /// membership, delete data or end the run's control of the cluster. If such an action was
+    /// decided from the watch cache, the decision is repeated with a fresh read from the API
+    /// server.
     #[must_use]
     pub const fn is_disruptive(&self) -> bool {
         matches!(

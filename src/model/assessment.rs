@@ -14,14 +14,16 @@ use super::{
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Assessment {
-    /// Every server that the cluster should have, voters first.
+    /// Every server that the cluster should have, grouped by StatefulSet: the voters' StatefulSet,
+    /// the second blue/green StatefulSet, then the read replicas.
     pub(crate) servers: Vec<Server>,
     /// The problems, the most severe first. Empty if the cluster is healthy.
     pub(crate) problems: Vec<Problem>,
     /// The leader and the quorum, counting only the voters that replicate.
     #[serde(skip)]
     pub(crate) health: ClusterHealth,
-    /// The ID of the cluster that has the original data, if that is known.
+    /// The OpenBao `cluster_id` of the servers that have the original data, if that is known. Other
+    /// servers may have been initialized again as a separate cluster.
     #[serde(skip)]
     pub(crate) original_id: Option<String>,
 }
@@ -78,7 +80,8 @@ pub(crate) enum Role {
     NotMember,
     /// The server belongs to another cluster.
     Foreign,
-    /// The Raft configuration could not be read from a leader.
+    /// The role is unknown: the Raft configuration was not read from a leader, or no server could
+    /// be reached.
     Unknown,
 }
 
@@ -248,14 +251,16 @@ impl Serialize for ProblemId {
     }
 }
 
-/// Additional data that an assessment uses besides the observation. Any of it may be missing.
+/// Logs and extra requests that an assessment uses besides the observation. Any of them may be
+/// missing.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Evidence {
     /// The logs of the servers that show a symptom.
     pub(crate) logs: BTreeMap<PodName, Vec<String>>,
     /// The log lines that list Raft members, if the servers belong to several clusters.
     pub(crate) member_lists: BTreeMap<PodName, Vec<String>>,
-    /// Whether each server handled a read itself.
+    /// Whether each server handled a read itself. A standby that redirects the read to the leader
+    /// may have failed its setup.
     pub(crate) reads: BTreeMap<PodName, Fact<bool>>,
     /// For each standby that was behind, its applied index a few seconds later.
     pub(crate) applied_later: BTreeMap<PodName, u64>,

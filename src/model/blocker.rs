@@ -9,8 +9,8 @@ use super::{
     verification::VerifyPhase,
 };
 
-/// A reason why the run is waiting. baoctl shows it to the user and in a status condition of the
-/// OpenBaoCluster.
+/// A reason why the run is waiting. baoctl shows it to the user and, if the cluster has an
+/// OpenBaoCluster, in a status condition.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(
@@ -34,15 +34,15 @@ pub enum Blocker {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         error: Option<String>,
     },
-    /// baoctl waits for the OpenBaoCluster and the StatefulSet to stay unchanged for a minimum
-    /// time.
+    /// The OpenBaoCluster and the StatefulSet must stay unchanged for a minimum time, which shows
+    /// that the paused operator has stopped writing to them.
     NotStill {
         /// How long both have been unchanged, in milliseconds.
         still_ms: u64,
         /// How long both must be unchanged, in milliseconds.
         needed_ms: u64,
     },
-    /// Jobs that the operator created are still running.
+    /// Jobs that the operator created, or snapshot Jobs of the Helm chart, are still running.
     JobsRunning {
         /// The names of the Jobs.
         jobs: Vec<String>,
@@ -186,7 +186,7 @@ pub enum Blocker {
         /// The names of the Services.
         services: Vec<String>,
     },
-    /// A server runs a different version than its pod's image indicates.
+    /// A server of a new pod reports a version other than the run's target.
     WrongVersion {
         /// The name of the server's pod.
         pod: PodName,
@@ -219,8 +219,8 @@ pub enum Blocker {
         /// The number of voters required for quorum.
         needed: usize,
     },
-    /// A server has not yet passed two checks that it has applied the entries that the leader
-    /// committed.
+    /// A server has not yet shown that it keeps up with the leader. It must pass two checks that it
+    /// has applied the entries that the leader committed.
     NotCaughtUp {
         /// The name of the server's pod.
         pod: PodName,
@@ -248,7 +248,7 @@ pub enum Blocker {
         /// The name of the server's pod.
         pod: PodName,
     },
-    /// A green server is not in the Raft configuration.
+    /// A server that must become a voter in a blue/green run is not in the Raft configuration.
     NotMember {
         /// The name of the server's pod.
         pod: PodName,
@@ -289,9 +289,9 @@ pub enum Blocker {
         /// The name of the Job.
         job: String,
     },
-    /// Deleted volumes still exist, because they are in use.
+    /// Deleted volume claims still exist, usually because a pod still uses them.
     VolumesGoing {
-        /// The names of the volumes.
+        /// The names of the claims.
         volumes: Vec<String>,
     },
     /// Volume claims that must be kept would be deleted with the StatefulSet or pod that
@@ -314,7 +314,8 @@ pub enum Blocker {
         /// The required soak time, in milliseconds.
         needed_ms: u64,
     },
-    /// Details of the PodDisruptionBudget, reported if it blocks an eviction for longer than usual.
+    /// Details of the PodDisruptionBudget, reported if it blocks an eviction for longer than usual
+    /// or can never allow one.
     BudgetStatus {
         /// The name and status of the PodDisruptionBudget.
         budget: DisruptionBudget,
@@ -397,8 +398,8 @@ impl Blocker {
         what && self.code() == other.code() && self.pod() == other.pod()
     }
 
-    /// Returns the detail that tells the user what to fix for the blocker's pod, if there is one. A
-    /// wait is reported again when this detail changes.
+    /// Returns the detail that tells the user what to do about the blocker's pod, if there is one:
+    /// the cause of the problem, or the unseal command. A wait is reported again when it changes.
     #[must_use]
     pub fn trouble(&self) -> Option<&str> {
         match self {

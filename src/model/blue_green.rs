@@ -54,8 +54,8 @@ pub enum BlueGreenPhase {
     Syncing,
     /// The green servers are being promoted to voters.
     Promoting,
-    /// The blue servers are being demoted and leadership moves to green. The public Service
-    /// switches to green at the start of this phase.
+    /// The blue servers are being demoted and leadership moves to green. The operator switches the
+    /// public Service to green at the start of this phase; baoctl does so when leadership moves.
     DemotingBlue,
     /// The blue Raft members and StatefulSet are being removed.
     Cleanup,
@@ -131,7 +131,7 @@ impl fmt::Display for BlueGreenPhase {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct BlueGreenStatus {
-    /// The current phase, or null if no upgrade is in progress.
+    /// The current phase. Both `idle` and null mean that no upgrade is in progress.
     pub phase: Option<BlueGreenPhase>,
     /// The revision in use, which determines the name of the voters' StatefulSet.
     pub blue_revision: Option<Revision>,
@@ -142,9 +142,9 @@ pub struct BlueGreenStatus {
     /// When the current phase began. If `minSyncDuration` is set, the operator cannot leave
     /// `Syncing` without this value (`docs/facts/operator.md` P32).
     pub start_time: Option<Timestamp>,
-    /// The number of executor Jobs that failed in the current phase.
+    /// The number of the operator's upgrade Jobs that failed in the current phase.
     pub job_failure_count: Option<u32>,
-    /// The most recent executor Job that failed.
+    /// The operator's upgrade Job that failed most recently.
     pub last_job_failure: Option<String>,
     /// Why the upgrade was rolled back.
     pub rollback_reason: Option<String>,
@@ -205,7 +205,7 @@ pub struct BlueGreenSpec {
     pub auto_promote: bool,
     /// `preUpgradeSnapshot`: whether a snapshot is required before the upgrade.
     pub pre_upgrade_snapshot: bool,
-    /// `maxJobFailures`: the limit on failed executor Jobs.
+    /// `maxJobFailures`: the limit on failures of the operator's upgrade Jobs.
     pub max_job_failures: u32,
     /// `verification.minSyncDuration`: the minimum time that green stays in sync before promotion,
     /// or zero if absent. The CRD accepts any string, so this is `Unknown` if it is not a duration.

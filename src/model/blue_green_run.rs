@@ -27,8 +27,8 @@ pub struct BlueGreenRun {
     /// Job is deleted after an hour, and a run can be paused for longer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hook_passed_at: Option<Timestamp>,
-    /// When baoctl saw that the cutover was complete, with all servers of the outgoing side
-    /// demoted.
+    /// When baoctl saw that the cutover was complete: green leads and every blue server is demoted,
+    /// or the reverse in a rollback.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cut_over_at: Option<Timestamp>,
     /// Whether baoctl may delete volume claims that are left over from before the run and have the

@@ -20,8 +20,8 @@ pub(crate) fn escape_text(text: &str) -> Cow<'_, str> {
     Cow::Owned(lines.collect())
 }
 
-/// Escapes the markers in serialized JSON without changing any value. No line of JSON starts with
-/// a colon.
+/// Escapes the markers in serialized JSON without changing any value. A leading `::` needs no
+/// escaping, because no line of JSON starts with a colon.
 pub(crate) fn escape_json(json: &str) -> Cow<'_, str> {
     replace_brackets(json, "\\u005b")
 }

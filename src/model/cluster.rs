@@ -16,7 +16,8 @@ use super::{
     rights::Reference,
 };
 
-/// An `OpenBaoCluster` as read at one point in time.
+/// An `OpenBaoCluster` as read at one point in time. For a Helm chart cluster, the fields that
+/// apply are derived from its StatefulSet, pods and Lease, and the others have their defaults.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Cluster {
@@ -28,7 +29,7 @@ pub struct Cluster {
     pub resource_version: ResourceVersion,
     /// `metadata.generation`.
     pub generation: i64,
-    /// Whether the cluster is being deleted (it has a deletionTimestamp).
+    /// Whether the `OpenBaoCluster` has a deletionTimestamp. Always false for a Helm chart cluster.
     pub deleting: bool,
     /// The desired state.
     pub spec: ClusterSpec,
@@ -42,7 +43,7 @@ pub struct Cluster {
     pub pause_requested: Option<PauseRequest>,
     /// The field manager, other than baoctl, that wrote `spec.paused` last.
     pub unpaused_by: Option<String>,
-    /// The marks with which a restore, a claim or the operator restricts changes to the cluster.
+    /// The signs that a restore or another controller restricts changes to the cluster.
     #[serde(default)]
     pub ownership_marks: OwnershipMarks,
     /// Set for a Helm chart cluster, whose StatefulSet stands in for the `OpenBaoCluster`.
@@ -95,8 +96,8 @@ impl Cluster {
         }
         let status = self.status.blue_green.as_ref()?;
         let blue = status.blue_revision.clone()?;
-        // Between two attempts, the operator's status has no green revision, but the operator keeps
-        // its lock. Derive green from the spec in that case.
+        // If the operator's upgrade fails and starts over, the status briefly has no green
+        // revision, but the operator keeps its lock. Derive green from the spec in that case.
         let retried = || {
             self.is_locked_for_upgrade()
                 .then(|| self.declared_revision())
@@ -141,8 +142,8 @@ pub struct OwnershipMarks {
     /// The annotation `openbao.org/restore-origin`: only the operator's controller may change the
     /// cluster's `spec`.
     pub restore_origin: Option<String>,
-    /// Whether a claim manages the cluster: the label `openbao.org/ownership-mode` is
-    /// `ClaimManaged`.
+    /// Whether the label `openbao.org/ownership-mode` is `ClaimManaged`. The cluster then belongs
+    /// to a higher-level claim resource, which would revert a change to `spec.version`.
     pub claimed: bool,
     /// `spec.reconcilePolicies`: the operator reverts edits to its own policies.
     pub reconciles_policies: bool,
@@ -184,8 +185,8 @@ pub struct ClusterSpec {
     pub backup_schedule: Option<String>,
     /// `spec.upgrade.image`, or `executorImage` for operators that use that field name.
     pub executor_image: Option<String>,
-    /// The role baoctl logs in with: `spec.upgrade.jwtAuthRole`, or the
-    /// operator's default.
+    /// The role of OpenBao's JWT auth method that baoctl logs in with: `spec.upgrade.jwtAuthRole`,
+    /// or the operator's default.
     pub jwt_role: String,
     /// `spec.unseal.type`, or `static` if it is absent.
     pub unseal: String,
@@ -230,9 +231,11 @@ pub struct ClusterStatus {
     /// The last successful backup, from `status.backup`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup: Option<Backup>,
-    /// `status.breakGlass.active` is set and has not been acknowledged.
+    /// Whether the operator is in break-glass mode: `status.breakGlass.active` is set and has not
+    /// been acknowledged.
     pub break_glass: bool,
-    /// `status.blueGreen`, if present.
+    /// `status.blueGreen`. If the strategy is BlueGreen and the status names no blue revision yet,
+    /// an observation fills it in from the run record or the only StatefulSet.
     pub blue_green: Option<BlueGreenStatus>,
     /// `status.acceptedUpgradeStrategy`.
     pub accepted_strategy: Option<String>,
@@ -331,7 +334,7 @@ pub struct OperationLock {
     pub holder: String,
     /// The holder's description of what it is doing.
     pub message: Option<String>,
-    /// When the lock was last renewed.
+    /// When the lock was last renewed, or when it was acquired if it has not been renewed.
     pub renewed_at: Option<Timestamp>,
 }
 
@@ -345,8 +348,8 @@ impl OperationLock {
         self.holder.starts_with(Self::OURS)
     }
 
-    /// Returns true if baoctl may take the lock from the operator. This excludes a restore, which
-    /// would continue without the lock and replace the servers' data.
+    /// Returns true if `--take-over` may take the lock from its holder. This excludes a restore,
+    /// which would continue without the lock and replace the servers' data.
     #[must_use]
     pub fn may_be_taken_over(&self) -> bool {
         self.operation != "Restore"

@@ -16,26 +16,30 @@ pub(crate) const REMOVED: &str = "removed from Raft";
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterHealth {
-    /// The leader's pod according to the servers, or null if there is no leader.
+    /// The pod of the leader that a majority of the servers confirms, or null if there is none.
     pub leader: Option<PodName>,
-    /// The pod name and version of every voter, with a null version if the server did not respond.
+    /// The name and server version of every pod that can be a voter, which excludes read replicas.
+    /// The version is null if the server reported none.
     pub versions: Vec<(PodName, Option<String>)>,
-    /// A short reason for each server that is unavailable or could not become leader, by pod name.
+    /// A short reason for each server that is unavailable, cut off from the cluster or unable to
+    /// become leader, by pod name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub away: BTreeMap<PodName, String>,
-    /// The servers that respond but are not voters.
+    /// The servers that respond but are not voters, excluding read replicas.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub without_vote: Vec<PodName>,
     /// The IDs of Raft voters that have no matching pod.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub strangers: Vec<String>,
-    /// The number of voters that respond and are unsealed.
+    /// The number of voters that respond, are unsealed and are not known to be cut off from the
+    /// leader.
     pub serving: usize,
-    /// The total number of voters.
+    /// The number of voters in the Raft configuration, or the replica count if the configuration is
+    /// unknown.
     pub voters: usize,
     /// The number of voters required for quorum.
     pub quorum: usize,
-    /// The pods of the sealed servers.
+    /// The pods of the sealed voters.
     pub sealed: Vec<PodName>,
     /// Voters whose server is not initialized and has no data.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -50,9 +54,9 @@ pub struct ClusterHealth {
 }
 
 impl ClusterHealth {
-    /// Returns true if the cluster has no leader or no quorum, if a server is sealed or empty, or
-    /// if several voters are down and one more failure would lose quorum. Returns false if the
-    /// cluster cannot be observed, because it is not known to be down.
+    /// Returns true if the cluster has no leader or no quorum, if a voter is sealed or empty, or if
+    /// several voters are down and one more failure would lose quorum. Returns false if the cluster
+    /// cannot be observed, because it is not known to be down.
     #[must_use]
     pub fn at_risk(&self) -> bool {
         self.risk().is_some()

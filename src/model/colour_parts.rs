@@ -17,8 +17,9 @@ use super::{
 pub struct ColourParts {
     /// The public Service, or `None` if the cluster has none.
     pub public_service: Option<PublicService>,
-    /// The self-init configuration, or `None` if the cluster has none. Unless it is empty, a green
-    /// pod may initialize a separate cluster (`docs/facts/openbao.md` O25).
+    /// The ConfigMap with OpenBao's self-initialization settings, or `None` if the cluster has
+    /// none. Unless it is empty, a green pod may initialize a separate cluster
+    /// (`docs/facts/openbao.md` O25).
     pub self_init: Option<ConfigFile>,
     /// Green's configuration.
     pub green_config: Option<ConfigFile>,

@@ -14,7 +14,8 @@ pub struct ConfigFile {
     pub uid: String,
     /// Its resourceVersion when it was read.
     pub resource_version: ResourceVersion,
-    /// The annotation `openbao.org/maintenance` is `"true"`.
+    /// Whether the annotation `openbao.org/maintenance` is `"true"`. `--maintenance-override` needs
+    /// it to pass the operator's admission policy.
     pub maintenance: bool,
     /// The exact text of `config.hcl`.
     pub text: String,

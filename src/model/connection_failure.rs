@@ -4,8 +4,9 @@ use std::fmt;
 
 /// A known cause of a failed connection.
 ///
-/// An observation stores only the text of an error, and its public types cannot gain a field.
-/// Errors therefore include this type's text, and [`Self::in_error`] recovers the value.
+/// An observation stores only the text of an error, and adding a field to its public types would
+/// break library users. Errors therefore include this type's text, and [`Self::in_error`] recovers
+/// the value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ConnectionFailure {
     /// The connection was refused by the pod itself, not by the API server or the kubelet.

@@ -23,8 +23,8 @@ pub enum ExitCode {
     PreflightWarned,
     /// The run halted and saved its progress; the cluster is still serving.
     Halted,
-    /// Halted, and the cluster is at risk: it has no leader, a sealed server, no quorum, or a
-    /// failure tolerance of 0 with more than one voter down
+    /// Halted, and the cluster is at risk: it has no leader, a sealed or empty voter, no quorum, or
+    /// a failure tolerance of 0 with more than one voter down
     /// ([`crate::model::cluster_health::ClusterHealth::at_risk`]).
     HaltedAtRisk,
     /// Paused at a safe point on request.

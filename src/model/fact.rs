@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Fact<T> {
-    /// The value was read in this observation.
+    /// The value was read.
     Known(T),
     /// The value could not be read. The text is the reason, worded to fit into a longer message.
     Unknown(String),

@@ -28,7 +28,8 @@ pub struct Finding {
     /// If this check could not be evaluated, the id of the check that reports the cause.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub blocked_by: Option<String>,
-    /// The command-line flags, each with its value, that would resolve this finding.
+    /// The command-line flags that would resolve this finding, with a suggested value if a flag
+    /// takes one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing_flags: Vec<String>,
 }

@@ -83,7 +83,7 @@ pub struct MemberReport {
     pub wave: String,
     /// The state of the cluster's upgrade.
     pub state: MemberState,
-    /// The exit code of this cluster's preflight or upgrade.
+    /// The exit code of this cluster's preflight, upgrade or failed health check.
     pub exit_code: ExitCode,
     /// The upgrade strategy, or null if it is not known yet.
     pub strategy: Option<FleetStrategy>,
@@ -92,7 +92,7 @@ pub struct MemberReport {
     /// What went wrong, or why there was nothing to do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
-    /// The preflight checks that did not pass.
+    /// The preflight checks that neither passed nor were skipped.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub findings: Vec<Finding>,
     /// The warnings from the cluster's upgrade.

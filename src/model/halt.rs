@@ -8,8 +8,8 @@ use super::{
     next_step::{self, NextStep},
 };
 
-/// Why a run halted. baoctl shows this to the user and writes the reason to the Degraded condition
-/// of the OpenBaoCluster. It also determines the exit code.
+/// Why a run halted. baoctl shows this to the user, and it determines the exit code. If the run
+/// still controls an OpenBaoCluster, baoctl also writes the reason to its Degraded condition.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
@@ -103,11 +103,13 @@ impl Halt {
 pub enum HaltReason {
     /// The cluster was deleted, is being deleted, or was recreated with the same name.
     ClusterGone,
-    /// `spec.version`, the image or the replica count no longer matches the run's target.
+    /// `spec.version`, the image or the replica count no longer matches the run's target. For a
+    /// Helm chart cluster, the pod template changed or the StatefulSet was recreated.
     TargetChanged,
     /// Another user or controller set `spec.paused` to false.
     Unpaused,
-    /// Another run or the operator holds the operation lock.
+    /// Another run or the operator holds the operation lock, or another baoctl process has changed
+    /// the run record.
     LockLost,
     /// Another process holds the Lease, or the Lease could not be renewed.
     LeaseLost,
@@ -115,12 +117,12 @@ pub enum HaltReason {
     LeaseUnavailable,
     /// The run record is gone or cannot be read.
     RecordLost,
-    /// The pod template or the update strategy was changed outside the run.
+    /// The pod template or the update strategy was changed outside the run, or baoctl's writes keep
+    /// conflicting with another writer or being undone.
     WorkloadChanged,
     /// The operator did not render the pod template of the target.
     TemplateNotRendered,
-    /// A pod runs a different version than its image indicates, or was created from an unexpected
-    /// template.
+    /// The server of a new pod reports a version other than the run's target.
     UnexpectedRevision,
     /// The Raft configuration has voters that match no pod of the StatefulSet.
     VotersAreNoPods,
@@ -156,7 +158,8 @@ pub enum HaltReason {
     ServiceMismatch,
     /// A pod does not finish terminating.
     StuckTerminating,
-    /// The new pod did not become Ready in time, and no more specific reason applies.
+    /// A pod did not become Ready in time or its server did not respond, and no more specific
+    /// reason applies.
     PodNotReady,
     /// The new server did not catch up with the leader in time.
     NotCaughtUp,
@@ -174,11 +177,12 @@ pub enum HaltReason {
     VerifyFailed,
     /// A Job with the hook's name exists, but this run did not create it.
     HookNotOurs,
-    /// Volume claims with the names that green's pods use are left over from before the run.
+    /// Volume claims with the names that green's pods use are left over from before the run, or
+    /// were deleted but did not disappear in time.
     VolumesLeft,
     /// Deleting the blue StatefulSet would delete volume claims that must be kept.
     VolumesOwned,
-    /// The replacement of a pod was requested, but did not happen.
+    /// A pod was not replaced or recreated in time.
     NotReplaced,
     /// A disruption budget forbids an eviction, and waiting cannot change that.
     EvictionBlocked,
@@ -194,7 +198,8 @@ pub enum HaltReason {
     NoLeader,
     /// The snapshot failed or is damaged.
     SnapshotFailed,
-    /// A write was denied by policy or permission.
+    /// A write was denied by policy or permission, or failed with another error that baoctl does
+    /// not retry.
     Denied,
     /// Part of the cluster's state could not be observed for too long.
     Unobservable,

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{names::ClusterRef, version::Version, waiver::Waiver};
 
-/// The options that the user specified for a rolling upgrade.
+/// The options that the user specified for an upgrade.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Intent {
@@ -58,11 +58,11 @@ pub enum OrderChoice {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Order {
-    /// Highest ordinal first, controlled by the StatefulSet's partition. The leader must be the pod
-    /// with ordinal 0.
+    /// Highest ordinal first, controlled by the StatefulSet's partition. baoctl first moves
+    /// leadership to the pod with ordinal 0.
     ReverseOrdinal,
-    /// Standbys from the highest ordinal down, then the leader. Uses the `OnDelete` strategy and
-    /// evicts each pod.
+    /// Standbys from the highest ordinal down, then the leader. baoctl evicts a pod if lowering the
+    /// StatefulSet's partition cannot replace it in that order.
     LeaderLast,
 }
 

@@ -69,8 +69,8 @@ impl fmt::Display for PodRef {
     }
 }
 
-/// A `metadata.resourceVersion`. Every write includes the version that its decision was based on,
-/// so that the API server rejects a write based on outdated state.
+/// A `metadata.resourceVersion`. An update includes the version that its decision was based on, so
+/// that the API server rejects an update based on outdated state.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct ResourceVersion(pub String);

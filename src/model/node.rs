@@ -75,7 +75,8 @@ pub struct Health {
     /// The unseal progress, if the server is sealed and must be unsealed manually.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub keys: Option<UnsealKeys>,
-    /// The storage type. It is only requested from a server that reports no Raft index.
+    /// The storage type from `sys/seal-status`. It is only requested from a server that is sealed
+    /// or reports no Raft index.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub storage: Option<String>,
     /// The Raft node ID, if `enable_response_header_raft_node_id` is set.

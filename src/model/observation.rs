@@ -44,15 +44,17 @@ pub struct Observation {
     pub nodes: BTreeMap<PodName, NodeView>,
     /// The Raft members, as the leader lists them.
     pub membership: Fact<Membership>,
-    /// Whether each pod's server is able to become leader, based on its own response. The servers
-    /// are only asked if the next action is a step-down.
+    /// Whether each pod's server is able to become leader, based on its own response. Empty unless
+    /// leadership is about to move, because the servers are only asked then.
     pub candidates: BTreeMap<PodName, Fact<bool>>,
-    /// The number of evictions that the disruption budget allows now; `None` without a budget.
+    /// The number of evictions that the most restrictive disruption budget allows now; `None`
+    /// without a budget.
     pub disruptions_allowed: Fact<Option<i32>>,
     /// The budget that `disruptions_allowed` comes from, if one was read.
     #[serde(default)]
     pub budget: Option<DisruptionBudget>,
-    /// The operator's unfinished upgrade and backup Jobs for this cluster.
+    /// The names of the cluster's unfinished Jobs: the operator's backup, restore and upgrade Jobs,
+    /// or the Helm chart's snapshot Jobs.
     pub active_jobs: Fact<Vec<String>>,
 }
 
@@ -123,7 +125,9 @@ impl Observation {
         chart.is_none() || self.voters.known().is_none_or(Workload::is_observed)
     }
 
-    /// Returns the pods whose servers can become leader, in both blue and green.
+    /// Returns the pods of the voters' StatefulSet and of the second blue/green StatefulSet,
+    /// including current non-voters. Omits a server that has initialized a separate cluster during
+    /// a blue/green run.
     pub fn candidates_for_leader(&self) -> impl Iterator<Item = &Pod> {
         let pods = self.colours().flat_map(|workload| &workload.pods);
         pods.filter(|pod| !self.has_founded_another(pod))

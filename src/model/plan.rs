@@ -19,15 +19,15 @@ use super::{
 pub struct Plan {
     /// The cluster.
     pub cluster: ClusterRef,
-    /// The current version.
+    /// The version that the run moves away from. For a rollback, this is the abandoned target.
     pub from: Version,
     /// The target version.
     pub to: Version,
     /// The target image.
     pub image: String,
-    /// The order in which the pods are replaced.
+    /// The order in which the pods are replaced. It does not apply to a blue/green upgrade.
     pub order: Order,
-    /// The reason why that order was chosen.
+    /// The reason why that order was chosen, empty for a blue/green upgrade.
     pub order_reason: String,
     /// The pod of the current leader, or null if there is none.
     pub leader: Option<PodName>,

@@ -1,8 +1,8 @@
 //! What manages a cluster: the operator or the Helm chart.
 //!
-//! Everything that differs between operator releases is a method of [`OperatorProfile`]. To
-//! support another release, add an [`OperatorGeneration`] or an [`ApiGroup`], its evidence in
-//! `k8s::operator::profile`, and its fixtures.
+//! Everything that differs between operator releases is a method of [`OperatorProfile`]. To support
+//! another release, add an [`OperatorGeneration`] or an [`ApiGroup`], the code that detects it in
+//! `k8s::operator::profile`, and its test fixtures.
 
 use std::{fmt, str::FromStr};
 
@@ -68,7 +68,8 @@ impl ApiGroup {
         format!("openbaocluster.{self}")
     }
 
-    /// The repository of the executor image, unless the operator's Deployment names another.
+    /// The image repository of the operator's upgrade Jobs, unless the operator's Deployment names
+    /// another.
     pub(crate) const fn executor_repository(self) -> &'static str {
         match self {
             Self::OpenBao => "ghcr.io/dc-tec/openbao-upgrade",

@@ -1,4 +1,5 @@
-//! The public Service and the pods that it routes to.
+//! The public Service, which the operator creates for client traffic, and the pods that it routes
+//! to.
 
 use serde::{Deserialize, Serialize};
 
@@ -19,7 +20,8 @@ pub struct PublicService {
     /// The revision in its selector; `None` when it selects every pod of the
     /// cluster.
     pub revision: Option<Revision>,
-    /// The annotation `openbao.org/maintenance` is `"true"`.
+    /// Whether the annotation `openbao.org/maintenance` is `"true"`. `--maintenance-override` needs
+    /// it to pass the operator's admission policy.
     pub maintenance: bool,
     /// The pods in its EndpointSlices, without duplicates. They lag behind a selector change by
     /// 0.35-0.5 s (`docs/facts/kubernetes.md` K26).
@@ -37,7 +39,8 @@ pub struct Endpoint {
 }
 
 impl PublicService {
-    /// Whether traffic goes to all of these pods and to no other.
+    /// Returns true if each of these pods is a ready endpoint, and the Service has no other
+    /// endpoint. Returns false for an empty list.
     #[must_use]
     pub fn leads_exactly_to(&self, pods: &[Pod]) -> bool {
         let known = |pod: &PodRef| pods.iter().any(|known| known.pod == *pod);

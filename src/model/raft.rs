@@ -17,8 +17,8 @@ pub const fn quorum(voters: usize) -> usize {
 pub struct Membership {
     /// All members, voters first.
     pub peers: Vec<Peer>,
-    /// Autopilot's summary, if the members were read from its state. It flaps under load and is
-    /// stale after a fast restart (O18), so no decision relies on it alone.
+    /// Autopilot's summary, if its state was read. It flaps under load and is stale after a fast
+    /// restart (O18), so no decision relies on it alone.
     pub autopilot: Option<Autopilot>,
     /// True if the list was not read because the run has no token, so every pod is assumed to be a
     /// voter. Such a run cannot ask the leader to step down either.
@@ -71,7 +71,8 @@ pub struct Peer {
     pub pod: Option<PodName>,
     /// Whether it votes.
     pub voter: bool,
-    /// The version that autopilot last saw; `None` if autopilot reports none.
+    /// The version that autopilot last saw; `None` if autopilot reports none, or if the member was
+    /// read from the Raft configuration, which has no versions.
     pub version: Option<Version>,
 }
 

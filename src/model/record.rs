@@ -16,9 +16,9 @@ use super::{
     waiver::Waiver,
 };
 
-/// The record of an unfinished run, stored in the annotation `baoctl.openbao.org/run`. The record
-/// can forbid an action but never permit one: every step is derived from the live cluster, which
-/// takes precedence if the two differ.
+/// The record of an unfinished run, stored in the annotation `baoctl.openbao.org/run`. It holds the
+/// run's target and options, and past events that cannot be observed later. It does not hold the
+/// next step: that is derived from the live cluster, which takes precedence if the two differ.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
@@ -43,7 +43,8 @@ pub struct RunRecord {
     /// The target that was pinned when the run began. If the cluster stops matching it, the run
     /// halts.
     pub target: PinnedTarget,
-    /// The order in which the pods are replaced, chosen when the run began.
+    /// The order in which the pods are replaced, chosen when the run began. It does not apply to a
+    /// blue/green run.
     pub order: Order,
     /// The value of `spec.paused` before the run, which the last step restores.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -57,15 +58,16 @@ pub struct RunRecord {
     /// The safety rules that the user explicitly waived.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub waivers: Vec<Waiver>,
-    /// The newest version that any server was seen running as leader. If this is the target of an
-    /// irreversible upgrade, the point of no return has passed.
+    /// The newest version that has been leader, or may have been: it is recorded before a step-down
+    /// that could elect it. If this is the target of an irreversible upgrade, baoctl treats the
+    /// point of no return as passed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub newest_active: Option<Version>,
     /// The target version that the run abandoned in order to roll back.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub abandoned: Option<Version>,
-    /// The previous target version, if the run was redirected to another version or image.
-    /// `spec.version` may still have this value.
+    /// The version of an earlier target that this run's target replaced. `spec.version` may still
+    /// have this value.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub superseded: Option<Version>,
     /// Whether the run took over an upgrade that the operator had left unfinished.
@@ -250,11 +252,11 @@ pub struct PinnedTarget {
     /// substituted a mirror.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub admitted_image: Option<String>,
-    /// For a Helm chart cluster, the revision of the pod template that the run rolls out. The
-    /// rollout leaves the StatefulSet itself unchanged.
+    /// For a Helm chart cluster, the revision of the StatefulSet's pod template that the run rolls
+    /// out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revision: Option<String>,
-    /// The number of voters when the run began.
+    /// The value of `spec.replicas` when the run began.
     pub replicas: u32,
     /// The UID of the `OpenBaoCluster`, or of the StatefulSet for a Helm chart cluster.
     pub cluster_uid: String,

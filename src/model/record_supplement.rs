@@ -1,4 +1,5 @@
-//! Additional fields of a stored run record. [`RunRecord`] is public, so it cannot gain fields.
+//! Additional fields of a stored run record. They are kept apart because adding a field to the
+//! public [`RunRecord`] would break library users.
 
 use std::{cell::RefCell, rc::Rc};
 
@@ -15,7 +16,8 @@ pub(crate) type SharedSupplement = Rc<RefCell<RecordSupplement>>;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct RecordSupplement {
     pub(crate) snapshot_source: Option<SnapshotSource>,
-    /// The UIDs of the volume claims that have green's names but that this upgrade did not create.
+    /// The UIDs of the volume claims that have the names that green's pods use, but that this
+    /// upgrade is not known to have created.
     pub(crate) earlier_claims: Option<Vec<String>>,
     /// The most recent halt. Set only for a Helm chart cluster, which has no status to store it in.
     pub(crate) last_halt: Option<LastHalt>,

@@ -1,7 +1,8 @@
 //! Finds credentials in free text, such as log lines, events and error messages.
 //!
-//! The adapters redact a text when they read it, before they truncate it. The rules that diagnose a
-//! fault therefore see redacted text, so nothing but the credential itself may be replaced.
+//! The Kubernetes and OpenBao clients redact a text when they read it, before they truncate it. The
+//! rules that diagnose a fault match on the redacted text, so nothing but the credential itself may
+//! be replaced.
 
 use std::{borrow::Cow, ops::Range, sync::OnceLock};
 

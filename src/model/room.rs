@@ -10,8 +10,9 @@ use serde::{Deserialize, Serialize};
 pub struct Room {
     /// All `ResourceQuota` objects in the namespace.
     pub quotas: Vec<Quota>,
-    /// The amount that one pod like blue's uses, including its volumes, in thousandths. The keys
-    /// are quota resource names, such as `requests.cpu` and `count/pods`.
+    /// The amount that one green pod would use, including its volumes, in thousandths. It is
+    /// estimated from a blue pod. The keys are quota resource names, such as `requests.cpu` and
+    /// `count/pods`.
     pub each: BTreeMap<String, i64>,
 }
 
@@ -21,7 +22,7 @@ pub struct Room {
 pub struct Quota {
     /// Its name.
     pub name: String,
-    /// Whether the quota applies only to some pods, selected by class or priority.
+    /// Whether the quota applies only to some pods, because it has `scopes` or a `scopeSelector`.
     pub scoped: bool,
     /// The limits that the quota sets.
     pub limits: Vec<Limit>,

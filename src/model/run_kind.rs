@@ -1,5 +1,6 @@
 //! The kinds of run, and what each can do. The stored record has no field for the kind, so it is
-//! derived. `decide::strategy` selects a module by kind; other code asks for a capability.
+//! derived. `decide::strategy` selects a module by kind; other code should call a method such as
+//! `replaces_pods` instead of matching on the kind.
 
 use super::{cluster::Cluster, record::RunRecord};
 

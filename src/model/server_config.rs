@@ -26,7 +26,8 @@ pub struct Server {
     pub next: ServerConfig,
     /// The labels of the template.
     pub next_labels: BTreeMap<String, String>,
-    /// The ConfigMaps and Secrets that changed after the server read them.
+    /// The ConfigMaps and Secrets that changed after the server read them. Always empty for a
+    /// cluster that the operator manages.
     pub changed_since_start: BTreeSet<String>,
 }
 

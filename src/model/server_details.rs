@@ -1,5 +1,5 @@
-//! Additional parts of a server's configuration. `ServerConfig` is public, so it cannot gain
-//! fields.
+//! Additional parts of a server's configuration. They are kept apart because adding a field to the
+//! public `ServerConfig` would break library users.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -36,8 +36,8 @@ pub struct TrackedService {
     /// The keys of the Service's selector whose label value every pod matched before the run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub matched: Vec<String>,
-    /// The keys of the Service's selector that every pod had as a label before the run, with a
-    /// value that depends on the server's role.
+    /// The keys of the Service's selector that a new pod must have as labels, with any value. The
+    /// value differs between pods, as that of `openbao-active` does.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub present: Vec<String>,
 }

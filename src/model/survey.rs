@@ -8,8 +8,8 @@ use super::{
     room::Room, server_config::Server, service::Service,
 };
 
-/// All input to the preflight checks. It comes from reads, access reviews and server-side dry runs,
-/// so gathering it changes nothing.
+/// All input to the preflight checks. It comes from reads, access reviews and server-side dry runs.
+/// The only real writes are an OpenBao login and Raft entries that change no data.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Survey {
@@ -29,7 +29,8 @@ pub struct Survey {
     pub servers: Fact<Vec<Server>>,
     /// The Services in the namespace.
     pub services: Fact<Vec<Service>>,
-    /// The mounted auth methods and secrets engines; `None` if they were not requested.
+    /// The mounted auth methods and secrets engines; `None` if the target version removes none, or
+    /// if the login failed or the token is a root token.
     pub backends: Option<Fact<Backends>>,
     /// The result of logging in to OpenBao with the identity that the run will use.
     pub login: Fact<Login>,
@@ -37,14 +38,14 @@ pub struct Survey {
     pub idle_entry: Fact<bool>,
     /// Autopilot's summary; `None` if the token is not allowed to read it.
     pub autopilot: Fact<Option<Autopilot>>,
-    /// The result of a write through each responding standby: `Known` if the leader processed it.
+    /// The result of a write through each unsealed standby: `Known` if the leader processed it.
     /// Empty if no entry can be committed at all.
     pub forwards: Vec<(PodName, Fact<()>)>,
     /// Whether the login is postponed because its ServiceAccount does not exist yet. Preflight must
-    /// not write, so the account is created when the run begins, and the checks that need a login
-    /// run then.
+    /// not create objects, so the account is created when the run begins, and the checks that need
+    /// a login run then.
     pub login_deferred: bool,
-    /// The holder of the Lease `baoctl-<cluster>`, if a live run holds it.
+    /// The holder that the Lease `baoctl-<cluster>` names, if any. That process may have died.
     pub lease_holder: Fact<Option<String>>,
     /// The quota that remains for green's pods; `None` if green does not need to be created.
     pub room: Fact<Option<Room>>,
@@ -53,7 +54,8 @@ pub struct Survey {
     /// The Kubernetes nodes that the servers run on; `None` if the user is not allowed to read
     /// them.
     pub kube_nodes: Fact<Option<Vec<KubeNode>>>,
-    /// The free bytes at the snapshot's destination; `None` if no snapshot is requested.
+    /// The free bytes at the snapshot's destination; `None` if no snapshot file remains to be
+    /// written.
     pub free_bytes: Fact<Option<u64>>,
     /// The leader's certificate, checked against the names of the pods that the run will create.
     pub certificate: Fact<ServerCertificate>,

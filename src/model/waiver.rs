@@ -13,8 +13,8 @@ pub enum Waiver {
     IgnoreCheck(String),
     /// `--allow-downtime`: accept that a cluster of one or two voters is down while a pod restarts.
     AllowDowntime,
-    /// `--allow-no-snapshot`: continue without a snapshot, although the OpenBaoCluster requires
-    /// one.
+    /// `--allow-no-snapshot`: continue without a snapshot, although the OpenBaoCluster or an
+    /// irreversible upgrade requires one.
     AllowNoSnapshot,
     /// `--accept-one-way`: accept that the upgrade is irreversible once the target version has been
     /// leader.

@@ -46,8 +46,8 @@ pub struct Workload {
     pub current_revision: String,
     /// The revision of the current template.
     pub update_revision: String,
-    /// The last field manager other than baoctl that wrote to the template, with the template
-    /// fields that it owns.
+    /// For display: the last field manager other than baoctl that wrote to the template, followed
+    /// by up to three of the template fields that it owns.
     pub template_by: Option<String>,
     /// Whether baoctl is one of its field managers.
     pub is_managed_by_baoctl: bool,
@@ -59,21 +59,22 @@ pub struct Workload {
     /// Whether the template's liveness probe tolerates a sealed server. If it does not, the kubelet
     /// restarts the server, and the unseal keys entered so far are lost.
     pub spares_sealed: Fact<bool>,
-    /// The annotation `openbao.org/maintenance` is `"true"`.
+    /// Whether the annotation `openbao.org/maintenance` is `"true"`. `--maintenance-override` needs
+    /// it to pass the operator's admission policy.
     pub maintenance: bool,
     /// Whether baoctl added that annotation, and must therefore remove it.
     pub maintenance_ours: bool,
     /// The operator's record of the template that it applied last. Older operators keep no record.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rendered: Option<Rendered>,
-    /// Whether the StatefulSet has an annotation with which the operator marks its own retry or
-    /// repair.
+    /// Whether the StatefulSet has an annotation with which the operator marks an unfinished retry
+    /// of an upgrade, or an unfinished repair of the template.
     #[serde(default)]
     pub operator_hold: bool,
     /// How long the startup probe of the template allows a server to start; 0 without one.
     #[serde(default)]
     pub startup_seconds: u32,
-    /// The pods it owns, by ordinal.
+    /// The pods that it owns or is about to adopt, sorted by ordinal.
     pub pods: Vec<Pod>,
     /// Recent warning events about the StatefulSet itself, newest first. They are only read while a
     /// pod is missing, because the reason why a pod cannot be created is reported on the
@@ -128,8 +129,8 @@ pub enum UpdateStrategy {
     RollingUpdate {
         /// Ordinals below it stay on the current revision; absent means 0.
         partition: u32,
-        /// Whether `maxUnavailable` exceeds its default of 1, so that one write can take down
-        /// several pods.
+        /// Whether `maxUnavailable` may exceed its default of 1, so that one write can take down
+        /// several pods. Any percentage counts.
         max_unavailable_above_one: bool,
     },
     /// The controller replaces no pods. A deleted pod is recreated with the update revision.
@@ -160,8 +161,8 @@ pub struct Pod {
     pub revision: String,
     /// `metadata.creationTimestamp`.
     pub created: Option<Timestamp>,
-    /// It has a deletionTimestamp. With the operator's wrapper, a terminating pod passes through
-    /// phase Failed, which is not a crash (`docs/facts/operator.md` P11).
+    /// Whether it has a deletionTimestamp. A terminating pod of a cluster that the operator manages
+    /// passes through phase Failed, which is not a crash (`docs/facts/operator.md` P11).
     pub terminating: bool,
     /// Condition Ready is True.
     pub ready: bool,
@@ -185,8 +186,8 @@ pub struct Pod {
     pub disruption: Option<Disruption>,
     /// The finalizers, which block the pod's deletion until they are removed.
     pub finalizers: Vec<String>,
-    /// Warning events about the pod, newest first. They are only read once the pod has not been
-    /// Ready for a while.
+    /// Recent warning events about the pod, newest first. They are only read while the pod is not
+    /// Ready and not terminating.
     pub warnings: Vec<Warning>,
     /// The node it runs on.
     pub node: Option<String>,

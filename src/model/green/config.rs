@@ -3,8 +3,9 @@
 use super::GreenError;
 use crate::model::{platform::OperatorProfile, revision::Revision};
 
-/// The settings that green adds to blue's storage stanza. They make green join as a non-voter, and
-/// keep it from starting an election while it is far behind.
+/// The settings that green adds to blue's storage stanza. The first makes green join as a
+/// non-voter. The second, which only older operators add, keeps it from starting an election while
+/// it is far behind.
 const SETTINGS: [(&str, &str); 2] = [
     ("retry_join_as_non_voter", "true"),
     ("election_timeout", "\"30s\""),

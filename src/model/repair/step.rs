@@ -48,7 +48,8 @@ pub(crate) enum Step {
     Upload,
     /// Waits until every server has the snapshot.
     Replicate {
-        /// The leader's commit index after the restore.
+        /// The leader's applied Raft index after the restore, which every server must reach. `None`
+        /// until it has been read.
         index: Option<u64>,
         previous_cluster_id: String,
     },

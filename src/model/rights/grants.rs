@@ -17,8 +17,8 @@ impl Grants {
     /// Returns the least-privilege Roles for a purpose on a cluster.
     ///
     /// `operator` is the namespace and name of the operator's ServiceAccount. If it is set, the
-    /// account impersonates the operator for the writes that the admission lock guards, and needs
-    /// no permission of its own for them.
+    /// account impersonates the operator for the writes that the operator's admission policy denies
+    /// to other users, and needs no permission of its own for them.
     #[must_use]
     pub fn least(
         purpose: Purpose,

@@ -23,7 +23,8 @@ pub struct Need {
     pub why: &'static str,
 }
 
-/// The objects that a permission covers. Create, list and watch requests have no object name.
+/// The objects that a permission covers. A request to create, list or watch objects names none, so
+/// it needs `Any`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Object {
     /// Any object in the namespace.
@@ -62,14 +63,14 @@ pub enum Condition {
     Login,
     /// The CA comes from the cluster's Secret.
     CaFromSecret,
-    /// The account does not impersonate the operator, so it needs its own permission for the writes
-    /// that the operator's admission lock guards.
+    /// The account does not impersonate the operator, so it needs its own permission to write the
+    /// objects that the operator manages.
     OwnWrites,
     /// The OpenBaoCluster has a pre-promotion hook.
     Hook,
     /// The operator's Job performs the step-downs.
     StepDownJob,
-    /// baoctl triggers the pod replacements itself.
+    /// baoctl triggers the pod replacements itself, as it does unless `--cr-only` is passed.
     Releases,
     /// An operator manages the cluster through an OpenBaoCluster.
     Operated,

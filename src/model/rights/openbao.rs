@@ -90,7 +90,8 @@ pub const BY_DEFAULT: &[PathNeed] = &[
     need("sys/wrapping/wrap", &["update"], UPGRADES, "to commit a Raft entry that changes no data"),
 ];
 
-/// Returns the HCL policy rule that grants the capabilities needed on `path`.
+/// Returns the HCL policy rule that grants the capabilities that `PATHS` and `BY_DEFAULT` list for
+/// `path`.
 #[must_use]
 pub fn line(path: &str) -> String {
     let needs = PATHS.iter().chain(BY_DEFAULT);

@@ -1,5 +1,6 @@
-//! The permissions of the recovery commands. [`super::Purpose`] is public, so it cannot gain
-//! variants for them. Each command needs the permissions of `status`, and more.
+//! The permissions of the recovery commands. Each needs the permissions of `status`, and more. They
+//! are kept apart because adding a variant to the public [`super::Purpose`] would break library
+//! users.
 
 use super::{ClusterKind, Grants, PathNeed, Purpose, Rule, policy_needs};
 use crate::model::{names::ClusterRef, platform::ApiGroup};
@@ -144,7 +145,8 @@ impl RecoveryPurpose {
     }
 }
 
-/// How an account passes the operator's admission lock.
+/// How an account passes the admission policy that protects the operator's objects: with no flag,
+/// with `--as-operator` or with `--maintenance-override`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum LockAccess {
     None,
