@@ -45,7 +45,7 @@ pub struct Observation {
     /// The Raft members, as the leader lists them.
     pub membership: Fact<Membership>,
     /// Whether each pod's server is able to become leader, based on its own response. Empty unless
-    /// leadership is about to move, because the servers are only asked then.
+    /// the next step relies on a successor, because the servers are only asked then.
     pub candidates: BTreeMap<PodName, Fact<bool>>,
     /// The number of evictions that the most restrictive disruption budget allows now; `None`
     /// without a budget.
