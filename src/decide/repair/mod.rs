@@ -70,6 +70,13 @@ impl View {
         self.observed.node(pod)?.applied_index()
     }
 
+    /// The last index in a server's Raft log (`docs/facts/openbao.md` O14). Quorum recovery applies
+    /// the whole log, and a follower can hold an acknowledged write that it has not applied.
+    fn last_index(&self, pod: &PodName) -> Option<u64> {
+        let reported = self.observed.node(pod)?.leader.known()?;
+        reported.committed_index.max(reported.applied_index)
+    }
+
     fn is_unsealed(&self, pod: &PodName) -> bool {
         self.observed.node(pod).is_some_and(NodeView::is_unsealed)
     }

@@ -198,7 +198,11 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
             .recorded_run()
             .zip(version)
             .and_then(|(run, it)| irreversible::shut_by(it, run, observed));
-        (view.index(pod), newer.is_none(), std::cmp::Reverse(version))
+        (
+            view.last_index(pod),
+            newer.is_none(),
+            std::cmp::Reverse(version),
+        )
     };
     let Some(survivor) = candidates.max_by_key(rank).cloned() else {
         let restore = Command::baoctl("restore", cluster).words("FILE --reinitialize");
@@ -569,9 +573,9 @@ impl<'a> Draft<'a> {
                 None,
             )?;
         }
-        let index = view.index(survivor);
+        let index = view.last_index(survivor);
         for pod in lost {
-            if let Some(ahead) = view.index(pod).filter(|it| Some(*it) > index) {
+            if let Some(ahead) = view.last_index(pod).filter(|it| Some(*it) > index) {
                 let why = format!("{pod} is at Raft index {ahead}, ahead of {survivor}");
                 self.risk(why, Some(format!("Name {pod} as the survivor")))?;
             } else if view.is_sealed(pod) {

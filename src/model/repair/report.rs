@@ -53,8 +53,8 @@ pub(crate) struct ServerRow {
     /// The cluster ID that the server reports, or null if it reports none, as a sealed or empty
     /// server does.
     pub(crate) cluster_id: Option<String>,
-    /// The Raft index that the server reports as `raft_applied_index`, or null if it reports none.
-    /// Without a leader, that entry may be uncommitted.
+    /// The last index in the server's Raft log, or null if the server reports none. That entry may
+    /// be uncommitted.
     pub(crate) index: Option<u64>,
 }
 
