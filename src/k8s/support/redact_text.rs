@@ -31,9 +31,10 @@ impl Redactor {
 
     pub(crate) fn text(&self, text: &str) -> String {
         let mut text = text.to_owned();
-        // Iterate in reverse order, so that a credential is replaced before any shorter one that is
-        // a prefix of it.
-        for known in self.known.iter().rev() {
+        // Replace the longest credential first, because it can contain a shorter one.
+        let mut longest_first: Vec<&String> = self.known.iter().collect();
+        longest_first.sort_by_key(|known| std::cmp::Reverse(known.len()));
+        for known in longest_first {
             text = text.replace(known, REDACTED);
         }
         redacted(&text).replace(|c| c != '\n' && c != '\t' && is_hostile(c), " ")
@@ -69,11 +70,11 @@ mod tests {
     #[test]
     fn a_known_credential_is_replaced_in_any_context() {
         let mut redactor = Redactor::default();
-        for value in ["PLANTED1", "PLANTED1-and-more\n", "raft"] {
+        for value in ["PLANTED1", "PLANTED1-and-more\n", "Before-PLANTED1", "raft"] {
             redactor.track(value);
         }
-        let text = redactor.text("raft: rejected PLANTED1-and-more, PLANTED1");
-        assert_eq!(text, "raft: rejected REDACTED, REDACTED");
+        let text = redactor.text("raft: rejected PLANTED1-and-more, Before-PLANTED1, PLANTED1");
+        assert_eq!(text, "raft: rejected REDACTED, REDACTED, REDACTED");
     }
 
     #[test]
