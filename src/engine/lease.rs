@@ -234,7 +234,9 @@ impl Ownership {
                     }
                     Err(error) => {
                         tracing::debug!(%error, "could not read the Lease");
-                        self.state.borrow_mut().failed(sent);
+                        let mut state = self.state.borrow_mut();
+                        state.why = error.to_string();
+                        state.failed(sent);
                     }
                 }
             }
