@@ -107,7 +107,7 @@ fn released(world: &World<'_>, workload: &Workload, kind: Pool, old: &[&Pod]) ->
             .node(&pod.pod.name)
             .is_some_and(NodeView::is_active);
         if past(pod) && active && kind == Pool::Voters && workload.replicas > 1 {
-            // The pod became leader after the partition released it (R4). Raise the partition again
+            // The pod became leader after the partition released it (S4). Raise the partition again
             // immediately, before the controller deletes the pod.
             return Some(Decision::Act(Action::Hold {
                 pool: kind,

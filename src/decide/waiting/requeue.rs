@@ -91,7 +91,7 @@ pub(crate) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
             }
         }
         // Poll at the rate for server state. This includes `AwaitingReplacement`: if the pod
-        // becomes leader before it is deleted, the partition must be raised again immediately (R4).
+        // becomes leader before it is deleted, the partition must be raised again immediately (S4).
         Blocker::AwaitingReplacement { .. }
         | Blocker::NoLeader
         | Blocker::TwoLeaders { .. }
