@@ -77,7 +77,7 @@ fn unused(file: &Path, recorded: Option<&str>) -> PathBuf {
         PathBuf::from(name)
     };
     std::iter::once(file.to_owned())
-        .chain((2..1000).map(numbered))
+        .chain((2..u32::MAX).map(numbered))
         .find(|file| !file.exists() && file.to_str() != recorded)
         .unwrap_or_else(|| file.to_owned())
 }
