@@ -105,8 +105,9 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
         )
     };
     let in_the_way = |holder| {
-        let why =
-            format!("{holder} is upgrading the cluster, and a download would block its step-down");
+        let why = format!(
+            "{holder} is upgrading or repairing the cluster, and a download would block its step-down"
+        );
         failed(ExitCode::Locked, why)
     };
     let (observed, upgrader) =

@@ -27,6 +27,12 @@ pub(super) fn begun(action: &Action, verbose: bool) -> String {
         Action::TakeSnapshot { node, file } => {
             format!("taking a snapshot from {node} to {file}")
         }
+        Action::Unpause => {
+            "unpausing the operator to render the pod template; every pod is held".to_owned()
+        }
+        Action::ScaleUp { revision, replicas } => format!(
+            "green ({revision}) was scaled down outside this run; scaling it back to {replicas} replicas"
+        ),
         Action::ScaleToNone { revision } => format!("scaling {revision} to 0 replicas"),
         Action::DeletePart { revision, part } => format!("deleting the {part} of {revision}"),
         Action::ChangeMember { member, change, .. } => match change {
@@ -57,9 +63,6 @@ pub(super) fn done(action: &Action, verbose: bool) -> Option<String> {
         Action::ResetProgress => "progress of the abandoned upgrade reset".to_owned(),
         Action::HoldUpgrade => {
             "upgrade marked as failed, so that the operator does not continue it".to_owned()
-        }
-        Action::Unpause => {
-            "operator unpaused to render the pod template; every pod is held".to_owned()
         }
         Action::TakeLock { displaced: None } => "operation lock acquired".to_owned(),
         Action::TakeLock {
@@ -104,19 +107,16 @@ pub(super) fn done(action: &Action, verbose: bool) -> Option<String> {
         Action::RetainVolumes { revision } => {
             format!("claim retention policy of {revision} set to Retain")
         }
-        Action::ScaleUp { revision, replicas } => format!(
-            "green ({revision}) was scaled down outside this run; scaled it back to {replicas} replicas"
-        ),
-        Action::ScaleToNone { revision } => format!("{revision} scaled to 0 replicas"),
-        Action::DeletePart { revision, part } => format!("{part} of {revision} deleted"),
         Action::Complete => "final status written to the OpenBaoCluster".to_owned(),
-        Action::ClearFailure { .. } => {
-            "failure status of the operator's upgrade cleared".to_owned()
-        }
         Action::HandOver { .. } => "upgrade handed over to the operator".to_owned(),
-        Action::Relinquish => "control returned to the operator".to_owned(),
-        Action::RemoveRecord => "run record removed".to_owned(),
-        Action::Record { .. }
+        Action::Unpause
+        | Action::ScaleUp { .. }
+        | Action::ScaleToNone { .. }
+        | Action::DeletePart { .. }
+        | Action::ClearFailure { .. }
+        | Action::Relinquish
+        | Action::RemoveRecord
+        | Action::Record { .. }
         | Action::Publish { .. }
         | Action::StepDown { .. }
         | Action::Release { .. }
