@@ -32,7 +32,7 @@ pub(super) fn run(
     screen: Screen,
 ) -> Result<ExitCode, Error> {
     let seed = arguments.seed;
-    let again = repeat(seed, arguments);
+    let again = repeat(seed, scenario, arguments);
     let undisturbed = perform(
         Billing {
             scenario: with_own_file(scenario.clone(), 0),

@@ -7,13 +7,13 @@ use clap::{ValueEnum as _, builder::PossibleValue};
 use crate::{
     cli::rehearse::{Chance, RehearseArgs},
     model::command::Command,
-    sim::duration_text,
+    sim::{duration_text, scenario::Scenario},
 };
 
 use super::{command_line::waiver_words, world::order_name};
 
 /// Returns the command that runs the rehearsal with this seed.
-pub(super) fn repeat(seed: u64, arguments: &RehearseArgs) -> Command {
+pub(super) fn repeat(seed: u64, scenario: &Scenario, arguments: &RehearseArgs) -> Command {
     let coloured = arguments.coloured;
     let subcommand = match coloured {
         Some(_) => "rehearse bluegreen",
@@ -30,6 +30,9 @@ pub(super) fn repeat(seed: u64, arguments: &RehearseArgs) -> Command {
     };
     let until = coloured.and_then(|coloured| coloured.until?.to_possible_value());
     let soak = coloured.and_then(|coloured| coloured.soak);
+    let shape = &scenario.cluster;
+    let model = arguments.from_cluster.as_ref();
+    let model = model.map(|_| format!("{}/{}", shape.namespace, shape.name));
     let switches = [
         (arguments.restart, "--restart"),
         (arguments.chart, "--chart"),
@@ -40,6 +43,7 @@ pub(super) fn repeat(seed: u64, arguments: &RehearseArgs) -> Command {
     Command::new(Command::BAOCTL, subcommand)
         .optional("--to", arguments.to.as_ref())
         .optional("--from", arguments.from.as_ref())
+        .optional("--from-cluster", model)
         .optional("--replicas", arguments.replicas)
         .optional("--leader", arguments.leader)
         .optional(
@@ -61,4 +65,24 @@ pub(super) fn repeat(seed: u64, arguments: &RehearseArgs) -> Command {
                 .into_iter()
                 .filter_map(|(given, flag)| given.then_some(flag)),
         )
+}
+
+#[cfg(test)]
+mod tests {
+    use std::ffi::OsString;
+
+    use super::*;
+    use crate::{cli, model::version::Version};
+
+    #[test]
+    fn the_command_names_the_cluster_that_was_simulated() {
+        let line = "baoctl rehearse rolling --to 2.7.3 --from-cluster vault/prod";
+        let words: Vec<OsString> = line.split(' ').map(OsString::from).collect();
+        let cli::Command::Rehearse(typed) = cli::Cli::of(&words).expect("a command").command else {
+            panic!("not a rehearsal");
+        };
+        let scenario = Scenario::undisturbed(Version::new(2, 7, 3));
+        let command = repeat(7, &scenario, typed.arguments());
+        assert_eq!(command.to_string(), format!("{line} --seed 7"));
+    }
 }

@@ -38,7 +38,7 @@ pub(super) fn run(
             scenario: with_own_file(with_chance(&cluster, &amount, seed), seed),
             variation,
             seed,
-            repeat: repeat(seed, arguments),
+            repeat: repeat(seed, scenario, arguments),
             patient: false,
         }
     });

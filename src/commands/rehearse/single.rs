@@ -47,7 +47,7 @@ pub(super) fn run(
     let drawn = with_chance(&cluster, &amount(&arguments.faults), seed);
     let performance = Performance {
         seed,
-        repeat: repeat(seed, arguments),
+        repeat: repeat(seed, scenario, arguments),
         pace,
         screen,
         stop: &stop,

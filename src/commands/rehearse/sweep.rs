@@ -43,7 +43,7 @@ impl Sweep {
         mut judge: impl FnMut(&mut RehearsalReport, P, usize, &Played),
     ) -> Result<ExitCode, Error> {
         let seed = arguments.seed;
-        let again = repeat(seed, arguments);
+        let again = repeat(seed, scenario, arguments);
         let billing = |scenario: Scenario, number| Billing {
             scenario: with_own_file(scenario, number),
             variation: Variation::default(),
