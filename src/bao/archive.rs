@@ -1,8 +1,8 @@
 //! Verifies that a file is a complete Raft snapshot, without a server.
 //!
-//! If the server aborts a download, the response still ends without an error, so only the content
-//! shows whether it is complete (`docs/facts/openbao.md` O27). The sealed copy of the checksums is
-//! not verified, because only the server has the key.
+//! If the server aborts a download, the response still ends without an error. Only the content
+//! shows whether the snapshot is complete (`docs/facts/openbao.md` O27). `SHA256SUMS.sealed` is not
+//! verified, because it is encrypted and only the server has the key.
 
 use std::{
     collections::BTreeMap,
@@ -255,7 +255,7 @@ pub enum Member {
     Meta,
     /// `state.bin`: the state, encrypted.
     State,
-    /// `SHA256SUMS`: the digests of the two above.
+    /// `SHA256SUMS`: the digests of `meta.json` and `state.bin`.
     Sums,
     /// `SHA256SUMS.sealed`: the same digests, encrypted with the server's key.
     SealedSums,

@@ -26,7 +26,7 @@ use crate::{
 const RENEWAL_MARGIN: Duration = Duration::from_secs(600);
 /// The TTL, in seconds, to request when renewing a user-supplied token whose original TTL is short.
 const EXTENSION_S: u64 = 3600;
-/// How long to wait before another login if a new token is denied the same request as the old one.
+/// The delay before the next login, if a request was denied again with a newly obtained token.
 const BETWEEN_LOGINS: Duration = Duration::from_secs(60);
 
 /// Provides a fresh JWT for each login.
@@ -79,19 +79,20 @@ pub enum TokenSource<J> {
 /// A token in use. Does not implement `Debug`, to keep the token out of logs.
 pub(super) struct Session {
     pub(super) token: SecretString,
-    /// The token's policies. Empty if a user-supplied token may not look itself up.
+    /// The token's policies. Empty if the user supplied a token that lacks permission for
+    /// `lookup-self`.
     pub(super) policies: Vec<String>,
-    /// The TTL in seconds when the token was obtained. It is 0 if the token does not expire or may
-    /// not look itself up.
+    /// The token's TTL in seconds when it was obtained. 0 if the token does not expire, or lacks
+    /// permission for `lookup-self`.
     pub(super) ttl_s: u64,
-    /// Whether it may read the raft configuration, once that is known.
+    /// Whether the token may read the Raft configuration. `None` until that is known.
     pub(super) reads_configuration: Cell<Option<bool>>,
-    /// The request to use for committing a no-op Raft entry. It advances to the next method when
-    /// OpenBao refuses one for this token.
+    /// The request to use for committing a no-op Raft entry. If OpenBao refuses that request for
+    /// this token, the field advances to the next `EntryMethod`.
     pub(super) entry_method: Cell<EntryMethod>,
     /// Until this time, a denial does not cause another login.
     kept_until: Cell<Duration>,
-    /// The increment for renewals, if the token's own TTL is too short to rely on.
+    /// The TTL in seconds to request on renewal. Set only if the token's original TTL is short.
     increment: Option<u64>,
     /// When to renew the token and when it expires, on the monotonic clock. `None` if it does not
     /// expire.
@@ -110,8 +111,9 @@ pub(super) enum EntryMethod {
     Renewal,
     /// Wraps an empty value for one second.
     Wrap,
-    /// Wraps the autopilot state for one second, which needs only the permission to read it. A
-    /// login would also commit an entry, but would leave a token that may not be revocable.
+    /// Reads the autopilot state as a response that is wrapped for one second. This needs only the
+    /// permission to read that state. A login is not used instead, because it would create a token
+    /// that baoctl may be unable to revoke.
     WrappedRead,
 }
 
@@ -162,12 +164,13 @@ struct Lease {
 /// The tokens of one run.
 pub(super) struct Tokens<J, C> {
     first: TokenSource<J>,
-    /// A fallback source, which is used if `first` is refused and has never provided a token.
+    /// A fallback source. It is used only if OpenBao refuses `first` before `first` has provided
+    /// any token.
     pub(super) spare: Option<TokenSource<J>>,
     choice: Cell<Choice>,
-    /// The user was told that the spare token is being tried.
+    /// Whether the user has been told that the spare token is being tried.
     is_spare_reported: Cell<bool>,
-    /// The last token that was tried is a root token.
+    /// Whether the last token that was tried is a root token.
     pub(super) is_root: Cell<bool>,
     /// Why the last attempt gave no token, or why the spare token is in use.
     pub(super) failure: RefCell<Option<LoginFailure>>,
@@ -175,7 +178,8 @@ pub(super) struct Tokens<J, C> {
     current: RefCell<Option<Rc<Session>>>,
     /// Tokens that were replaced and have not been revoked yet.
     replaced: RefCell<Vec<Rc<Session>>>,
-    /// Serializes logins. A concurrent login would create a token that is never revoked.
+    /// Serializes logins. Two concurrent logins would create two tokens, and one of them would
+    /// never be revoked.
     turn: tokio::sync::Mutex<()>,
 }
 
@@ -275,9 +279,10 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         }
     }
 
-    /// Call this after a request was denied. Returns true, and forgets the token, if the token is
-    /// no longer valid or the token file now holds another one. A valid token that was denied lacks
-    /// a capability, and another login would not change that.
+    /// Checks whether a token that was just denied must be replaced. If the token is no longer
+    /// valid, or the token file now holds a different token, forgets it and returns true.
+    ///
+    /// Returns false for a valid token: it lacks a capability, and a new login would not help.
     pub(super) async fn is_gone<T: Transport>(
         &self,
         caller: &Caller<T>,
@@ -297,9 +302,9 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         gone
     }
 
-    /// Keeps using a new token for `BETWEEN_LOGINS`, although it was denied like its predecessor.
-    /// Otherwise a role whose tokens are unusable, for example from this address, would issue a
-    /// token for each request.
+    /// Prevents another login for `BETWEEN_LOGINS`. Call this if a request is denied again with a
+    /// new token. Without the delay, a role that issues unusable tokens (for example, tokens bound
+    /// to another address) would cause one login per request.
     pub(super) fn keep(&self, session: &Session) {
         let until = self.clock.monotonic().saturating_add(BETWEEN_LOGINS);
         session.kept_until.set(until);
@@ -316,8 +321,8 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         }
         let now = self.clock.monotonic();
         for session in replaced.iter().chain(&current) {
-            // Committing an entry on an idle cluster can renew the token, so allow one more TTL
-            // before treating it as expired.
+            // `commit_entry` may have renewed the token without updating `ends_at`. So skip the
+            // token as expired only after one more TTL has passed.
             let renewed = Duration::from_secs(session.ttl_s);
             if session
                 .lease
@@ -340,9 +345,9 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         self.current.take().map(UnrevokedToken)
     }
 
-    /// Uses another client's token instead of logging in, until OpenBao no longer accepts it. Its
-    /// expiry time is not carried over, because each client has its own clock. Does nothing if the
-    /// user supplied a token.
+    /// Adopts another client's token, and logs in only once OpenBao stops accepting that token. The
+    /// expiry time is not copied, because each client has its own monotonic clock. Does nothing if
+    /// the user supplied a token.
     pub(super) fn reuse(&self, UnrevokedToken(other): UnrevokedToken) {
         if self.come_from_logins() {
             let session = Session::new(other.token.clone(), &other.policies, other.ttl_s);
@@ -443,8 +448,8 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         let lookup = Call::read("auth/token/lookup-self").forwarded();
         let answer = caller.send(pod, lookup, Some(&token)).await?;
         if answer.status() == StatusCode::FORBIDDEN {
-            // Accept a valid token that may not look itself up. It cannot be a root token, which
-            // always may.
+            // Accept a valid token that lacks permission for `lookup-self`. It cannot be a root
+            // token, because a root token has every permission.
             if is_valid(caller, pod, &token).await? {
                 return Ok(Session::new(token, &[], 0));
             }
@@ -478,8 +483,8 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
     }
 }
 
-/// Whether OpenBao knows a token. Unlike a lookup, this needs no permission
-/// (`docs/facts/openbao.md` O22).
+/// Returns true if OpenBao accepts the token as valid. Unlike `lookup-self`, this check needs no
+/// permission (`docs/facts/openbao.md` O22).
 async fn is_valid<T: Transport>(
     caller: &Caller<T>,
     pod: &Pod,

@@ -169,7 +169,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         !self.lacks_namespaces.get()
     }
 
-    /// Whether a namespace is sealed. `None` if it is not known to have its own seal.
+    /// Returns whether a namespace is sealed, or `None` if the namespace is not known to have its
+    /// own seal.
     async fn namespace_seal(
         &self,
         leader: &Pod,
@@ -180,8 +181,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         let response = self.read_patiently(leader, &path).await?;
         match data::<SealBody>(&response) {
             Ok(seal) => Ok(Some(seal.sealed)),
-            // If the token may not read the seal status, probe a mount instead: a sealed namespace
-            // reports that it is sealed to any token.
+            // If the token may not read the seal status, probe a mount in the namespace instead. If
+            // the namespace is sealed, the error says so, whatever the token's permissions.
             Err(PortError::Forbidden(_)) => {
                 let state = self
                     .read_mount(leader, &format!("{parent}{name}/cubbyhole/"))

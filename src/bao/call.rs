@@ -21,9 +21,10 @@ const NO_FORWARDING: HeaderName = HeaderName::from_static("x-vault-no-request-fo
 pub(super) const TOKEN: HeaderName = HeaderName::from_static("x-vault-token");
 const WRAP_TTL: HeaderName = HeaderName::from_static("x-vault-wrap-ttl");
 
-/// A path that needs no token but rejects an invalid one, so it can test a token. It can also test
-/// a standby: one that cannot become active forwards this read instead of serving it
-/// (`docs/facts/openbao.md` O2, O22).
+/// A path that baoctl reads for two checks (`docs/facts/openbao.md` O2, O22):
+///
+/// - Whether a token is valid. The path needs no token, but rejects an invalid one.
+/// - Whether a standby can become active. A standby that can serves this read itself.
 pub(super) const MOUNTS: &str = "sys/internal/ui/mounts";
 
 /// An OpenBao API request. Does not implement `Debug`, because a login's body contains a token.

@@ -1,8 +1,8 @@
 //! Inspects a server's certificate. The TLS library checks the names, and this module reads the
 //! expiry time from the DER encoding.
 //!
-//! The TLS library has already parsed the certificate and only one field is needed, so this module
-//! skips the few elements before that field instead of depending on an X.509 and ASN.1 parser.
+//! The TLS library has already parsed the certificate, and only the expiry time is needed. So this
+//! module steps over the few DER elements before that field, and needs no X.509 or ASN.1 parser.
 
 use jiff::{Timestamp, civil::DateTime, tz::TimeZone};
 use rustls::{client::verify_server_name, server::ParsedCertificate};

@@ -49,12 +49,12 @@ const SNAPSHOT: &str = "sys/storage/raft/snapshot";
 pub struct BaoClient<T, J, C> {
     pub(super) caller: Caller<T>,
     pub(super) tokens: Tokens<J, C>,
-    /// The pod that last reported being active, or was last sent a request as the leader. Token
-    /// revocations are sent to it.
+    /// The pod that is believed to be the leader: the last one that reported being active or was
+    /// sent a request with the token. Token revocations are sent to this pod.
     active: RefCell<Option<Pod>>,
     overwrites: Cell<bool>,
-    /// Set if the token can list no namespaces. The request is then not repeated, because each
-    /// attempt could add a denial to the audit log.
+    /// Set once listing the root namespace's children finds none or is denied. The list request is
+    /// then not repeated, because each attempt could add a denial to the audit log.
     pub(super) lacks_namespaces: Cell<bool>,
     pub(super) cleanup: Cell<Option<Cleanup>>,
 }
@@ -152,9 +152,9 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         }
     }
 
-    /// Sends a request with the token. If it is denied and the token is no longer valid or was
-    /// replaced in the token file, retries once with a new token. The retry is safe because a
-    /// denied request has no effect.
+    /// Sends a request with the token. After a denial, retries once with a new token if the old one
+    /// is no longer valid or the token file has changed. The retry is safe because a denied request
+    /// has no effect.
     async fn authorized<'a, B, F>(
         &'a self,
         pod: &'a Pod,
@@ -181,8 +181,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         Ok((answer, session))
     }
 
-    /// Runs a request to a standby without changing `active`. Every authorized request sets that
-    /// field, but revocations must still go to the leader.
+    /// Runs a request to a standby, then restores `active`. Every request with the token sets that
+    /// field to its destination, but revocations must still go to the leader.
     pub(super) async fn keeping_leader<R>(&self, request: impl Future<Output = R>) -> R {
         let leader = self.active.borrow().clone();
         let response = request.await;
@@ -286,9 +286,9 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
         } else {
             self.by_autopilot(leader, pods).await?
         };
-        // A standby returns its own view of the configuration, and a removed server returns one
-        // that it is not part of. Trust the list only if it names the queried server as leader
-        // (O17).
+        // Trust the list only if it names the queried server as leader. A standby also responds,
+        // with its own view of the configuration. So does a removed server, with a list that no
+        // longer includes it (O17).
         if !members.is_led_by(&leader.pod.name) {
             return Err(not_active());
         }
@@ -367,7 +367,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
     async fn login(&self, leader: &Pod, paths: &[&str]) -> Result<Login, PortError> {
         let source = || self.tokens.source().unwrap_or_default();
         let (capabilities, session) = match self.capabilities(leader, paths).await {
-            // Let preflight report the root token. It is used for no request except its own lookup.
+            // Return the refused root token as a result, so that preflight can report it. The only
+            // request that was sent with this token is `lookup-self`.
             Err(PortError::Forbidden(_)) if self.tokens.is_root.get() => {
                 return Ok(Login::root(source()));
             }
@@ -398,9 +399,9 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
     }
 }
 
-/// Maps a failed `sys/leader` response to an error. Keeps the server's message, such as that it is
-/// sealed, instead of the usual "not active" error, because the caller is asking whether the server
-/// is active.
+/// Maps a failed `sys/leader` response to an error that keeps the server's own message, such as
+/// "Vault is sealed". The usual "not active" error would not help here, because this request is how
+/// the caller finds out whether the server is active.
 fn said(answer: &Response<Bytes>) -> PortError {
     match refusal(answer.status(), answer.body()) {
         PortError::Conflict { .. } => {

@@ -60,14 +60,15 @@ impl Connection {
         }
     }
 
-    /// The error that closed the connection, if its cause is known. If no request was pending, hyper
-    /// reports only that it is closed, which hides a closed port or a required client certificate.
+    /// Returns the error that closed the connection, if its cause is recognized. This error is more
+    /// useful than hyper's: if no request was pending, hyper reports only "closed", even if the
+    /// cause is a closed port or a missing client certificate.
     pub(super) fn into_error(mut self) -> Option<PortError> {
         let error = (&mut self.driver.0).now_or_never()?.ok()??;
         ConnectionFailure::in_error(&error.to_string()).map(|_| error)
     }
 
-    /// Whether it is known to be unusable.
+    /// Returns true if the connection is known to be closed.
     fn is_closed(&self) -> bool {
         self.sender.is_closed() || self.driver.0.is_finished()
     }
@@ -100,9 +101,9 @@ pub(super) struct Connections {
 }
 
 impl Connections {
-    /// Returns the lock that serializes requests to this pod. Concurrent requests would need a
-    /// second connection, and opening one (0.1 s on a busy API server) takes longer than waiting
-    /// for a response.
+    /// Returns the lock that serializes requests to this pod. A concurrent request would need a
+    /// second connection. Opening one takes 0.1 s on a busy API server, which is longer than
+    /// waiting for the first request to finish.
     pub(super) fn turn(&self, pod: &PodRef) -> Rc<Mutex<()>> {
         self.with(pod, |slot| Rc::clone(&slot.turn))
     }
@@ -179,9 +180,10 @@ impl Connections {
     }
 }
 
-/// A dial that is still pending after this long is abandoned by the next caller that waits for it.
-/// This is twice the engine's deadline for connecting, because during a run a dial makes progress
-/// only while a caller waits for it.
+/// The maximum age of a pending dial. The next caller that waits for an older dial abandons it.
+///
+/// The limit is twice the engine's timeout for connecting, because during a run a dial makes no
+/// progress while no caller is waiting for it.
 pub(super) const LONGEST: Duration = Duration::from_secs(20);
 
 /// A connection that takes longer than this to open is reported as slow.
@@ -191,8 +193,8 @@ pub(super) const SLOW: Duration = Duration::from_secs(2);
 /// engine polls every pod on each pass, and one hung server must not slow down every pass.
 pub(super) const AGAIN: Duration = Duration::from_millis(300);
 
-/// A connection that is being opened. It makes progress only while it is polled. In between, data
-/// from the server waits in the socket.
+/// A connection that is being opened. The attempt makes progress only while it is polled. Between
+/// polls, data from the server stays in the socket's buffer.
 pub(super) struct Dialling {
     began: Duration,
     connected: LocalBoxFuture<'static, Result<Connection, PortError>>,

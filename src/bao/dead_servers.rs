@@ -45,7 +45,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         Ok(cleanup)
     }
 
-    /// What `read_cleanup` returned last.
+    /// Returns the result of the last successful `read_cleanup`, without sending a request.
     pub(crate) fn known_cleanup(&self) -> Option<Cleanup> {
         self.cleanup.get()
     }

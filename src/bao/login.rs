@@ -22,7 +22,8 @@ use crate::{
 /// A failed attempt to obtain a token.
 pub(super) struct NoToken {
     pub(super) error: PortError,
-    /// `None` if nothing refused the attempt, for example because a connection broke.
+    /// Why the attempt was refused. `None` if it failed for another reason, such as a broken
+    /// connection.
     pub(super) failure: Option<Box<LoginFailure>>,
 }
 
@@ -138,8 +139,9 @@ fn token_in(answer: &Response<Bytes>) -> Result<AuthBody, PortError> {
         })
 }
 
-/// Finds out why a login got "permission denied". A missing mount and a failed TokenReview get the
-/// same response, but only an auth method that exists rejects an empty login as invalid.
+/// Finds out why a login got "permission denied". OpenBao responds that way both if the auth mount
+/// is missing and if the TokenReview fails. A second login with an empty body tells them apart: a
+/// missing mount returns 403, and an existing one returns 400.
 async fn cause_of_denial<T: Transport>(
     caller: &Caller<T>,
     pod: &Pod,

@@ -32,7 +32,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         }
     }
 
-    /// Commits an entry through a standby, with the method that worked on the leader.
+    /// Commits an entry by sending the request to a standby, which forwards it to the leader. Uses
+    /// the `EntryMethod` that last worked on the leader.
     pub(super) async fn commit_through(
         &self,
         standby: &Pod,

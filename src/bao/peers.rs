@@ -153,8 +153,9 @@ impl Marked {
 }
 
 impl Members {
-    /// Returns true if the list names this pod as leader. Also returns true if the leader matches
-    /// no known pod and no member matches this pod, because the leader may then be this pod.
+    /// Returns true if the list names `pod` as leader. Also returns true if the leader cannot be
+    /// mapped to any pod and `pod` cannot be mapped to any member, because the two may then be the
+    /// same server.
     pub(super) fn is_led_by(&self, pod: &PodName) -> bool {
         match &self.leader {
             Marked::Nobody => false,

@@ -13,8 +13,9 @@ use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 
 use super::trust::Trust;
 
-/// Verifies the chain as usual. For `POD.SERVICE.NAMESPACE.svc`, it also accepts the other
-/// names that cluster DNS resolves to the same pod.
+/// Verifies the certificate chain as usual, but relaxes the name check. If the requested name is
+/// `POD.SERVICE.NAMESPACE.svc`, the certificate may instead have another name that cluster DNS
+/// resolves to the same pod.
 #[derive(Debug, Clone)]
 pub(super) struct PodNameVerifier {
     pub(super) trust: Trust,
@@ -83,9 +84,9 @@ fn has_other_name(certificate: &ParsedCertificate<'_>, name: &str, mismatch: &Er
     if others.any(|other| verify_server_name(certificate, &other).is_ok()) {
         return true;
     }
-    // Also accept `*.SERVICE`, which chart installations commonly use. `bao` matches a wildcard
-    // before a single label, but rustls does not, so look for it among the certificate's names in
-    // the error.
+    // Also accept `*.SERVICE`, which Helm chart installations commonly use. The `bao` CLI accepts a
+    // wildcard that is followed by only one label, but rustls does not. So look for that name in
+    // rustls's error, which lists the certificate's names.
     let Error::InvalidCertificate(CertificateError::NotValidForNameContext { presented, .. }) =
         mismatch
     else {

@@ -29,8 +29,9 @@ use crate::{
     },
 };
 
-/// The longest time that baoctl relies on a marker, the wrapping token whose disappearance shows
-/// that a snapshot was applied. It is one hour less than `MARKER_TTL`.
+/// The longest time that baoctl relies on a marker. A marker is a wrapping token that is created
+/// before a restore: once the token is gone, the snapshot has been applied. The limit is one hour
+/// less than `MARKER_TTL`, so that an expired token is not mistaken for a completed restore.
 const MARKER_LIFE: Duration = Duration::from_secs(23 * 3600);
 const MARKER_TTL: &str = "24h";
 /// How much of a snapshot is read at once.

@@ -31,7 +31,8 @@ struct CapabilitiesRequest<'a> {
 
 impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
     /// Asks OpenBao for the token's capabilities. If the token may not use `sys/capabilities-self`,
-    /// tests each path that has a request without side effects.
+    /// sends a harmless request to each path instead. Paths without a harmless request are left
+    /// out.
     pub(super) async fn capabilities(
         &self,
         leader: &Pod,
@@ -45,8 +46,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         Ok((found, session))
     }
 
-    /// Returns false if the token is known to lack permission to read the Raft configuration. The
-    /// role for rolling upgrades lacks it.
+    /// Returns false if the token is known to lack permission to read the Raft configuration, as a
+    /// token of the rolling-upgrade role does.
     pub(super) async fn reads_configuration(&self, leader: &Pod) -> Result<bool, PortError> {
         let mut session = self.tokens.session(&self.caller, leader).await?;
         if session.reads_configuration.get().is_none() && session.has_policy("default") {
@@ -117,7 +118,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
     }
 }
 
-/// Adds the missing policy rule to the error of a response that denied a valid token.
+/// If `error` is a permission error, appends the policy rule that would allow `path`.
 pub(super) fn name_missing_rule(path: &str, error: PortError) -> PortError {
     match error {
         PortError::Forbidden(text) => PortError::Forbidden(format!(

@@ -95,8 +95,8 @@ impl Connector {
         Arc::clone(&self.config.borrow())
     }
 
-    /// Replaces the configuration if `trust` has a new certificate, and returns whether it did.
-    /// The previous CAs stay, because servers change their certificates one at a time.
+    /// Adds the certificates in `trust` to the trusted CAs, and returns true if any of them is new.
+    /// The previous CAs stay trusted, because servers change their certificates one at a time.
     pub(super) fn add_trust(&self, trust: Trust) -> bool {
         let mut verifier = self.verifier.borrow_mut();
         let is_new = verifier.trust.extend(trust);

@@ -25,7 +25,7 @@ use crate::{
 /// The largest error body that is read.
 const LARGEST_ERROR: usize = 64 << 10;
 
-/// How much is written and verified at once.
+/// The number of bytes to write or verify at a time.
 const PIECE: usize = 1 << 20;
 
 /// The timeout for reading a snapshot back, which can mean gigabytes from a network disk.
@@ -42,8 +42,8 @@ pub(crate) const FIRST_BYTE: Duration = Duration::from_secs(10 * 60);
 /// stalled download blocks every step-down and leader change (`docs/facts/openbao.md` O10).
 pub(super) const CHUNK: Duration = Duration::from_secs(30);
 
-/// A download under its temporary name, `<file>.partial`. That name is removed on drop, unless the
-/// file was renamed to its destination.
+/// A download in its temporary file, `<file>.partial`. Dropping this value removes that path,
+/// unless the file was renamed to its destination.
 pub(super) struct Partial {
     file: File,
     path: PathBuf,
@@ -102,9 +102,11 @@ impl Partial {
     }
 }
 
-/// Creates a new temporary file that only its owner can read. Fails if the destination exists,
-/// unless `overwrite` is set. A temporary file that a killed run left is removed rather than
-/// reused, and only if no other process holds its lock.
+/// Creates the temporary file for a download, readable only by its owner. Fails if the destination
+/// exists, unless `overwrite` is set.
+///
+/// If a killed run left a temporary file behind, removes that file first. Fails if another process
+/// still holds its lock.
 pub(super) fn create(destination: &Path, overwrite: bool) -> Result<Partial, PortError> {
     if !overwrite {
         refuse_existing(destination)?;
@@ -280,8 +282,8 @@ async fn keep(partial: &mut Partial, clock: &impl Clock) -> Result<(), PortError
     synced.map_err(|error| failed(directory, &error))
 }
 
-/// Runs `fsync` on another thread. A slow disk can take longer than baoctl's Kubernetes Lease
-/// lasts, and this thread must keep renewing the Lease.
+/// Runs `fsync` on another thread, so that this thread can keep renewing baoctl's Kubernetes Lease.
+/// On a slow disk, the Lease could otherwise expire before `fsync` returns.
 async fn sync(file: File, clock: &impl Clock) -> io::Result<()> {
     let synced = clock.beside(move || file.sync_all());
     within_or(clock, SYNCED, async { synced.await.flatten() }, |why| {

@@ -8,7 +8,8 @@ use serde::Deserialize;
 use super::wire::clean;
 use crate::model::{repair::Contents, version::Version};
 
-/// How much of each entry is examined. The entries of interest are shorter.
+/// The number of bytes to examine at the start of each entry. The version and seal entries are
+/// shorter than this.
 const HEAD: usize = 512;
 
 /// Scans `state.bin` in chunks of any size, and buffers only the start of the current entry.

@@ -50,8 +50,7 @@ const LARGEST_ANSWER: usize = 4 << 20;
 /// `<pod>.<headless service>.<namespace>.svc`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ServerNames {
-    /// The headless service, which for the operator's clusters has the
-    /// cluster's name.
+    /// The name of the headless Service. The operator names it after the cluster.
     pub headless_service: String,
     /// The namespace.
     pub namespace: String,
@@ -71,9 +70,9 @@ pub struct TlsTransport<D, C> {
     names: ServerNames,
     connector: Option<Rc<Connector>>,
     ca_reader: Option<Rc<CaReader>>,
-    /// Pods whose spec disables TLS are reached without it.
+    /// Whether to connect without TLS to a pod that has TLS disabled.
     allows_plain_pods: bool,
-    /// Each pod's port and scheme, if known. They take precedence over the pod's spec.
+    /// Each pod's port and scheme, if known. These override what the pod's spec implies.
     endpoints: Option<Rc<Endpoints>>,
     token_scope: Option<Box<TokenScope>>,
     connections: Connections,
@@ -105,8 +104,8 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         })
     }
 
-    /// If `allowed`, connects without TLS to the pods that have it disabled. This is needed for an
-    /// upgrade that turns TLS on or off.
+    /// If `allowed` is true, connects without TLS to pods that have TLS disabled. An upgrade that
+    /// turns TLS on or off needs this, because both kinds of pod exist while it runs.
     #[must_use]
     pub fn with_plain_pods(mut self, allowed: bool) -> Self {
         self.allows_plain_pods = allowed;
@@ -133,7 +132,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         self
     }
 
-    /// Reads the CA again if a certificate fails verification.
+    /// Sets the reader that reloads the CA if a server's certificate fails verification.
     pub(crate) fn with_ca_reader(mut self, reader: Option<CaReader>) -> Self {
         self.ca_reader = reader.map(Rc::new);
         self
@@ -222,7 +221,8 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         connected
     }
 
-    /// Sends a request, unless it has a token that this server may not receive.
+    /// Sends a request. Fails without sending it if `token_scope` does not allow this server to
+    /// receive the request's token.
     async fn exchange_in_scope(
         &self,
         pod: &Pod,
@@ -440,7 +440,7 @@ impl<D: Dial + 'static, C: Clock> Transport for TlsTransport<D, C> {
                 "the server's listener does not use TLS".to_owned(),
             ));
         };
-        // With a shared server name, pod names do not matter, and the handshake has already
+        // If all servers share one TLS name, do not check the pod names. The handshake has already
         // verified the shared name.
         let pods = if connector.server_name.is_some() {
             &[]
@@ -466,8 +466,8 @@ pub(super) struct PeerRoute {
     pub(super) certificate: Option<CertificateDer<'static>>,
 }
 
-/// One caller's wait for a connection. If the caller times out and drops it, the pending dial is
-/// stored for the next caller.
+/// Holds a pending dial while one caller waits for it. If the caller times out, dropping this guard
+/// stores the dial in the pool for the next caller.
 struct Attempt<'a> {
     connections: &'a Connections,
     pod: &'a PodRef,
@@ -556,8 +556,8 @@ async fn handshake<D: Dial>(
                     "the CA in {source} has changed; trusting both the new and the previous CA"
                 );
             }
-            // Retry if the trusted CAs changed since this handshake began, whether here or through
-            // another connection.
+            // Retry if a CA has been added since this handshake began, either just above or by a
+            // concurrent handshake.
             if !Arc::ptr_eq(&config, &connector.config()) {
                 let stream = dial.dial(&pod).await?;
                 match connect(connector.config(), stream).await {
@@ -576,8 +576,8 @@ async fn handshake<D: Dial>(
     over_tls(stream).await
 }
 
-/// Whether the handshake failed on a certificate that another CA could verify. A wrong name does
-/// not count: names are checked after the chain, so the CA was correct.
+/// Returns true if the handshake rejected a certificate that a different CA might verify. Returns
+/// false for a name mismatch: names are checked only after the CA has verified the chain.
 fn another_ca_may_help(error: &io::Error) -> bool {
     use CertificateError::{NotValidForName, NotValidForNameContext};
     matches!(refused(error), Some(rustls::Error::InvalidCertificate(why))

@@ -1,13 +1,14 @@
 //! Decides which servers may receive a token that the user did not give for this command, such as
 //! `VAULT_TOKEN` or the token from `bao login`.
 //!
-//! Such a token belongs to the cluster that the `bao` CLI is set up for. The cluster that baoctl
-//! connects to controls its own CA Secret, certificates, Kubernetes objects and responses, so none
-//! of these shows that the token is its own. Two things come from the user instead:
+//! Such a token belongs to the cluster that the `bao` CLI is configured for, which may not be the
+//! cluster that baoctl connects to. The connected cluster cannot vouch for itself, because it
+//! controls its own CA Secret, certificates, Kubernetes objects and responses. So baoctl checks it
+//! against two of the user's settings:
 //!
 //! - The CA and the server name that `bao` trusts. A server cannot forge a certificate for them.
-//! - The cluster ID at `BAO_ADDR`. A different ID proves that the cluster is another one. The same
-//!   ID rules out a mistake, but is no proof, because the ID is public and a server can copy it.
+//! - The cluster ID at `BAO_ADDR`. A different ID proves that this is another cluster. A matching
+//!   ID rules out a mistake, but not an impostor, because the ID is public and can be copied.
 
 use std::cell::{Cell, OnceCell};
 
@@ -30,11 +31,12 @@ pub(crate) const HEALTH_PATH: &str = "/v1/sys/health";
 /// What a command does with the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Purpose {
-    /// It only displays the cluster. The token is sent only to a server that proves its identity.
-    Display,
-    /// It changes the cluster, or checks a change. The token is sent unless there is evidence that
-    /// it belongs to another cluster, because the servers behind an ingress cannot prove their
+    /// The command only displays the cluster. The token is sent only to a server that proves its
     /// identity.
+    Display,
+    /// The command changes the cluster, or checks a change. The token is sent unless there is
+    /// evidence that it belongs to another cluster. Proof of identity is not required, because
+    /// servers behind an ingress cannot provide it.
     Change,
 }
 
@@ -50,8 +52,8 @@ pub(crate) struct RequiredCertificate {
 pub(crate) struct HomeAddress {
     /// `BAO_ADDR` or `VAULT_ADDR`.
     pub(crate) variable: String,
-    /// Its cluster ID, `None` if it is sealed, or why that is unknown. It is requested when the
-    /// token is first needed.
+    /// The server's cluster ID, `Ok(None)` if the server is sealed, or `Err` with the reason that
+    /// the ID could not be read. The ID is requested when the token is first needed.
     pub(crate) cluster_id: Shared<LocalBoxFuture<'static, Result<Option<String>, String>>>,
 }
 
@@ -97,7 +99,8 @@ pub(crate) struct TokenScope {
     purpose: Purpose,
     home: Home,
     id_match: OnceCell<IdMatch>,
-    /// Whether the token was sent, as last reported to the user.
+    /// The last outcome that was reported: `true` if the token was sent, `false` if it was
+    /// withheld. Prevents repeated warnings.
     reported: Cell<Option<bool>>,
 }
 
@@ -138,8 +141,9 @@ impl TokenScope {
         token.is_some_and(|it| it.as_bytes() == self.token.expose_secret().as_bytes())
     }
 
-    /// Compares the server's cluster ID, read by `health`, with the one at `BAO_ADDR`. Fails if
-    /// they differ or `health` fails. Otherwise caches the result, even if `BAO_ADDR` gave no ID.
+    /// Compares the server's cluster ID, which the `health` request returns, with the ID at
+    /// `BAO_ADDR`. Fails if the IDs differ or `health` fails. Any other outcome is cached,
+    /// including that no ID could be read from `BAO_ADDR`.
     pub(super) async fn check_cluster_id<B: AsRef<[u8]>>(
         &self,
         health: impl Future<Output = Result<B, PortError>>,
@@ -180,8 +184,8 @@ impl TokenScope {
 
     /// Checks the connection that is about to carry the token. `chain` is empty without TLS.
     ///
-    /// Every connection is checked, because a cluster could relay one to the token's real servers
-    /// and accept the next itself.
+    /// Every connection is checked, because a malicious cluster could relay the first connection to
+    /// the token's real servers, and then accept the next connection itself.
     pub(super) fn check_connection(&self, chain: &[CertificateDer<'_>]) -> Result<(), PortError> {
         let doubt = self.evaluate(chain).map_err(|why| self.withhold(&why))?;
         if self.reported.replace(Some(true)) != Some(true)
@@ -193,13 +197,15 @@ impl TokenScope {
         Ok(())
     }
 
-    /// Returns `Err` with the reason to withhold the token, or `Ok` with any doubt to warn about.
+    /// Decides whether to send the token. `Err` holds the reason to withhold it. `Ok` allows
+    /// sending it, and holds a warning if the server's identity is in doubt.
     fn evaluate(&self, chain: &[CertificateDer<'_>]) -> Result<Option<String>, String> {
         let id_match = self.id_match.get().ok_or("the cluster ID is unchecked")?;
         let is_verified = match (&self.home.certificate, id_match) {
             (None, _) => false,
-            // Plain HTTP (the user passed --allow-plain-http) with a matching ID: the configured CA
-            // belongs to an ingress, so treat the server as unverified instead of rejecting it.
+            // The connection is plain HTTP (--allow-plain-http) and the cluster ID matches. The
+            // configured CA then belongs to an ingress that terminates TLS. Treat the server as
+            // unverified instead of rejecting it.
             (Some(_), IdMatch::Same) if chain.is_empty() => false,
             (Some(required), _) => required.verify(chain).map(|()| true)?,
         };

@@ -91,8 +91,9 @@ impl Trust {
         algorithms: WebPkiSupportedAlgorithms,
     ) -> Result<ParsedCertificate<'a>, Error> {
         let certificate = ParsedCertificate::try_from(end_entity)?;
-        // Like Go, trust a certificate that is itself in the bundle. `openssl req -x509` marks a
-        // self-signed certificate as a CA, which chain verification rejects for a server.
+        // Like Go's TLS library, accept a server certificate that is itself in the CA bundle. Chain
+        // verification would reject one from `openssl req -x509`, because that command marks a
+        // self-signed certificate as a CA.
         if self.certificates.contains(end_entity) {
             let seconds = not_after(end_entity).and_then(|it| u64::try_from(it.as_second()).ok());
             if seconds.is_none_or(|end| end < now.as_secs()) {

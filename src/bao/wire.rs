@@ -59,8 +59,9 @@ pub(super) struct Errors {
 }
 
 impl Errors {
-    /// Whether an error contains one of these lowercase texts, ignoring case. This searches the
-    /// original messages, because `text` may redact the matching part.
+    /// Returns true if an error message contains one of `texts`, ignoring case. `texts` must be
+    /// lowercase. This searches the original messages, because the `text` method may redact the
+    /// matching part.
     pub(super) fn mentions(&self, texts: &[&str]) -> bool {
         let all = self.errors.join("; ").to_lowercase();
         texts.iter().any(|text| all.contains(text))
@@ -136,8 +137,8 @@ impl SealBody {
 
 impl From<SealBody> for SealStatus {
     fn from(body: SealBody) -> Self {
-        // With auto-unseal, `shamir` is the type of the recovery keys, so leave the seal type
-        // unknown.
+        // With auto-unseal, a reported type of `shamir` describes the recovery keys and not the
+        // seal. In that case, leave the seal type unknown.
         let is_recovery = body.recovery_seal && body.kind == SHAMIR;
         Self {
             seal: present(Some(body.kind)).filter(|_| !is_recovery),
