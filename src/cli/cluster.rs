@@ -4,10 +4,11 @@ use super::{Command, kind::KindArg, target::TargetArgs, upgrade::UpgradeCommand}
 
 impl TargetArgs {
     /// Reduces CLUSTER to the bare name, and moves its prefix into the kind or namespace setting. A
-    /// prefix that names a kind is never a namespace, so such a namespace requires `-n`.
+    /// prefix such as `sts` is always read as a kind, so a namespace with that name must be passed
+    /// with `-n`.
     ///
-    /// `typed` is true if `-n` was on the command line. A conflicting prefix is then an error,
-    /// whereas it overrides a namespace from the environment.
+    /// `typed` is true if `-n` was on the command line. A namespace prefix that conflicts with `-n`
+    /// is an error. If the namespace came from the environment, the prefix overrides it.
     pub(super) fn settle_cluster(
         &mut self,
         written: Option<&mut String>,

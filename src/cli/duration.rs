@@ -28,7 +28,8 @@ pub(crate) fn parse_or_zero(text: &str) -> Result<Duration, String> {
 fn signed(text: &str) -> Result<SignedDuration, String> {
     let text = text.trim();
     match text.parse::<f64>() {
-        // Let the caller reject a negative number. Asking for a unit would be misleading.
+        // Pass a negative number on, so that the caller rejects it for its sign. An error about the
+        // missing unit would be misleading.
         Ok(number) if number < 0.0 => Ok(SignedDuration::MIN),
         Ok(0.0) => Ok(SignedDuration::ZERO),
         Ok(_) => Err(format!("a unit is required, such as {text}s or {text}m")),

@@ -145,8 +145,8 @@ pub struct RehearseFleetArgs {
     pub(crate) reports: FleetReportArgs,
     #[command(flatten)]
     pub(crate) version_data: VersionDataArgs,
-    /// Default values that no flag sets. They exist only because the public
-    /// `RehearseCommand::arguments` must return a value for this command too.
+    /// Unused default values. The field exists only because the public method
+    /// `RehearseCommand::arguments` must return a `RehearseArgs` for every subcommand.
     #[arg(skip)]
     pub(super) single: RehearseArgs,
 }

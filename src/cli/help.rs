@@ -1,4 +1,5 @@
-//! The flags that `-h` lists, and the texts after the flags.
+//! Selects the flags that `-h` lists, and defines the examples and exit codes that help shows below
+//! the flags.
 
 use std::fmt::Write;
 
@@ -68,8 +69,9 @@ pub(super) const COMMON_FLAGS: &[&str] = &[
     "yes",
 ];
 
-/// Hides all other flags from `-h`. This is not an attribute on each flag, because
-/// `clap_mangen` omits the description of a flag that is hidden from the short help.
+/// Hides the flags that are not in `COMMON_FLAGS` from `-h`. This is done here and not with an
+/// attribute on each flag, because `clap_mangen` would then omit those flags' descriptions from the
+/// man pages.
 pub(super) fn shorten(command: clap::Command) -> clap::Command {
     command
         .mut_args(|argument| {
@@ -81,9 +83,11 @@ pub(super) fn shorten(command: clap::Command) -> clap::Command {
         .mut_subcommands(shorten)
 }
 
-/// Moves the text after the flags into the help template, which clap does not wrap, and wraps all
-/// of it except the example commands. A command that is broken over two lines would lose its last
-/// flags, such as `--dry-run`, when it is pasted.
+/// Keeps each example command on one line in the help. A wrapped command would lose its last flags,
+/// such as `--dry-run`, when it is pasted.
+///
+/// clap wraps the text below the flags, but not the help template. So this function wraps every
+/// line except the commands, and moves the text into the template.
 pub(super) fn keep_commands_whole(
     command: clap::Command,
     is_long: bool,

@@ -1,5 +1,5 @@
-//! Corrects clap's suggestion for an unknown subcommand if the closest spelling would mislead.
-//! During an incident, users are likely to run the suggestion without checking it.
+//! Replaces clap's suggestion for an unknown subcommand if the most similar name is not what the
+//! user meant. During an incident, users are likely to run the suggestion without checking it.
 
 use std::ffi::OsString;
 

@@ -109,9 +109,11 @@ pub(crate) enum Parsed {
 }
 
 impl Cli {
-    /// Parses a command line whose first argument is the program name. An empty environment
-    /// variable counts as unset, because that is how CI pipelines omit one. The fleet commands are
-    /// an exception: they reject a blank context or namespace.
+    /// Parses a command line whose first argument is the program name.
+    ///
+    /// An empty environment variable counts as unset, because CI pipelines often pass an omitted
+    /// setting as an empty string. The fleet commands are an exception: they reject a blank context
+    /// or namespace.
     ///
     /// # Errors
     /// Returns a usage error, or the help text if it was requested. Also fails for `snapshot`,

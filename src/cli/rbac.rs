@@ -72,7 +72,9 @@ const RECOVERY: [(&str, RecoveryPurpose, &str); 3] = [
     ("restore", RecoveryPurpose::Repair, "The same as repair"),
 ];
 
-/// Parses `--for`. The `RECOVERY` values parse as `status`, whose permissions they extend.
+/// Returns the parser for `--for`. A `RECOVERY` value parses as `PurposeArg::Status`, because the
+/// recovery commands need the permissions of `status` plus their own. `recovery_purpose` reads the
+/// actual value.
 fn purposes() -> impl TypedValueParser<Value = PurposeArg> {
     let released = PurposeArg::value_variants()
         .iter()

@@ -152,8 +152,9 @@ impl Operands {
         self.value.as_deref().unwrap_or(Path::new(""))
     }
 
-    /// Returns `cluster`. If only one argument was given, it is the value, so this first moves it
-    /// to `value`. clap can skip an optional first argument only if no flag is between the two.
+    /// Returns the cluster name, after correcting the positional arguments. clap stores a lone
+    /// argument in `cluster`, so this moves it to `value`. clap's own support for an optional first
+    /// argument is not used, because it fails if a flag is between the two arguments.
     fn settle(&mut self) -> &mut Option<String> {
         if self.value.is_none() {
             self.value = self.cluster.take().map(PathBuf::from);

@@ -68,7 +68,7 @@ impl RehearseCommand {
 /// The settings that only `baoctl rehearse bluegreen` has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ColouredArgs {
-    /// The stage at which the run stops until it is promoted.
+    /// The stage at which the simulated run stops and waits to be promoted.
     pub until: Option<UntilArg>,
     /// How long to monitor green after the cutover.
     pub soak: Option<Duration>,

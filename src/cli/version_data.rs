@@ -8,8 +8,9 @@ use super::{Command, fleet::FleetCommand, rehearse::RehearseCommand};
 
 const ID: &str = "version_data";
 
-/// The `--version-data` flag. `preflight` and `status` add it with `flag` instead of flattening
-/// this type, because a new field in their argument types would break the public API.
+/// The `--version-data` flag. Most commands flatten this type into their arguments. `preflight` and
+/// `status` call `Self::flag` instead, because a new field in their argument types would break the
+/// public API.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct VersionDataArgs {
     pub(crate) file: Option<PathBuf>,
