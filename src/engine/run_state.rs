@@ -41,13 +41,13 @@ pub(super) struct RunState {
     pub(super) conflicts: u32,
     /// The number of actions performed since the run last waited.
     pub(super) in_a_row: u32,
-    /// When a write first failed as forbidden or unauthenticated since the last successful action.
+    /// When writes started to fail as forbidden or unauthenticated. A successful action resets it.
     pub(super) forbidden_since: Option<Duration>,
     pub(super) slow_step_down_told: bool,
-    /// Whether the next observation skips waiting for a hung leader, because it only confirms the
-    /// decision to evict that leader.
+    /// Whether the next observation does not wait for a hung leader to respond. Set when that
+    /// observation only confirms the decision to evict the leader.
     pub(super) skips_hung_leader: bool,
-    /// The template revision that was last reported to have made upgraded pods outdated.
+    /// The revision in the last warning that a pod template change made upgraded pods outdated.
     pub(super) old_again: Option<String>,
     pub(super) stopping_told: bool,
     pub(super) changed: bool,
@@ -61,8 +61,8 @@ pub(super) struct RunState {
     pub(super) last_wait: Option<(Vec<Blocker>, Duration)>,
     /// The context of the halt, if the run has halted.
     pub(super) halted_on: Option<HaltedOn>,
-    /// Whether the run's final steps get short timeouts, because the halt ran out of time or the
-    /// API server was unreachable.
+    /// Whether the run's final steps use short timeouts. Set if handling a halt took too long, or
+    /// if the API server was unreachable.
     pub(super) ends_quickly: bool,
     /// The `--verify` command, if one was given.
     pub(super) verifier: Option<Verifier>,

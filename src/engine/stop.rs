@@ -116,8 +116,8 @@ impl Stop {
         }
     }
 
-    /// Resolves when the stop request changes. A request that already exists does not count, so a
-    /// run that is continuing to a safe point still sleeps between passes.
+    /// Resolves when the stop request changes. An existing request does not count: otherwise, a run
+    /// that is continuing to a safe point would never sleep between passes.
     pub async fn news(&self) {
         self.other_than(self.requested()).await;
     }

@@ -12,8 +12,8 @@ use crate::{
 #[derive(Debug, Default)]
 pub(super) struct Stopwatch {
     begin: Option<Duration>,
-    /// When the step-down before this pod began, and when the new leader's 12 s settling time
-    /// ended.
+    /// When the step-down before this pod's replacement began. `settled` is when the new leader's
+    /// 12 s settling time ends.
     step_down: Option<Duration>,
     settled: Option<Duration>,
     /// The time spent waiting before the run triggered the pod's replacement, by cause.

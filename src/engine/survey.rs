@@ -208,8 +208,8 @@ async fn servers<K: Kube, B: BaoNodes, C: Clock>(
     })
 }
 
-/// Logs in and tests the token with real requests. Its capabilities are not enough: a batch token
-/// cannot renew itself even if its policy allows that.
+/// Logs in and tests the token with real requests. Checking its capabilities is not enough: a batch
+/// token cannot renew itself even if its policy allows that.
 async fn token<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     observed: &Observation,
@@ -301,8 +301,8 @@ pub(crate) async fn is_locked_by_admission<K: Kube, B: BaoNodes, C: Clock>(
     matches!(tried, Err(PortError::Denied { .. }))
 }
 
-/// Observes the cluster again and repeats the survey's requests that need an OpenBao token. They
-/// are postponed if the ServiceAccount for the login does not exist yet.
+/// Observes the cluster again and makes the requests that need an OpenBao token. The survey
+/// postpones these requests if the ServiceAccount for the login does not exist yet.
 pub async fn catch_up<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     survey: &mut Survey,

@@ -14,19 +14,19 @@ use crate::{
 
 use super::{Kube, reconcile::Engine};
 
-/// How long to wait for the response to a write that sets the update strategy while the operator is
-/// unpaused. The write is conditional, so it can be sent again. Without it, Kubernetes replaces the
-/// next pod within about six seconds.
+/// How long to wait before resending a write that sets the update strategy while the operator is
+/// unpaused. Unless the write takes effect, Kubernetes replaces the next pod within about six
+/// seconds. Resending is safe because the write is conditional.
 const URGENT: Duration = Duration::from_secs(2);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Resolves when the pending `action` should be cancelled because the operator was unpaused
-    /// while the voters' update strategy is `OnDelete`. Within 2 s, the operator then lets the
-    /// StatefulSet controller replace every old pod (`docs/facts/operator.md` P20), so the run
-    /// cannot wait for a lost response to time out.
+    /// Resolves when the run should stop waiting for the response to `action`. There are two cases:
     ///
-    /// If the operator is already unpaused and `action` sets the update strategy to prevent that,
-    /// resolves after `URGENT`, so that the write is sent again.
+    /// 1. The operator gets unpaused while the voters' update strategy is `OnDelete`. Within 2 s,
+    ///    the operator lets the StatefulSet controller replace every old pod
+    ///    (`docs/facts/operator.md` P20), so the run cannot wait for a lost response to time out.
+    /// 2. The operator is already unpaused, and `action` sets the update strategy to prevent those
+    ///    replacements. The future resolves after `URGENT`, so that the write is sent again.
     pub(super) async fn unpaused(&self, action: &Action, observed: &Observation) {
         let is_unpaused = observed.cluster.known().is_some_and(|it| !is_paused(it));
         if is_unpaused && matches!(action, Action::Hold { .. }) {

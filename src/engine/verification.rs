@@ -147,9 +147,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                     return Decision::Halt(failed(&point, &format!("could not start: {error}")));
                 }
             },
-            // The run waits only for caught-up servers to apply one more Raft entry. If the command
-            // is running, report that as the blocker instead: the next step requests another entry
-            // after the command passes.
+            // The run is only waiting for caught-up servers to apply one more Raft entry. If the
+            // command is running, wait for the command instead. Once it has passed, the next step
+            // requests a new entry anyway.
             None if awaits_only_an_entry(&decision) => {}
             None => return decision,
         }

@@ -43,16 +43,18 @@ use crate::{
     },
 };
 
-/// The deadline for a step-down Job. The operator's upgrade executor, which the Job runs, has its
-/// own limit of 10 min, but a Job that cannot start is evident much sooner.
+/// The deadline for a step-down Job. The Job runs the operator's upgrade executor, whose own limit
+/// is 10 min. This deadline is shorter, because it does not take that long to see that a Job cannot
+/// start.
 const JOB: Duration = Duration::from_secs(120);
 
 /// The deadline for connecting to a server. Opening a port-forward and TLS takes about seven round
 /// trips through the API server.
 const CONNECT: Duration = Duration::from_secs(10);
 
-/// The deadline for a request that a server handles locally. A 2.6 server hangs for 0.5-0.7 s when
-/// it steps down (`docs/facts/openbao.md` O13), and a stuck server hangs forever.
+/// The deadline for a request that a server handles locally. It allows for a 2.6 server, which
+/// hangs for 0.5-0.7 s when it steps down (`docs/facts/openbao.md` O13). A stuck server never
+/// responds.
 const PROBE: Duration = Duration::from_secs(2);
 
 /// The deadline for a request that the server may have to forward or to sign.

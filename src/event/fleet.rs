@@ -38,8 +38,8 @@ pub(crate) enum FleetEventKind {
     Soaking { wave: String, seconds: u64 },
     /// A cluster was disrupted during the soak of its wave, so its soak starts again.
     SoakRestarted { cluster: ClusterId, cause: String },
-    /// A Kubernetes Job resumes an unfinished upgrade that the same user started after the Job was
-    /// created. It does not wait for the previous wave's soak again.
+    /// A Kubernetes Job resumes an unfinished upgrade without waiting for the previous wave's soak
+    /// again. This applies only to an upgrade that the same user started after the Job was created.
     ResumingWithoutGate { cluster: ClusterId },
     /// The upgrade of a cluster starts.
     ClusterStarted { cluster: ClusterId },

@@ -92,8 +92,8 @@ pub enum EventKind {
         /// All current reasons for waiting.
         blockers: Vec<Blocker>,
     },
-    /// Updates the numbers of a wait that was already reported, for the live display. It is not
-    /// recorded; see [`EventKind::is_recorded`].
+    /// Updates the live display with the latest figures for a wait that was already reported. This
+    /// event is not recorded; see [`EventKind::is_recorded`].
     #[cfg_attr(test, schemars(skip))]
     WaitGoesOn {
         /// Seconds since the current wait began.

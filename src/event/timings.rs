@@ -19,7 +19,8 @@ pub struct PodTimings {
     /// The time from the new pod's creation until it is Ready.
     pub start_ms: u64,
     /// The time from Ready until two checks confirmed that the server has caught up with the
-    /// leader, plus any wait for servers to become ready or catch up before the replacement.
+    /// leader. Also includes any time before the replacement that was spent waiting for servers to
+    /// become ready or catch up.
     pub catch_up_ms: u64,
     /// The remaining time, which baoctl spent reading state, deciding and writing changes.
     pub own_ms: u64,

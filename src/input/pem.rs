@@ -1,4 +1,5 @@
-//! Prepares PEM for parsers that silently skip a block unless its marker starts a line.
+//! Cleans up PEM text before parsing. The parsers silently skip a block unless its `BEGIN` marker
+//! starts a line.
 
 /// Removes indentation, byte order marks and UTF-16 padding, and starts each block on a new line.
 ///

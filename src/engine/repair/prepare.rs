@@ -52,8 +52,9 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         if let Some(leader) = view.leader().filter(|_| !needed.is_empty()) {
             let paths: Vec<&str> = needed.iter().map(|(path, _)| *path).collect();
             let login = self.ports().nodes.login(leader, &paths).await?;
-            // For a root token, `login` succeeds with no capabilities, although every other request
-            // fails. Report the error from reading the members instead.
+            // baoctl refuses to use a root token: `login` then succeeds with no capabilities, and
+            // every other request fails. Report why the members could not be read, which is more
+            // useful than a list of missing capabilities.
             if let Some(why) = view
                 .observed
                 .membership
@@ -147,8 +148,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             || PortError::Other(format!("cannot parse the helper pod's output {output:?}"));
         let usage = parse_usage(&output).ok_or_else(unexpected)?;
         let snapshot = self.settings.request.snapshot.as_ref();
-        // Require twice the snapshot's size, in KiB (`>> 9`): a restore writes the data both as a
-        // snapshot and as the database.
+        // A restore writes the data twice, as a snapshot and as the database, so require twice the
+        // snapshot's size. `>> 9` doubles the size and converts it to KiB.
         check_room(
             volume,
             &usage,

@@ -27,8 +27,9 @@ use crate::{
     },
 };
 
-/// The timeout for looking up the marker: a token that is created before a restore, and disappears
-/// once a server has applied the snapshot. A server does not respond while it applies one.
+/// The timeout for looking up the marker token on a server, which does not respond while it applies
+/// a snapshot. The marker is created before a restore, so it disappears once the server has applied
+/// the snapshot.
 const LOOKUP: std::time::Duration = std::time::Duration::from_secs(5);
 
 impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
@@ -55,8 +56,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         if !foreign.is_empty() {
             observed.membership = Fact::Unknown("the cluster has no leader".to_owned());
         }
-        // Send the token only to a leader of the cluster whose data is kept. Without an ID to
-        // identify that cluster, as after a restore, do not read the members.
+        // Reading the members sends the token to the leader, so do it only if the ID of the cluster
+        // to keep is known. After a restore, for example, the ID is unknown.
         let other_list = if id.is_some() {
             Box::pin(self.members(&mut observed, repair)).await
         } else {
@@ -98,9 +99,12 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
     /// Fills in `observed.membership` from the only server that claims to lead, even if no majority
     /// confirms it.
     ///
-    /// If that is not possible, returns a member list from another source. Without a leader, a new
-    /// quorum repair uses the survivor's own list. If the leader's list cannot be read (for
-    /// example, the token is newer than the restored data), a join step uses the leader's log.
+    /// If that is not possible, returns a member list from another source:
+    ///
+    /// - If there is no leader, a new quorum repair uses the survivor's own list.
+    /// - If the leader's list cannot be read, a join step takes the list from the leader's log.
+    ///
+    /// The read fails if, for example, the token is newer than the restored data.
     async fn members(
         &self,
         observed: &mut Observation,
