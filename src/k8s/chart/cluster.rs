@@ -58,8 +58,8 @@ impl<C: Clock + 'static> Kube<C> {
         Ok(cluster)
     }
 
-    /// Sets whether the cluster uses TLS from its configured listeners, if they are known. They
-    /// override the guess from the container's port names.
+    /// Updates the cluster's TLS settings from the listeners in the server configuration, if those
+    /// are known. This replaces the earlier guess from the container's port names.
     pub(crate) fn correct_scheme(&self, cluster: &mut Cluster) {
         if let (Some(endpoints), Some(chart)) = (self.endpoints.get(), &mut cluster.chart) {
             let is_plain = endpoints.next.is_plain;
@@ -69,9 +69,9 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-/// Builds the cluster for a list of clusters. Its pods are not read if the StatefulSet's status is
-/// current and reports them all as updated. The Lease is always read, because a run or a repair can
-/// be unfinished while every pod is up to date.
+/// Builds the model of one cluster, for a listing of clusters. Skips reading the pods if the
+/// StatefulSet's status is current and reports them all as updated. Always reads the Lease, because
+/// a run or a repair can be unfinished while every pod is up to date.
 pub(crate) async fn listed(
     client: &Client,
     set: &StatefulSet,
@@ -218,8 +218,9 @@ fn owner(set: &StatefulSet) -> Option<TemplateOwner> {
 /// The JSON pointer to the server container's image in a `managedFields` entry.
 const IMAGE: &str = r#"/f:spec/f:template/f:spec/f:containers/k:{"name":"openbao"}/f:image"#;
 
-/// Whether Argo CD manages the image field. Before 3.0, Argo CD adds no marker by default, because
-/// it tracks objects by a label that the chart sets anyway (`docs/facts/chart.md` H13).
+/// Returns true if an Argo CD field manager owns the image field. This detects Argo CD before 3.0,
+/// which by default adds no label or annotation of its own. It tracks objects by a label that the
+/// chart sets anyway (`docs/facts/chart.md` H13).
 fn is_synced(set: &StatefulSet) -> bool {
     let mut managers = set.managed_fields().iter();
     managers.any(|entry| {

@@ -65,8 +65,9 @@ pub(super) fn find(target: &Target) -> Result<Found, ConnectError> {
     from_kubeconfig(target)
 }
 
-/// Whether a kubeconfig is missing or has no current context. As in client-go, only then does the
-/// pod's own cluster apply: a file that cannot be used may be meant for another cluster.
+/// Returns true if a kubeconfig is missing or has no current context. As in client-go, these are
+/// the only cases that fall back to the in-cluster configuration. An unreadable or invalid file
+/// does not, because it may be meant for another cluster.
 fn selects_no_cluster(file: &Path) -> bool {
     kubeconfig::is_missing(file)
         || kubeconfig::read(file).is_ok_and(|config| config.current_context.is_none())

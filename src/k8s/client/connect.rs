@@ -121,7 +121,8 @@ impl Connection {
         })
     }
 
-    /// Obtains the credentials now. Otherwise the first request does, within its own deadline.
+    /// Obtains the credentials now. If this is not called, the first request logs in, and the login
+    /// counts against that request's deadline.
     pub(crate) async fn log_in(&self) -> Result<(), LoginError> {
         self.sender.session.login(None).await.map(drop)
     }
@@ -150,9 +151,9 @@ impl Connection {
         self.build(&self.config)
     }
 
-    /// Returns a client that impersonates the operator, only for writes that the operator's
-    /// admission policy restricts. It replaces `--as`, because the API server does not support
-    /// nested impersonation.
+    /// Returns a client that impersonates the operator. Use it only for writes that the operator's
+    /// admission policy restricts. The operator's identity replaces any `--as` user, because the
+    /// API server does not support nested impersonation.
     ///
     /// # Errors
     ///

@@ -34,8 +34,9 @@ impl Dial for Direct {
 }
 
 impl Direct {
-    /// Connects to the pod's observed IP address, which identifies this pod rather than a
-    /// replacement. If the pod has no address yet, uses its name in the headless Service.
+    /// Connects to the pod's observed IP address. Unlike the pod's DNS name, the address does not
+    /// move to a replacement pod. If the pod has no address yet, uses its DNS name in the headless
+    /// Service.
     pub(crate) async fn dial_port(
         &self,
         pod: &Pod,

@@ -113,9 +113,9 @@ fn refusal(what: &str, status: &Status) -> PortError {
             policy: None,
             message,
         },
-        // After a gateway timeout, an unavailable webhook, or an etcd member that restarts or loses
-        // its leader, it is unknown whether the write was stored. Each reports this with a
-        // different message (kubernetes#65062, kubernetes#94155).
+        // The write may or may not have been stored after a gateway timeout, an unavailable
+        // webhook, or an etcd member that restarts or loses its leader. Match on the status code
+        // alone, because each cause has a different message (kubernetes#65062, kubernetes#94155).
         500 | 502..=504 => PortError::NoAnswer(format!("{what}: {message}")),
         _ => PortError::Other(format!("{what}: {message}")),
     }
@@ -140,8 +140,8 @@ fn text_of(status: &Status) -> String {
     clean(&text)
 }
 
-/// The policy or webhook named in an admission denial. A policy responds with 422 or 403 depending
-/// on its `reason`, so only the message identifies a denial.
+/// Returns the policy or webhook named in an admission denial. The status code cannot identify a
+/// denial, because a policy responds with 422 or 403 depending on its `reason`.
 fn denying_policy(message: &str) -> Option<String> {
     let between = |open: &str, close: char| {
         let rest = &message[message.find(open)? + open.len()..];

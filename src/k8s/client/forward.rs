@@ -81,9 +81,9 @@ impl PortForward {
     }
 }
 
-/// Explains why a port-forward failed. It needs a WebSocket, and some proxies and gateways in front
-/// of an API server reject the upgrade or strip its headers (rancher#29248, teleport#18783). In
-/// that case the OpenBao servers may be healthy.
+/// Explains why a port-forward failed. A port-forward needs a WebSocket, but some proxies and
+/// gateways in front of an API server reject the WebSocket upgrade or strip its headers
+/// (rancher#29248, teleport#18783). Such a failure does not mean that OpenBao is unhealthy.
 fn refused(what: &str, error: kube::Error) -> PortError {
     let seen = match &error {
         kube::Error::UpgradeConnection(cause) => cause.to_string(),

@@ -46,8 +46,8 @@ pub(super) fn client(
 }
 
 impl Sender {
-    /// Sends a request, honouring `Retry-After`. Only reads wait and are retried. A write fails
-    /// instead, so that the engine checks again whether it is still safe
+    /// Sends a request, honouring `Retry-After`. A read waits for the delay and is retried. A write
+    /// fails instead, so that the engine checks again whether the write is still safe
     /// (`docs/facts/kubernetes.md` K19).
     async fn send(self: Arc<Self>, request: Request<Body>) -> Outcome {
         let (head, body) = request.into_parts();

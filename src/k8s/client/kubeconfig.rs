@@ -30,7 +30,8 @@ pub(super) fn default_file() -> Option<PathBuf> {
     env::home_dir().map(|home| home.join(".kube/config"))
 }
 
-/// Whether a file is known not to exist. One in an unreadable directory may exist.
+/// Returns true only if the file is known not to exist. Returns false if that cannot be determined,
+/// for example in an unreadable directory.
 pub(super) fn is_missing(file: &Path) -> bool {
     file.try_exists().is_ok_and(|exists| !exists)
 }

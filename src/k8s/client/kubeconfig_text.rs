@@ -1,7 +1,7 @@
 //! Parses the text of a kubeconfig as kubectl does.
 //!
-//! kube's own parser rejects repeated keys, `null` and incomplete entries, even in entries that the
-//! selected context does not use.
+//! Unlike kubectl, kube's parser rejects repeated keys, `null` and incomplete entries, even in
+//! parts of the file that the selected context does not use.
 
 use kube::config::Kubeconfig;
 use serde_json::{Map, Value, json};
@@ -74,8 +74,8 @@ pub(super) fn parse(text: &str) -> Result<Kubeconfig, String> {
         format!("the kubeconfig is not valid YAML{line}")
     })?;
     let first = first.map(document).transpose()?.unwrap_or_default();
-    // kubectl ignores YAML documents after the first, so an invalid one must not be an error. Merge
-    // them until one is invalid.
+    // Unlike kubectl, which reads only the first YAML document, baoctl also merges the later ones.
+    // Stop at the first invalid one without an error, because kubectl accepts such a file.
     let mut others = documents.map_while(|it| document(it.ok()?).ok());
     let merged = others.try_fold(first, Kubeconfig::merge);
     merged.map_err(|error| error.to_string())

@@ -20,9 +20,11 @@ use super::count::verb;
 /// Sleeps for the given duration.
 type Sleep = Arc<dyn Fn(Duration) -> BoxFuture<'static, ()> + Send + Sync>;
 
-/// The time limit for a request. It includes the response body, except for a watch or a log, and
-/// does not apply to a port-forward or an exec. A healthy API server responds in milliseconds; a
-/// half-open connection never does (kube#1798).
+/// The time limit for a request, which keeps a half-open connection from blocking it forever
+/// (kube#1798). A healthy API server responds in milliseconds.
+///
+/// The limit includes reading the response body, except for a watch or a log. Port-forwards and
+/// execs are exempt from the limit.
 #[derive(Clone)]
 pub struct RequestDeadline {
     limit: Duration,
@@ -86,8 +88,8 @@ where
 
     fn call(&mut self, request: Request<B>) -> Self::Future {
         let RequestDeadline { limit, sleep } = &self.deadline;
-        // Set no deadline on a connection upgrade, such as a port-forward. The caller has its own,
-        // which also covers the handshakes that follow.
+        // Set no deadline on a connection upgrade, such as a port-forward. The caller sets its own
+        // deadline, which also covers the handshakes that follow.
         let opens_a_stream = request.headers().contains_key(UPGRADE);
         let (limit, passed) = (*limit, (!opens_a_stream).then(|| sleep(*limit)));
         let is_long = is_long(&request);

@@ -12,8 +12,9 @@ use hyper::body::Bytes;
 use serde_json::json;
 use tokio::time::Instant;
 
-/// The longest `Retry-After` that is honoured. API Priority and Fairness asks for at most 32 s. A
-/// gateway that asks for an hour must not keep a run from noticing that the server is back.
+/// The upper limit for a `Retry-After` delay. API Priority and Fairness asks for at most 32 s.
+/// Without a limit, a gateway that asks for an hour would keep a run from noticing that the API
+/// server is back.
 const MAX_SECONDS: u64 = 32;
 
 type Delays = HashMap<(Method, String), (Instant, StatusCode)>;
@@ -67,8 +68,8 @@ fn key(request: &Parts) -> (Method, String) {
     (request.method.clone(), request.uri.path().to_owned())
 }
 
-/// Builds the response for a request that is held back. Its status is 429, so the engine knows that
-/// the request had no effect.
+/// Builds the response for a request that baoctl does not send because a `Retry-After` delay is
+/// pending. The status is 429, so the engine knows that the request had no effect.
 pub(super) fn refusal(delay: Delay) -> Response<Full<Bytes>> {
     let message = format!(
         "the API server responded with {} and a Retry-After that has not passed yet",

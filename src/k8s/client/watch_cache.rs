@@ -7,8 +7,8 @@ use kube::{ResourceExt, runtime::watcher::Event};
 
 use super::wire::revision;
 
-/// Objects by name, as the watch delivered them, overlaid with newer ones from the responses to
-/// baoctl's own requests.
+/// The objects that the watch delivered, by name. If a response to one of baoctl's own requests had
+/// a newer version of an object, reads return that version.
 #[derive(Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(crate) struct LocalCopy<K> {
@@ -67,8 +67,8 @@ impl<K: ResourceExt> LocalCopy<K> {
             }
             Event::InitDone => {
                 self.objects = std::mem::take(&mut self.incoming);
-                // Discard baoctl's own list result if the watch began its listing later, because
-                // that listing is at least as new.
+                // Discard the result of baoctl's own list request if it predates the watch's
+                // initial list, which is then at least as new.
                 if self.listed_before {
                     self.listed = None;
                 }

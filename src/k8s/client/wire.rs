@@ -1,9 +1,8 @@
 //! Sends single reads and conditional writes as raw HTTP requests.
 //!
-//! Patches are built here and not with `kube::Api`: JSON patches would need
-//! another dependency, and kube 5's `Api::evict` sends its options under the
-//! name `delete_options`, which the API server ignores, UID precondition
-//! included.
+//! `kube::Api` is not used, for two reasons. Its JSON patches would need another dependency. Also,
+//! kube 5's `Api::evict` sends its options as `delete_options`, a name that the API server ignores,
+//! so the UID precondition would be lost.
 
 use std::collections::BTreeMap;
 
@@ -168,7 +167,8 @@ pub(crate) async fn secret_key(
     secret: &str,
     key: &str,
 ) -> Result<Vec<u8>, PortError> {
-    // Borrowed, so that the other keys are never copied out of the buffer that is wiped on drop.
+    // Borrow from the response buffer, which is wiped on drop, so that no copy of the Secret's
+    // other keys stays in memory.
     #[derive(Deserialize)]
     struct Data<'a> {
         #[serde(borrow, default)]

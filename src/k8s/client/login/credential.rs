@@ -54,7 +54,7 @@ pub(super) fn identity(
     let signer = ring::sign::any_supported_type(&key).map_err(|_| unsupported(&key))?;
     let identity = CertifiedKey::new(chain, signer);
     // Reject only a definite mismatch. Any other error means that rustls cannot parse the
-    // certificate, as with X.509 v1, and only the server needs to parse it.
+    // certificate, as with X.509 v1. That is harmless, because only the server needs to parse it.
     if identity.keys_match() == Err(InconsistentKeys::KeyMismatch.into()) {
         return Err("the client certificate does not match its key".to_owned());
     }

@@ -25,8 +25,8 @@ use crate::{
 
 /// The plugin's time limit, which is long enough to complete a login in a browser.
 const TIMEOUT: Duration = Duration::from_secs(300);
-/// How long to wait for the plugin's last messages. A process that it started, such as a browser,
-/// can keep the pipe open.
+/// How long to keep relaying the plugin's standard error after the plugin exits. The wait is
+/// limited because a child of the plugin, such as a browser, can keep the pipe open.
 const LAST_MESSAGES: Duration = Duration::from_millis(200);
 const EXIT_POLL: Duration = Duration::from_millis(5);
 
@@ -114,8 +114,9 @@ impl ExecPlugin {
         if self.is_silent {
             command.stderr(Stdio::null());
         } else if !io::stderr().is_terminal() {
-            // Relay standard error through a pipe. If the plugin inherited it, a process that the
-            // plugin leaves behind could keep a CI job open.
+            // Relay standard error through a pipe. Otherwise, a process that the plugin leaves
+            // running would inherit baoctl's standard error, and could keep a CI job from
+            // finishing.
             command.stderr(Stdio::piped());
         }
         Ok(command)

@@ -22,8 +22,8 @@ use self::credential::Credential;
 pub(super) use self::source::Source;
 use super::connector::{Connector, Pool};
 
-/// The minimum time before a login is repeated if it failed, or if its credential was rejected or
-/// already expired. Without it, each request of a run would start the login plugin.
+/// The minimum time between logins if the last one failed, or returned a credential that was
+/// rejected or already expired. Without this limit, every request would start the login plugin.
 const COOLDOWN: Duration = Duration::from_secs(5);
 
 /// Why there are no credentials. The text never contains a secret.
@@ -46,9 +46,9 @@ pub(super) struct Login {
     credential: Credential,
     pool: Pool,
     obtained: Instant,
-    /// Whether a plugin or an auth provider supplied this credential to replace a rejected one, and
-    /// the server has not accepted it yet. If so, another rejection within `COOLDOWN` causes no
-    /// renewal.
+    /// True for a credential from a plugin or an auth provider that replaced a rejected one, until
+    /// the server accepts it. If this credential is also rejected, it is not renewed until
+    /// `COOLDOWN` has passed.
     is_doubtful: AtomicBool,
 }
 
@@ -108,8 +108,8 @@ impl Session {
         }
     }
 
-    /// Returns the current login. Renews it first if it has expired or is the `rejected` one, but
-    /// `COOLDOWN` limits how often.
+    /// Returns the current login, after renewing it if it has expired or is the `rejected` login.
+    /// `COOLDOWN` limits how often a login is renewed.
     pub(super) async fn login(
         &self,
         rejected: Option<&Arc<Login>>,

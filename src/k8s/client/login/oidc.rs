@@ -43,8 +43,8 @@ impl Oidc {
         Self { settings, store }
     }
 
-    /// Returns the ID token and when to refresh it. Refreshes it first if it is missing or about to
-    /// expire, or if it was rejected and there is a refresh token.
+    /// Returns the ID token and the time at which to refresh it next. First refreshes a token that
+    /// is missing or about to expire. Also refreshes a rejected token, if there is a refresh token.
     pub(super) async fn token(
         &mut self,
         mut is_rejected: bool,

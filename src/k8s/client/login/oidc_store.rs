@@ -38,7 +38,8 @@ impl Store {
         Some(settings)
     }
 
-    /// Replaces the tokens in the text of the file, which keeps its comments and layout.
+    /// Writes changed tokens to the kubeconfig. Edits the text directly, to preserve the file's
+    /// comments and layout.
     pub(super) fn save(&mut self, settings: &Settings) -> io::Result<()> {
         let changed = [ID_TOKEN, REFRESH_TOKEN].into_iter().filter_map(|key| {
             let (old, new) = self.stored.get(key).zip(settings.get(key))?;
