@@ -51,9 +51,9 @@ pub(super) async fn namespace_seals<T: Transport, C: Clock + 'static>(
     seals
 }
 
-/// Reads Autopilot's dead server cleanup settings. Returns `None` unless the cluster is known to be
-/// large enough for cleanup to remove a server, there is a leader to ask, and the token may read
-/// the settings.
+/// Reads autopilot's settings for dead server cleanup. Returns `None` if the cluster is not known
+/// to be large enough for cleanup to remove a server, if there is no leader to ask, or if the token
+/// may not read the settings.
 pub(super) async fn cleanup<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     observed: &Observation,

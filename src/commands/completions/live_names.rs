@@ -47,8 +47,9 @@ pub(super) fn contexts() -> Vec<String> {
     })
 }
 
-/// Runs `ask` against the API server that the partial command line selects. It uses a thread that
-/// is abandoned on timeout, because reading a kubeconfig or resolving a name can block.
+/// Runs `ask` against the API server that the partial command line selects. Reading a kubeconfig or
+/// resolving a host name can block, so the work runs on another thread, which is abandoned after
+/// `PATIENCE`.
 fn asked<A>(ask: A) -> Vec<String>
 where
     A: AsyncFn(k8s::Client, String) -> Result<Vec<String>, PortError> + Send + 'static,

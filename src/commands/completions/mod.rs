@@ -50,8 +50,8 @@ pub fn run(arguments: &CompletionsArgs) -> Result<ExitCode, Error> {
 
 /// Prints completions and returns true if a shell started this process to complete a line.
 pub(super) fn answered(arguments: &[OsString]) -> bool {
-    // Every completion script passes `--` first. Without this check, exporting the variable would
-    // make ordinary commands exit without doing anything.
+    // Every completion script passes `--` as the first argument. Without this check, a user who
+    // exported `BAOCTL_COMPLETE` would see ordinary commands exit without doing anything.
     if arguments.get(1).is_none_or(|word| word != "--") {
         return false;
     }

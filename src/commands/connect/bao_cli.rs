@@ -22,8 +22,8 @@ use crate::{
 /// How long a token helper may run. It may have to wait for the user to unlock a keychain.
 const HELPER_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Reads the user's `bao` settings. Every setting appears unset if `flags_only` is set, as it is
-/// for the clusters of a fleet.
+/// Reads the user's settings for the `bao` CLI. If `AccessArgs::flags_only` is true, as it is for
+/// the clusters of a fleet, every setting is treated as unset.
 #[derive(Clone, Copy)]
 pub(super) struct BaoCli {
     is_read: bool,
@@ -175,8 +175,9 @@ fn quoted(text: &str) -> String {
     shlex::try_quote(text).unwrap_or_default().into_owned()
 }
 
-/// Builds the command `<path> get`. As in `bao`, it runs in the user's shell, so a script needs no
-/// `#!` line, and it receives the address in both `BAO_ADDR` and `VAULT_ADDR`.
+/// Builds the command `<path> get`, in the same way as `bao`. The command runs in the user's shell,
+/// so a helper script needs no `#!` line. The server's address is passed in both `BAO_ADDR` and
+/// `VAULT_ADDR`.
 fn helper_command(path: &str, address: Option<&OsStr>) -> Command {
     let shell = env::var_os("SHELL").filter(|shell| !shell.is_empty());
     let mut command = Command::new(shell.unwrap_or_else(|| "/bin/sh".into()));

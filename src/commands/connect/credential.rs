@@ -72,7 +72,8 @@ impl From<ImplicitToken> for Credential {
 }
 
 /// Chooses the credential from the flags, the environment and the defaults for operator or Helm
-/// chart clusters. `waivers` is `None` for `status`, `snapshot save` and `support-bundle`.
+/// chart clusters. `waivers` is `None` for the commands that have no waiver flags: `status`,
+/// `snapshot save` and `support-bundle`.
 pub(super) async fn choose(
     (access, waivers): (&AccessArgs, Option<&WaiverArgs>),
     kubernetes: &KubeSession<SystemClock>,
@@ -178,8 +179,8 @@ fn explicit(
         return Ok(Some(TokenSource::Given { token, source }));
     }
     let is_asked_for = access.login_flags().next().is_some();
-    // A pipeline may export the auth mount for its operator clusters and also run baoctl on a chart
-    // cluster, so warn instead of failing.
+    // Warn instead of failing. A pipeline may set `BAOCTL_AUTH_MOUNT` for its operator clusters,
+    // and also run baoctl on a Helm chart cluster that needs no login.
     if is_asked_for && !names_login && default_role(cluster).is_none() {
         super::report_unused(
             access.login_flags(),

@@ -4,8 +4,9 @@ use std::{future::Future, time::Duration};
 
 use crate::ports::{Clock, PortError, of_requests, within};
 
-/// How long to retry failed reads, and preflight checks that could not be evaluated, before the
-/// first write. This covers an API server restart, which was measured at 17 s.
+/// How long a command keeps retrying before its first write. This applies to failed reads and to
+/// preflight checks that could not be evaluated. It is long enough for an API server restart, which
+/// was measured at 17 s.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
 
 /// The delay before a failed request or preflight evaluation is retried.

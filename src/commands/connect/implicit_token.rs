@@ -49,12 +49,14 @@ pub(super) async fn find(cli: BaoCli, purpose: Purpose) -> Option<ImplicitToken>
 }
 
 /// Determines how to recognize the servers that the token belongs to: by their certificate, by the
-/// cluster ID at `BAO_ADDR`, or both. Fails if no server can qualify.
+/// cluster ID at `BAO_ADDR`, or both. Fails if the user's settings would not let any server receive
+/// the token.
 fn home(cli: BaoCli, purpose: Purpose) -> Result<Home, String> {
     let address = address(cli);
     let trust = match (listeners::ca_of_environment(cli), purpose) {
         (Some(found), _) => {
-            // This CA is never read again, so a rotation cannot widen the token's scope.
+            // Read this CA only once, unlike the CA that verifies connections. A CA rotation
+            // therefore cannot let additional servers receive the token.
             let (bundle, source) = found.map_err(|error| error.body().message)?;
             let variable = source.name;
             let trust = Trust::from_pem(&bundle);
@@ -95,8 +97,8 @@ fn address(cli: BaoCli) -> Option<HomeAddress> {
         let name = cli.variable("TLS_SERVER_NAME").map(|it| it.text());
         let identity = listeners::identity_of_environment(cli).and_then(Result::ok);
         let identity = identity.and_then(Identity::into_certified_key);
-        // The response is not verified. The cluster ID can only cause the token to be withheld, so
-        // forging it gains nothing.
+        // The server's certificate is not verified for this request. The cluster ID is used only to
+        // withhold the token, so an attacker gains nothing by forging it.
         let request = k8s::get_unverified(url, name, identity);
         // Spawn a task, so that the lookup continues even if the request that is waiting for it
         // times out.

@@ -6,14 +6,16 @@ use jiff::Timestamp;
 
 use crate::{model::fact::Fact, ports::Lease, ui::document::SilentDriver};
 
-/// The clock skew that is tolerated before preflight warns.
+/// The clock skew to allow when checking whether a Lease has expired. Preflight warns about a
+/// larger skew.
 const CLOCKS: Duration = Duration::from_secs(5);
 
-/// Returns the Lease's holder as the first value if the Lease is current, or as the second value if
-/// it has expired. At most one of them is set.
+/// Returns the Lease's holder as a pair, of which at most one part is set: the first if the Lease
+/// is current, and the second if it has expired.
 ///
-/// Expiry compares the holder's clock with ours. That is acceptable because the result is not used
-/// to take the Lease, and preflight reports a skew of more than a few seconds.
+/// The expiry check compares the holder's timestamp with the local clock, so clock skew can make it
+/// wrong. That is acceptable because the result is not used to take the Lease, and preflight
+/// reports a skew of more than a few seconds.
 pub(crate) fn driver(
     lease: Fact<Option<Lease>>,
     now: Timestamp,
@@ -41,8 +43,8 @@ pub(crate) fn driver(
     (Fact::Known(None), Some(silent))
 }
 
-/// Distinguishes a dead Lease holder from one with a skewed clock by watching for renewals. A live
-/// holder renews its Lease every few seconds.
+/// Watches a Lease that appears to have expired, to tell a dead holder from a live one whose clock
+/// is skewed. A live holder renews its Lease every few seconds.
 #[derive(Debug, Default)]
 pub(crate) struct Silence(Option<(Timestamp, Duration)>);
 
@@ -50,8 +52,9 @@ pub(crate) struct Silence(Option<(Timestamp, Duration)>);
 const RENEWED_WITHIN: Duration = Duration::from_secs(15);
 
 impl Silence {
-    /// Returns true if `silent`, the holder of an expired Lease, is `None` or has not renewed the
-    /// Lease while we watched it for `RENEWED_WITHIN`. `now` is our monotonic time.
+    /// Returns true if there is no doubt about whether the Lease's holder is alive. That is the
+    /// case if the Lease has not expired (`silent` is `None`), or if it has been watched for
+    /// `RENEWED_WITHIN` without a renewal. `now` is the local monotonic time.
     pub(crate) fn is_certain(&mut self, silent: Option<&SilentDriver>, now: Duration) -> bool {
         let Some(silent) = silent else {
             self.0 = None;

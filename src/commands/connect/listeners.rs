@@ -76,8 +76,8 @@ pub(super) async fn security(
     let mut trust = Trust::from_pem(&bundle).map_err(|error| {
         Error::new(ExitCode::Usage, "the servers' CA certificate is invalid").because(error)
     })?;
-    // The environment may be set up for another cluster, so its server name is accepted in addition
-    // to the pods' own names, never instead of them.
+    // Accept the server name that `bao` uses in addition to the pods' own names. It must not
+    // replace them, because the user's environment may be set up for another cluster.
     if let Some(name) = BaoCli::of(access)
         .server_name()
         .filter(|_| !source.is_operator_secret())
@@ -196,8 +196,8 @@ fn identity(access: &AccessArgs) -> Result<Option<Identity>, Error> {
     if let (Some(certificate), Some(key)) = (&access.client_cert, &access.client_key) {
         return read_identity(("--client-cert", certificate), ("--client-key", key)).map(Some);
     }
-    // These servers may not require a certificate, so an unusable one in the environment is only a
-    // warning.
+    // If the client certificate from the environment is unusable, only warn. These servers may not
+    // require one.
     let identity = identity_of_environment(BaoCli::of(access));
     Ok(identity.and_then(|it| it.inspect_err(|why| tracing::warn!("{why}")).ok()))
 }

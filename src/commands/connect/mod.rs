@@ -156,9 +156,11 @@ impl KubeSession<SystemClock> {
         Self::open(target, name, None, FirstReads::once(target.request_timeout)).await
     }
 
-    /// Sets up the connection to the OpenBao servers. If their CA cannot be loaded, the session's
-    /// `no_trust` holds the error and no server is contacted. With `--ca-cert` or `--client-cert`,
-    /// that error is returned instead.
+    /// Sets up the connection to the OpenBao servers.
+    ///
+    /// If the TLS settings cannot be loaded, the session still opens: `no_trust` holds the error,
+    /// and no server is contacted. The exception is if the user passed `--ca-cert` or
+    /// `--client-cert`, in which case the error is returned.
     pub(super) async fn open_session(
         self,
         mut cluster: Cluster,
@@ -192,8 +194,8 @@ impl KubeSession<SystemClock> {
             TlsTransport::new(streams, self.clock, names, security)?.with_plain_pods(mixed_tls);
         let credential = Box::pin(credential::choose((access, waivers), &self, &cluster)).await?;
         let scope = credential.scope.as_ref();
-        // If the `bao` CLI's token is only a fallback for the login, report which servers may
-        // receive it when it is used, not at startup.
+        // `token_conditions` tells the user at startup which servers may receive the `bao` CLI's
+        // token. Omit it if that token is only a fallback for the login.
         let token_conditions = scope
             .filter(|_| credential.spare.is_none())
             .and_then(|scope| scope.conditions());
@@ -270,8 +272,8 @@ fn forwards(access: &AccessArgs, in_cluster: bool) -> bool {
     match access.connect {
         ConnectChoice::PortForward => true,
         ConnectChoice::Direct => false,
-        // A pod that was given a kubeconfig may target another Kubernetes cluster, so it does not
-        // count as `in_cluster`.
+        // `in_cluster` is false in a pod that was given a kubeconfig, because that kubeconfig may
+        // point to another Kubernetes cluster.
         ConnectChoice::Auto => !in_cluster,
     }
 }

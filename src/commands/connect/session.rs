@@ -96,8 +96,8 @@ pub(crate) struct Session<T, C> {
     pub(crate) cluster: Cluster,
     /// Where the CA certificates came from.
     pub(crate) ca_source: Option<String>,
-    /// Describes which servers may receive a token that was picked up from the `bao` CLI, for
-    /// display.
+    /// A message that tells the user which servers may receive the token that was picked up from
+    /// the `bao` CLI.
     pub(crate) token_conditions: Option<String>,
     /// The error from loading the servers' CA, if that failed. No server is contacted in that case.
     pub(crate) no_trust: Option<Error>,
@@ -188,8 +188,8 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
             .ok()?
     }
 
-    /// Builds a placeholder for an OpenBaoCluster that could not be read, from its name alone.
-    /// Returns `None` unless its StatefulSet is found.
+    /// Builds a placeholder for an OpenBaoCluster that could not be read, using only the cluster's
+    /// name. Returns `None` unless the cluster's StatefulSet is found.
     pub(crate) async fn by_name(&self) -> Option<Cluster> {
         let cluster = self.kube.go_by_name().ok()?;
         let kube = self.with_deadlines();
@@ -233,8 +233,9 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
         let user = self.first_reads.read(&self.clock, || k8s::user(&self.own));
         match user.await {
             Ok(user) => Ok(user),
-            // No response, or an unclassified error, is a real failure. Any other error falls back
-            // to `$USER`, because Kubernetes before 1.28 has no SelfSubjectReview.
+            // Fail if the API server did not respond or the error is unrecognized. For any other
+            // error, fall back to `$USER`, because Kubernetes before 1.28 has no SelfSubjectReview
+            // API.
             Err(error @ (PortError::NoAnswer(_) | PortError::Other(_))) => {
                 Err(self.server.unread(error))
             }
@@ -376,8 +377,8 @@ pub(crate) fn refuse_migration(cluster: &Cluster) -> Result<(), Error> {
     })
 }
 
-/// Returns an error if the OpenBaoCluster CRD is not installed, so that this is not mistaken for a
-/// wrong cluster name.
+/// Returns an error if the OpenBaoCluster CRD is not installed. Without this check, a missing CRD
+/// would be reported as a wrong cluster name.
 pub(crate) async fn not_served<C: Clock>(
     client: &k8s::Client,
     clock: &C,
