@@ -23,9 +23,9 @@ use crate::model::{
 
 /// How many times a disruption may restart a cluster's soak. One more fails the gate.
 const SOAK_RESTARTS: u32 = 2;
-/// The tolerance for deciding that a disruption is new. A server reports its time in whole seconds,
-/// and a response takes time, so the computed time at which the leader became active differs
-/// slightly between observations.
+/// A disruption counts as new only if it is more than this much later than the previous one. The
+/// computed time of the same leader election varies slightly between observations, because a server
+/// reports its time in whole seconds and responses take time to arrive.
 const JITTER: SignedDuration = SignedDuration::from_secs(5);
 
 /// Why a cluster fails the gate.
@@ -54,8 +54,8 @@ impl Unhealthy {
 pub(crate) struct Healthy {
     /// When the cluster was observed.
     pub(crate) at: Timestamp,
-    /// When the cluster's last disruption ended. The soak counts from this time, so the end of the
-    /// upgrade need not be recorded.
+    /// When the cluster's last disruption ended. The soak starts at this time. It comes from the
+    /// cluster's state, so baoctl does not have to record when the upgrade finished.
     pub(crate) since: Timestamp,
     /// The event at `since`, such as "prod-1 became Ready".
     pub(crate) event: String,
@@ -211,8 +211,9 @@ fn pod_event(pod: &Pod, observed: &Observation) -> (Timestamp, String) {
     }
 }
 
-/// When the leader became active. After a blue/green upgrade, that is the cutover: the pods can
-/// have been Ready for hours before they served a request.
+/// When the leader became active. This makes the soak after a blue/green upgrade start at the
+/// cutover. Pod readiness alone would start it too early, because green pods can be Ready for hours
+/// before they serve a request.
 fn leader_event(observed: &Observation) -> Result<(Timestamp, String), Unhealthy> {
     let leader = leadership::leader(observed)
         .map_err(|blocker| Unhealthy::new(ExitCode::Halted, blocker.to_string()))?;

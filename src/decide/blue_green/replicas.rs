@@ -1,5 +1,5 @@
-//! Upgrades the read replicas of a blue/green cluster. They are neither blue nor green, and are
-//! replaced one at a time, as in a rolling upgrade.
+//! Upgrades the read replicas of a blue/green cluster. Read replicas belong to neither the blue nor
+//! the green StatefulSet. They are replaced one at a time, as in a rolling upgrade.
 //!
 //! An upgrade replaces them before green's first promotion, just as a rolling upgrade replaces them
 //! before the first voter (`docs/facts/operator.md` P30). A rollback replaces them once blue serves

@@ -1,9 +1,9 @@
 //! Keeps volume claims when their StatefulSet is scaled down and deleted.
 //!
-//! The garbage collector deletes a claim because of its owner references. The StatefulSet
-//! controller derives those from the retention policy, asynchronously and only for pods that exist
-//! (`docs/facts/kubernetes.md` K32). So baoctl changes the policy while the pods still run, and
-//! checks the claims' owners before it deletes the StatefulSet.
+//! The garbage collector deletes a claim once the claim's owners are gone. The StatefulSet
+//! controller updates the owner references to match the retention policy, but asynchronously and
+//! only for pods that exist (`docs/facts/kubernetes.md` K32). So baoctl changes the policy while
+//! the pods still run, and checks the claims' owners before it deletes the StatefulSet.
 
 use serde_json::json;
 
@@ -78,7 +78,8 @@ pub(super) fn before_deletion(colours: &Colours<'_>, set: &Workload) -> Option<D
     })
 }
 
-/// The claims that are deleted with this StatefulSet or its pods, each with the owner's UID.
+/// Returns the claims that deleting this StatefulSet or its pods would garbage-collect, each with
+/// the UID of that owner.
 fn owned_by<'a>(
     set: &'a Workload,
     volumes: &'a [Volume],

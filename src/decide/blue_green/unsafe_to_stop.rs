@@ -33,7 +33,8 @@ pub(in crate::decide) fn is_changing_over(run: &RunRecord, observed: &Observatio
         let sets = observed.workloads().filter(|it| it.name == set);
         let pods = sets.flat_map(|it| &it.pods);
         let takes_clients = pods.filter(|pod| pod.ready && !pod.terminating).count();
-        // The Service does not move back while a pod is missing, so do not delay a stop for that.
+        // The Service can only be moved back while every outgoing pod is Ready. If one is not,
+        // there is no reason to delay a stop.
         return public_service == Some(rising) && takes_clients == run.target.replicas as usize;
     }
     // If the Service or the Raft configuration is unknown, treat the cutover as unfinished. Both

@@ -55,8 +55,8 @@ pub(crate) const fn may_be_explained(reason: HaltReason) -> bool {
     )
 }
 
-/// The first problem that could have caused a halt: it affects the halt's pod, if the halt names
-/// one, and neither waiting nor a rollback clears it.
+/// Returns the first problem that could have caused the halt. The problem must be one that neither
+/// waiting nor a rollback clears. If the halt names a pod, the problem must also affect that pod.
 pub(crate) fn explanation(halt: &Halt, assessment: Assessment) -> Option<Problem> {
     assessment.problems.into_iter().find(|problem| {
         let is_related = halt
@@ -105,8 +105,8 @@ impl Halted<'_> {
             observed,
             ..
         } = *self;
-        // List what else would stop the next run, unless this run has lost its lock, Lease or
-        // record, or the cluster is gone.
+        // Start with any other problems that would block a resumed run. Skip them if this run has
+        // lost its lock, Lease or record, or if the cluster is gone.
         let mut steps = if halt.is_by_another() {
             Vec::new()
         } else {
@@ -212,9 +212,10 @@ impl Halted<'_> {
                 } else {
                     "When the image is correct and available, run"
                 })];
-                // Suggest another image only if it can help. A blue/green upgrade would need a new
-                // green StatefulSet, a restart or rollback keeps its image, and without a leader
-                // only a rollback replaces a pod.
+                // Suggest another image only if switching to it can help. It cannot in a blue/green
+                // upgrade, which would need a new green StatefulSet, or in a restart or rollback,
+                // whose image is fixed. There must also be a leader: without one, only a rollback
+                // may replace a pod.
                 let keeps_image = run.kind().changes_membership() || run.is_restart();
                 if !keeps_image && run.abandoned.is_none() && self.has_leader() {
                     steps.push(another_target::with_another_image(run, cluster));
@@ -534,7 +535,7 @@ impl Halted<'_> {
         let is_too_late = irreversible::shut_by(&run.from, run, observed).is_some()
             || (run.blue_green.as_ref().zip(status))
                 .is_some_and(|(colours, status)| status.removes_blue(&colours.green));
-        // Without a leader, a rollback can only replace a pod that another image could fix.
+        // Without a leader, a rollback may replace only a pod that is failing because of its image.
         let is_replaced = matches!(
             halt.reason,
             HaltReason::ImagePullFailed | HaltReason::CrashLoop
@@ -581,8 +582,8 @@ impl Halted<'_> {
             };
             steps.push(NextStep::run("For details", command));
         }
-        // Blue/green runs are excluded, because the operator's own update strategy keeps their pods
-        // from being replaced.
+        // Warn if unpausing the operator would replace pods. This does not apply to a blue/green
+        // run, because there the operator's own update strategy never replaces pods.
         let seen = observed.cluster.known().zip(observed.voters.known());
         if run.kind().uses_partition()
             && seen

@@ -46,7 +46,8 @@ pub(crate) fn with_another_image(run: &RunRecord, cluster: &ClusterRef) -> NextS
     )
 }
 
-/// The step that rolls the run back. `when` follows "To roll back" in its description.
+/// The step that rolls the run back. The text in `when`, such as " after the fix", is appended to
+/// "To roll back" in the step's description.
 pub(crate) fn back(run: &RunRecord, cluster: &ClusterRef, when: &str) -> NextStep {
     let from = &run.from;
     if is_template_the_users(run) {
@@ -54,8 +55,8 @@ pub(crate) fn back(run: &RunRecord, cluster: &ClusterRef, when: &str) -> NextSte
             format!("To roll back{when}, set the template's image back to {from}, then run");
         return NextStep::run(description, run.resume_command(cluster));
     }
-    // Suggest `upgrade rolling --to` if `upgrade rollback` could be refused: on a chart cluster, or
-    // after a take-over, which may not be recorded yet.
+    // `upgrade rollback` could be refused on a Helm chart cluster, or after a take-over that is not
+    // recorded yet. In those cases, suggest `upgrade rolling --to` instead.
     let command = if run.blue_green.is_none() && (run.template_image.is_some() || run.took_over) {
         rolling(run, cluster, from)
     } else {

@@ -27,8 +27,9 @@ pub(crate) fn obstacles(
         return Vec::new();
     };
     let mut lines = Vec::new();
-    // Only a run that writes the spec needs it restored. A run that follows the template adopts the
-    // new target.
+    // If the run takes its target from the OpenBaoCluster's spec and the spec now names another
+    // one, the user must change it back. A run that follows the pod template adopts the new target
+    // instead.
     if run.kind().target_source() == TargetSource::Spec
         && pinned_target::asks_for_another(run, cluster)
     {

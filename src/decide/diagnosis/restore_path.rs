@@ -13,8 +13,8 @@ use crate::{
     },
 };
 
-/// Returns a copy of the run for use in restore advice. The copy has no snapshot if a newer version
-/// wrote it and the run's original version cannot use its data.
+/// Returns a copy of the run record for use in restore advice. The copy omits the snapshot if the
+/// run's original version cannot restore it, because it was taken after an irreversible upgrade.
 pub(crate) fn restorable(run: &RunRecord, supplement: &RecordSupplement) -> RunRecord {
     let mut run = run.clone();
     let version = supplement.snapshot_version(&run);

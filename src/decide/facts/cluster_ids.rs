@@ -25,8 +25,9 @@ pub(crate) fn recorded(observed: &Observation) -> Option<&str> {
     observed.recorded_run()?.target.cluster_id.as_deref()
 }
 
-/// The agreed leader, if it is safe to send it the token. If the servers belong to several
-/// clusters, only the cluster whose ID a run recorded is known to have issued the token.
+/// Returns the leader's pod if it is safe to send the token there. If the servers report different
+/// cluster IDs, the leader's ID must be the one that the run recorded. Any other cluster may not be
+/// the one that issued the token.
 pub(crate) fn leader_for_token(observed: &Observation) -> Result<&Pod, String> {
     let leader = leadership::leader(observed).map_err(|blocker| blocker.to_string())?;
     if groups(observed).len() > 1 && of(leader.node) != recorded(observed) {

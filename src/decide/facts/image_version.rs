@@ -51,8 +51,9 @@ pub(crate) fn by_tag(image: &str, observed: &Observation) -> Option<Version> {
     })
 }
 
-/// Returns the version in the image's tag if it differs from `version`. A tag with a vendor suffix
-/// may omit the pre-release part, so it matches if the release number is the same.
+/// Returns the version in the image's tag if it differs from `version`. If the tag has a vendor
+/// suffix, it also matches a pre-release of the same release, because such a tag may omit the
+/// pre-release part.
 pub(crate) fn contradiction(
     image: &str,
     version: &Version,
@@ -72,8 +73,8 @@ pub(crate) fn by_server<'a>(image: &str, observed: &'a Observation) -> Option<&'
     reported(observed).find_map(|(other, version)| (is_fixed && other == image).then_some(version))
 }
 
-/// The newest version among the voters of a Helm chart cluster, if the pod template has an older
-/// one. A pod on that version is downgraded when it is recreated.
+/// Detects a pending downgrade in a Helm chart cluster. Returns the newest version among the voters
+/// if the pod template has an older one, so that recreating a pod would downgrade it.
 pub(crate) fn downgraded_from(observed: &Observation) -> Option<Version> {
     observed.cluster.known()?.chart.as_ref()?;
     let voters = observed.voters.known()?;

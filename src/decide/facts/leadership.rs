@@ -58,9 +58,9 @@ pub fn nobody_leads_but_for(observed: &Observation, workload: &Workload, pod: &P
 /// Returns the agreed leader.
 ///
 /// Exactly one server must report `is_self`, a majority (including that server) must name it as
-/// leader, and no server may name another. Servers that a blue/green run is removing are ignored. A
-/// standby that names another server has not yet seen a change of leader, and baoctl does not act
-/// during a change.
+/// leader, and no server may name a different leader. Any disagreement means that a change of
+/// leader is still in progress, and baoctl does not act during one. Servers that a blue/green run
+/// is removing are ignored.
 ///
 /// # Errors
 /// Returns a blocker if the voters cannot be read, or if there is no leader, more than one, or no

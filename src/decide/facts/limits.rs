@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-/// How long a leader must have been active before baoctl moves leadership or removes a pod. A
-/// server that stepped down does not seek leadership for 10 s, and does not exit on SIGTERM during
-/// that time. A transfer to it meanwhile leaves the cluster without a leader for up to 10 s
-/// (`docs/facts/openbao.md` O6: exit after 10.0 s, gap 9.98 s). This adds a margin of 2 s.
+/// How long a leader must have been active before baoctl moves leadership or removes a pod.
+///
+/// For 10 s after a step-down, the previous leader neither seeks leadership nor exits on SIGTERM.
+/// If leadership is transferred back to it in that time, the cluster has no leader for up to 10 s
+/// (`docs/facts/openbao.md` O6: exit after 10.0 s, gap 9.98 s). This value adds a margin of 2 s.
 pub const LEADER_SETTLES: Duration = Duration::from_secs(12);
 
 /// The minimum time between the two checks that a server must pass to count as caught up. It equals
@@ -13,10 +14,10 @@ pub const LEADER_SETTLES: Duration = Duration::from_secs(12);
 /// commit more than one batch of entries.
 pub const READING_INTERVAL: Duration = Duration::from_secs(2);
 
-/// How long the OpenBaoCluster and the StatefulSets must stay unchanged after the operator
-/// acknowledges the pause, and again before baoctl writes the final status. A reconciliation in
-/// progress finishes within this time: the operator reacts to a status write within about 0.1 s
-/// (`docs/facts/operator.md` P19).
+/// How long the OpenBaoCluster and the StatefulSets must stay unchanged before baoctl considers the
+/// operator idle. baoctl waits this long after the operator acknowledges the pause, and again
+/// before writing the final status. It is enough for a reconciliation in progress to finish,
+/// because the operator reacts to a status write within about 0.1 s (`docs/facts/operator.md` P19).
 pub const STILL_ACKNOWLEDGED: Duration = Duration::from_secs(1);
 
 /// How long the OpenBaoCluster and the StatefulSets must stay unchanged if the operator does not
@@ -24,8 +25,9 @@ pub const STILL_ACKNOWLEDGED: Duration = Duration::from_secs(1);
 /// (5 s, P23), so a whole reconciliation period has passed without a write.
 pub const STILL_UNACKNOWLEDGED: Duration = Duration::from_secs(10);
 
-/// The maximum number of step-downs to make ordinal 0 the leader. The successor cannot be chosen:
-/// six consecutive step-downs alternated between the same two servers (O7).
+/// The maximum number of step-downs to make ordinal 0 the leader. A limit is needed because the
+/// successor cannot be chosen: in one test, six consecutive step-downs alternated between the same
+/// two servers (O7).
 pub const TRIES_TO_LEAD_FIRST: usize = 4;
 
 /// How many times one process may evict pods with the same name: once for the upgrade, and once
@@ -52,15 +54,17 @@ pub const AFTER_REFUSED_EVICTION: Duration = Duration::from_secs(2);
 pub const STEP_DOWN_IS_SLOW: Duration = Duration::from_secs(5);
 
 /// If a server still reports itself as leader this long after accepting a step-down, it has dropped
-/// the request. A server that is stepping down does not respond to `sys/leader`.
+/// the request. It cannot just be slow, because a server that is still stepping down does not
+/// respond to `sys/leader` at all.
 pub const STEP_DOWN_FORGOTTEN: Duration = Duration::from_secs(15);
 
-/// The default of `--step-down-timeout`. With the eviction, a grace period of 30 s and the
-/// slowest measured election (18.9 s, O30), service is back within 90 s.
+/// The default of `--step-down-timeout`. If a step-down hangs for this long, baoctl evicts the pod.
+/// Even with a grace period of 30 s and the slowest measured election (18.9 s, O30), service is
+/// then back within 90 s of the step-down.
 pub(crate) const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The default time that a pod may take to start. Moving a volume between nodes takes 6-10 min
-/// (kubernetes#53059).
+/// The default time that a pod may take to start. It allows for moving a volume between nodes,
+/// which takes 6-10 min (kubernetes#53059).
 pub const START_TIMEOUT: Duration = Duration::from_secs(12 * 60);
 
 /// The earliest time after a step-down at which there can be a new leader: the old leader always

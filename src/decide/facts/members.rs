@@ -39,8 +39,9 @@ pub(crate) fn stale_address<'a>(pod: &PodName, observed: &'a Observation) -> Opt
     };
     let list = observed.membership.known()?;
     let peer = list.peer(pod)?;
-    // Require that some member is listed at its current pod IP. Otherwise the addresses may be
-    // Service IPs, which stay valid.
+    // An address that differs from the pod's IP could be a Service IP, which stays valid. So call
+    // it stale only if the cluster is known to use pod IPs: some other member is listed at its
+    // current pod IP.
     let lists_pod_ips = list.peers.iter().any(|it| has_pod_ip(it) == Some(true));
     (lists_pod_ips && has_pod_ip(peer) == Some(false)).then_some(peer.address.as_str())
 }

@@ -110,8 +110,9 @@ pub fn to_blame(pod: &Pod) -> Option<&OtherContainer> {
     others()
         .find(|other| of_other(other).is_some())
         .or_else(|| {
-            // Blame a started init container while the OpenBao container waits for it, and a
-            // sidecar once the OpenBao container is ready.
+            // No container has failed, so look for one that has started but is not ready. That is
+            // an init container if the OpenBao container is still waiting, or a sidecar if the
+            // OpenBao container is already ready.
             let started = |other: &&OtherContainer| {
                 !matches!(
                     other.state,

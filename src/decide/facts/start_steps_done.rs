@@ -32,9 +32,11 @@ pub(crate) fn is_recorded(run: &RunRecord, observed: &Observation) -> bool {
 }
 
 /// Whether a `--set-image` run has written the image to the pod template, but has not yet stored
-/// the resulting revision in its record. The template may show another image, because an admission
-/// webhook can rewrite it and the response to the write can be lost. In that case, a new revision
-/// and baoctl's `managedFields` entry show that the write succeeded.
+/// the resulting revision in its record.
+///
+/// Comparing images is not enough: an admission webhook can rewrite the image, and the response to
+/// the write can be lost. So the write also counts as done if the StatefulSet has a new revision
+/// and a `managedFields` entry from baoctl.
 pub(crate) fn has_set_its_image(run: &RunRecord, voters: &Workload) -> bool {
     let has_moved = || run.target.revision.as_ref() != Some(&voters.update_revision);
     run.template_image == Some(TemplateImage::Pending)

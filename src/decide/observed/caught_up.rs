@@ -1,5 +1,6 @@
-//! Checks that a server has caught up with the leader. Each observation of its applied Raft index
-//! is a reading, and two readings must reach the required index.
+//! Checks that a server has caught up with the leader. A "reading" is one observation of the
+//! server's applied Raft index. The server counts as caught up after two readings show that it is
+//! applying the leader's entries.
 
 use std::time::Duration;
 
@@ -17,15 +18,18 @@ pub struct Reading {
 }
 
 impl Reading {
-    /// Records a reading of the server's applied index. It counts if the server has applied an
-    /// index that the leader had committed *earlier*, and `READING_INTERVAL` has passed since the
-    /// last reading that counted. A follower learns the commit index only with the next append, so
-    /// under load it may always trail by one (`docs/facts/openbao.md` O19).
+    /// Records a reading of the server's applied index. The reading counts if the index has reached
+    /// `mark`, and `READING_INTERVAL` has passed since the last reading that counted.
     ///
-    /// The first reading requires an entry that was committed after the server first responded.
-    /// Equal indexes prove nothing: after a restart, the leader may dial the old pod's address for
-    /// 10 s, while the new server is Ready and responds but receives no entries. On a real cluster,
-    /// removing another voter then stopped writes for up to 4.5 s.
+    /// `mark` comes from the leader's committed index at an *earlier* reading, not the current one.
+    /// A follower learns the commit index only with the next append, so under load it may always
+    /// trail the current index by one (`docs/facts/openbao.md` O19).
+    ///
+    /// The first reading counts only if the server has applied an entry that was committed after
+    /// the server first responded. Merely having the leader's index does not show that replication
+    /// works. After a restart, the leader may dial the old pod's address for 10 s, while the new
+    /// server is Ready and responds but receives no entries. On a real cluster, removing another
+    /// voter in that window stopped writes for up to 4.5 s.
     pub(crate) fn note(&mut self, applied: u64, committed: Option<u64>, now: Duration) {
         let Some(mark) = self.mark else {
             self.mark = committed.map(|index| index + 1);

@@ -46,15 +46,15 @@ pub struct History {
     pub leader: Option<LeaderSince>,
     /// The most recent leader, and when it was last observed as leader.
     pub last_led: Option<(PodName, Duration)>,
-    /// The last Raft configuration that an agreed leader reported. It is kept because none is
-    /// available without a leader: for 14 to 370 ms in about half of the step-downs on real
-    /// servers, or while there is no quorum.
+    /// The last Raft configuration that an agreed leader reported. It serves as a fallback, because
+    /// the configuration cannot be read without a leader. That happens during a loss of quorum, and
+    /// for 14 to 370 ms in about half of the step-downs on real servers.
     pub members: Option<Membership>,
     /// The recently committed entries.
     pub commits: Commits,
     /// When the leader's committed index was last seen to change.
     pub last_commit_at: Duration,
-    /// How often each pod's server was observed to have caught up with the leader, by pod UID.
+    /// The readings that show whether each pod's server has caught up with the leader, by pod UID.
     pub readings: BTreeMap<String, Reading>,
     /// The progress of each pod that is still catching up, by UID.
     pub catch_ups: BTreeMap<String, CatchUp>,
@@ -142,8 +142,8 @@ impl History {
             // that baoctl put there to keep the operator from replacing pods.
             (self.operator_quiet, self.published) = (false, None);
         }
-        // Remember an external unpause even after the operator is paused again, because the effects
-        // of its work appear only later.
+        // If someone else unpaused the operator, remember that even after it is paused again. The
+        // effects of what the operator did meanwhile may appear only later.
         if self.begun && self.unpaused.is_none() && !self.rendering.is_open() {
             self.unpaused = Unpaused::seen(observed);
         }
@@ -344,9 +344,11 @@ impl History {
     }
 
     /// Records an action whose response was lost. A step-down, `Hold`, membership change or unpause
-    /// is assumed to have succeeded. If a step-down did not, the leader keeps responding and the
-    /// step-down expires. If a `Hold` did not, the observed partition still shows which pods
-    /// Kubernetes may replace.
+    /// is assumed to have succeeded.
+    ///
+    /// A wrong assumption is corrected by later observations. After a failed step-down, the server
+    /// keeps responding as leader until the request is treated as dropped. After a failed `Hold`,
+    /// the StatefulSet's partition still shows which pods Kubernetes may replace.
     pub fn unanswered(&mut self, action: &Action, now: Duration) {
         if matches!(
             action,

@@ -4,8 +4,8 @@ use std::{collections::BTreeMap, time::Duration};
 
 use crate::model::{action::MemberChange, names::PodName};
 
-/// A request that comes more than this long after the previous one starts a new series. baoctl
-/// repeats a request that had no effect after half of this time.
+/// The longest gap between two requests that belong to the same series. baoctl repeats an
+/// ineffective request after half of this time, so its retries stay in one series.
 const ONE_SERIES: Duration = Duration::from_secs(30);
 
 /// A series of requests for the same change that has not yet taken effect.

@@ -9,8 +9,8 @@ use std::time::Duration;
 /// The number of observations for which an entry counts as recent.
 const LOOKS: usize = 3;
 
-/// An entry younger than this is recent regardless of the number of observations. Actions can be
-/// milliseconds apart, while entries may be less frequent.
+/// An entry younger than this is recent, however many observations were made since. Observations
+/// can be milliseconds apart, so `LOOKS` of them may pass without any new commit.
 const YOUNG: Duration = Duration::from_secs(1);
 
 /// An entry older than this is never recent. Observations are normally at most a second apart, so

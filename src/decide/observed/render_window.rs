@@ -25,8 +25,9 @@ impl RenderWindow {
         self.opened_at = Some(self.generation);
     }
 
-    /// Returns true if this is the first observation that shows the operator paused again. That
-    /// requires a newer generation: at the same one, the write that unpauses it may still arrive.
+    /// Returns true if this is the first observation that shows the operator paused again. The
+    /// OpenBaoCluster must have a newer generation than when the unpause was sent. At the same
+    /// generation, it may be paused only because the unpause has not arrived yet.
     pub(crate) fn observe(&mut self, cluster: &Cluster) -> bool {
         self.generation = cluster.generation;
         let is_paused = cluster.spec.paused == Some(true);

@@ -15,8 +15,8 @@ use crate::{
 };
 
 /// Whether the operator treats the cluster as idle on `version`: the spec and the status have that
-/// version, and there is no lock and no upgrade status, and so no stale upgrade error
-/// (`docs/facts/operator.md` P6).
+/// version, and the status has no operation lock and no `upgrade` field. Without that field, no
+/// stale upgrade error can remain (`docs/facts/operator.md` P6).
 #[must_use]
 pub fn at_rest_with(cluster: &Cluster, version: &str) -> bool {
     let same = |text: &str| {
@@ -32,9 +32,9 @@ pub fn at_rest_with(cluster: &Cluster, version: &str) -> bool {
         && cluster.status.operation_lock.is_none()
 }
 
-/// Whether the cluster is idle on the run's target version, which shows that the final status was
-/// written. That proves nothing for a restart, because the version does not change and the lock may
-/// have been removed externally. A restart therefore counts only if this process wrote the status.
+/// Whether the final status was written, judging by the cluster being idle on the run's target
+/// version. A restart does not change the version, so its cluster also looks idle if someone just
+/// removed the lock. For a restart, this process must therefore have written the status itself.
 pub(crate) fn is_at_rest(world: &World<'_>, cluster: &Cluster) -> bool {
     at_rest_with(cluster, &world.run.target.version.to_string())
         && (world.history.completed || !world.run.is_restart())
@@ -81,8 +81,8 @@ pub fn unheld(world: &World<'_>, kind: Pool) -> Option<Decision> {
             workload.strategy,
             UpdateStrategy::RollingUpdate { partition: 0, .. }
         );
-    // In a rollout by partition, the last release already leaves the partition at 0. The annotation
-    // that bypasses the operator's lock must still be removed.
+    // Check the annotations as well as the strategy. A rollout by partition ends with the partition
+    // already at 0, but the annotation that bypasses the operator's lock must still be removed.
     if held || workload.maintenance_ours || workload.operator_hold {
         return Some(Decision::Act(Action::Unhold { pool: kind }));
     }
@@ -93,8 +93,9 @@ pub fn unheld(world: &World<'_>, kind: Pool) -> Option<Decision> {
 #[must_use]
 pub fn complete(world: &World<'_>) -> Decision {
     // Wait until the OpenBaoCluster has stopped changing. Even when paused, the operator reacts to
-    // each of baoctl's status writes with its own. It uses the same field manager and the status
-    // that it read just before, so a write still in flight would restore the old current version.
+    // each of baoctl's status writes by writing back the status that it just read, with the same
+    // field manager. If such a write landed after the final status, it would restore the old
+    // `currentVersion`.
     let still = world.history.still_for(world.now);
     if still < STILL_ACKNOWLEDGED {
         return Decision::wait(Blocker::NotStill {

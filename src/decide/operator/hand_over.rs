@@ -100,8 +100,8 @@ pub(crate) fn add_rendering(plan: &mut Plan, run: &RunRecord, observed: &Observa
 }
 
 /// The next step of a hand-over. Before the operator is unpaused, every pod must be healthy, the
-/// partition must be above all old pods, and the status must show the progress. The operator keeps
-/// the partition until it upgrades the next pod.
+/// partition must be above the ordinals of all outdated pods, and the status must show the
+/// progress. The operator leaves that partition unchanged until it upgrades the next pod.
 pub(crate) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
     if let Fact::Unknown(why) = &world.observed.read_replicas {
         return Decision::unseen("the read replicas", why);

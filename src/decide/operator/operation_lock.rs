@@ -40,9 +40,10 @@ pub(crate) fn own(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         return Some(Decision::Done);
     }
     if world.history.begun && stored.is_none() {
-        // Keep Kubernetes from replacing the old pods before halting. If the whole OpenBaoCluster
-        // was overwritten, `spec.paused` is gone along with the record. Write only a partition: the
-        // unpaused operator would undo `OnDelete`.
+        // The record has disappeared, so halt, but first keep Kubernetes from replacing the
+        // outdated pods. Use only a partition for that, not `OnDelete`. If the whole OpenBaoCluster
+        // was overwritten, `spec.paused` is gone too, and the unpaused operator would undo
+        // `OnDelete`.
         let lasts = |act: &Action| {
             matches!(
                 act,
@@ -156,8 +157,8 @@ fn lock(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     match &cluster.status.operation_lock {
         Some(lock) if lock.holder == holder => None,
         Some(lock) => {
-            // This process holds the Lease that allows only one baoctl process at a time, so any
-            // other baoctl holder of the lock is no longer running.
+            // A lock that another baoctl process holds is safe to take. Only the holder of the
+            // Lease may run, and that is this process, so the other one has stopped.
             let takes_over = world.driver_change.takes_over() && lock.may_be_taken_over();
             let may = takes_over || lock.is_baoctl();
             // During a takeover, take the lock again if a reconciliation that began before the

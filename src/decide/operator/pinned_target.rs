@@ -32,9 +32,9 @@ pub(crate) fn target_changed(world: &World<'_>, cluster: &Cluster) -> Option<Hal
         return halt(what);
     }
     let declared = is(&cluster.spec.version, &run.target.version);
-    // Check the image only after this process has written `status.upgrade`, or in a restart. A run
-    // may be resumed with another image, and the spec keeps the earlier one until baoctl updates
-    // it.
+    // Check `spec.image` only after this process has written `status.upgrade`. Before that, a
+    // mismatch is normal: a run may be resumed with another image, which baoctl has not written to
+    // the spec yet. A restart keeps its image, so it is always checked.
     let image = cluster.spec.image.as_deref();
     if declared
         && (world.history.published.is_some() || run.is_restart())
@@ -49,9 +49,9 @@ pub(crate) fn target_changed(world: &World<'_>, cluster: &Cluster) -> Option<Hal
     None
 }
 
-/// Describes an unexpected `spec.version` and who wrote it. The target is always expected. The
-/// run's original version and earlier targets are expected only until `status.upgrade` names the
-/// target.
+/// Describes an unexpected `spec.version` and who wrote it. The run's target version is always
+/// accepted. Its original version and its earlier targets are accepted only until `status.upgrade`
+/// names the current target.
 #[must_use]
 pub fn version_changed(run: &RunRecord, cluster: &Cluster) -> Option<String> {
     let version = cluster.spec.version.as_str();
@@ -78,10 +78,12 @@ pub fn version_changed(run: &RunRecord, cluster: &Cluster) -> Option<String> {
     ))
 }
 
-/// Describes the spec if it was changed away from the target during a blue/green upgrade. baoctl
-/// writes a phase to the status only after it has written the target to the spec (S9), so a phase
-/// without that target means that the spec was changed. If the spec has the current version again
+/// Returns a description of the mismatch if someone changed the spec away from the target during a
+/// blue/green upgrade. Such a change is dangerous: if the spec is set back to the current version
 /// during a phase, the operator deletes green (`docs/facts/operator.md` P33).
+///
+/// baoctl writes the target to the spec before it writes any phase to the status (S9). So if the
+/// status has a phase and the spec lacks the target, the spec was changed afterwards.
 #[must_use]
 pub fn taken_back(run: &RunRecord, cluster: &Cluster) -> Option<String> {
     let colours = run

@@ -21,9 +21,9 @@ use crate::{
     },
 };
 
-/// Replaces `decision` with a pending progress write, unless it is an action or a wait that is
-/// about to end. The write must not delay the replacement of a pod, or the handling of a step-down
-/// while clients wait for a leader.
+/// Returns a progress write instead of `decision` if one is due and `decision` is not urgent.
+/// Actions, waits during a step-down and waits that are about to end are urgent. Publishing must
+/// not delay the replacement of a pod, or prolong the time that clients have no leader.
 pub(crate) fn publish_meanwhile(
     world: &World<'_>,
     cluster: &Cluster,

@@ -1,12 +1,13 @@
 //! Lets the operator render the pod template of a rolling upgrade.
 //!
-//! Normally baoctl sets only the image. That is not enough if the operator would render more
-//! than the image, because it would replace every pod again after the run, without a step-down.
-//! baoctl then unpauses the operator until it has written its template, and replaces each pod
-//! once. Three things keep the operator from replacing pods meanwhile: the partition, the
-//! operation lock, and a failure in `status.upgrade` (`docs/facts/operator.md` P45). All three
-//! are stored in the cluster, so no pod is replaced if baoctl crashes. From 0.6.3, the operator turns
-//! the partition into `OnDelete`, so a pod that is deleted meanwhile gets the new template.
+//! Normally baoctl sets only the image. If the operator would also change other parts of the
+//! template, it would replace every pod again after the run, without a step-down. To avoid that,
+//! baoctl unpauses the operator until it has written its template, and then replaces each pod once.
+//!
+//! Three things keep the unpaused operator from replacing pods: the partition, the operation lock,
+//! and a failure in `status.upgrade` (`docs/facts/operator.md` P45). All three are stored in the
+//! cluster, so no pod is replaced if baoctl crashes. From 0.6.3, the operator turns the partition
+//! into `OnDelete`, so a pod that is deleted meanwhile gets the new template.
 
 use std::fmt;
 
@@ -156,8 +157,9 @@ pub(crate) fn plan_step(cluster: &ClusterRef, reason: Reason) -> PlanStep {
     PlanStep::writing(&text, writes)
 }
 
-/// Whether every StatefulSet has the target image. If so, the run upgrades the pods before it lets
-/// the operator render, because the partition cannot be raised while some pods are new.
+/// Whether every StatefulSet's template already has the target image. If so, the run upgrades the
+/// pods first and lets the operator render afterwards. Rendering needs a partition above every pod,
+/// and the partition cannot be raised while only some pods are upgraded.
 pub(crate) fn has_image(run: &RunRecord, observed: &Observation) -> bool {
     pools(observed).all(|(_, workload)| run.target.is_image(workload.image.as_deref()))
 }
@@ -208,15 +210,16 @@ pub(crate) fn start(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
             completed_pods: Vec::new(),
         }),
         Some(upgrade) if upgrade.failure_reason.is_none() => Decision::Act(Action::HoldUpgrade),
-        // Do not unpause while a request to stop the run is pending, because that would discard it.
+        // Do not unpause while a request to stop the run is pending: unpausing would discard the
+        // request.
         Some(_) if cluster.pause_requested.is_some() => awaited(cluster),
         Some(_) => Decision::Act(Action::Unpause),
     })
 }
 
 /// The next step while this process has the operator unpaused: wait for the rendered template,
-/// record its image, and pause the operator again. Pauses it at once if Kubernetes could replace a
-/// pod.
+/// record its image, and pause the operator again. If a StatefulSet's update strategy would let
+/// Kubernetes replace a pod, pause the operator at once.
 pub(crate) fn meanwhile(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let pause = pause_again(world)?;
     let mut pools = pools(world.observed).map(|(_, workload)| workload);

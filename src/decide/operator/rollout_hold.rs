@@ -2,20 +2,23 @@
 //! either a partition or `OnDelete`. baoctl *releases* a pod by evicting it or by lowering the
 //! partition.
 //!
-//! Each has a weakness. If the operator is unpaused, it turns `OnDelete` into `RollingUpdate`
-//! without a partition within 2 s, and Kubernetes then replaces every old pod, including an old
-//! leader, without a step-down. The operator keeps a partition, because it does not own that field
-//! (`docs/facts/operator.md` P20). However, a pod that is lost below a partition is recreated on
-//! the old revision, which cannot lead after the point of no return.
+//! Each hold has a weakness (`docs/facts/operator.md` P20):
 //!
-//! baoctl therefore uses a partition while an old server leads, except while a pod below it is
-//! being recreated on the new revision. After the point of no return (a new server has led in an
-//! irreversible upgrade), it uses `OnDelete` if a new pod would otherwise be recreated as old. The
-//! leader is then new, so an unpaused operator would not replace it.
+//! - `OnDelete` does not survive an unpaused operator, which turns it into `RollingUpdate` without
+//!   a partition within 2 s. Kubernetes then replaces every old pod, including an old leader,
+//!   without a step-down.
+//! - A partition survives, because the operator does not own that field. However, a lost pod below
+//!   the partition is recreated on the old revision. That revision cannot lead after the point of
+//!   no return, which is when a new server first leads in an irreversible upgrade.
 //!
-//! `minReadySeconds`, which the operator does not own either, is unsuitable as a hold.
-//! `OrderedReady` creates no pod until all lower ordinals are available, so a value left behind by
-//! a run would keep a lost pod from being recreated.
+//! While an old server leads, baoctl therefore uses a partition, and switches to `OnDelete` only to
+//! recreate a pod below the partition on the new revision. After the point of no return, baoctl
+//! uses `OnDelete` if a partition would let an upgraded pod be recreated on the old revision. By
+//! then the leader is new, so an unpaused operator would not replace it.
+//!
+//! `minReadySeconds` would also survive an unpaused operator, but is unsuitable as a hold. With
+//! `OrderedReady`, no pod is created until all lower ordinals are available, so a value left behind
+//! by a run would keep a lost pod from being recreated.
 
 use crate::{
     decide::{
@@ -91,8 +94,8 @@ fn was_new(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
 }
 
 /// Whether the record shows that the original version can no longer lead. Returns false while an
-/// old server still leads, because the record then describes a step-down that has not been sent
-/// yet.
+/// old server still leads: baoctl records the point of no return before it sends the step-down, so
+/// the record can be ahead of the cluster.
 fn is_past_point_of_no_return(world: &World<'_>) -> bool {
     let run = world.run;
     let target = &run.target.version;
@@ -120,9 +123,9 @@ pub(crate) fn held(
     if is_on_delete_at_rest(world, kind) {
         return decision;
     }
-    // Keep `OnDelete` if an eviction is imminent: a refused eviction is retried within seconds, a
-    // wait for a caught-up server to apply another entry ends with the next commit, and a server's
-    // ability to lead is probed right away.
+    // Keep `OnDelete` if the decision is an eviction, or a wait that will very soon lead to one.
+    // Three waits are that short: for the retry of a refused eviction, for a caught-up server to
+    // apply the next commit, and for the probe of whether a server can lead.
     let evicts = match &decision {
         Decision::Act(Action::Release { by, .. }) => by.is_direct(),
         Decision::Wait { blockers } => blockers.iter().all(|blocker| {

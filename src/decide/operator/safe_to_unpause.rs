@@ -17,10 +17,13 @@ use crate::{
     },
 };
 
-/// The action that keeps Kubernetes from replacing pods, before a run stops or after the operator
-/// was unpaused externally. This is a hold, or a pause if this process has unpaused the operator.
-/// Returns `None` if every outdated pod is already held. If the spec no longer requests the run's
-/// target, all pods are held, as long as the old version can still lead.
+/// Returns the action that keeps Kubernetes from replacing pods while baoctl is not in control. It
+/// is used before a run stops, and after someone else has unpaused the operator. Returns `None` if
+/// every outdated pod is already held.
+///
+/// The action is normally a hold. If this process has unpaused the operator, the action pauses it
+/// again. If the spec no longer requests the run's target, the hold covers the upgraded pods too,
+/// as long as the old version can still lead.
 ///
 /// A pod that is being replaced at that moment is recreated on the old revision, and is replaced
 /// again when the upgrade continues.

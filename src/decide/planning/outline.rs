@@ -81,8 +81,8 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str, kept_claims: &[St
         .into_iter()
         .filter_map(|kind| Some((kind, observed.workload(kind)?)))
         .filter(|(_, workload)| {
-            // Plan no step to stop the rollout once the template has the target image, because the
-            // run is then already lowering the partition.
+            // Once the template has the target image, the run is already lowering the partition, so
+            // do not plan a step that holds this StatefulSet.
             let begun = run.target.is_image(workload.image.as_deref());
             workload.replicas > 0 && !is_held(workload) && !begun
         })
@@ -233,8 +233,8 @@ impl Draft<'_> {
     }
 
     /// Whether the run first moves leadership to ordinal 0, which reverse-ordinal order replaces
-    /// last. Once the target is in the spec or the template, the leader stays until it is the last
-    /// old voter.
+    /// last. That move happens only before the target is written to the spec or the template.
+    /// Afterwards, the current leader keeps leading until it is the last old voter.
     fn leads_first(&self) -> bool {
         let run = self.run;
         let voters = self.observed.workload(Pool::Voters);
@@ -254,9 +254,9 @@ impl Draft<'_> {
     }
 
     /// Whether the run leaves a pod in place because it already runs the target. In a rollback,
-    /// that includes the pods that the upgrade has not reached, because their template is restored.
-    /// A Helm chart cluster is the exception: its template can have other pending changes, which
-    /// replace every pod.
+    /// that includes the pods that the upgrade never reached, because they match the template again
+    /// once it is restored. This does not hold for a Helm chart cluster, whose template can have
+    /// other pending changes that require replacing every pod.
     fn stays(&self, pod: &Pod, workload: &Workload) -> bool {
         let run = self.run;
         let is_set_back = run.abandoned.is_some()
@@ -341,10 +341,12 @@ impl Draft<'_> {
         }
     }
 
-    /// Whether a voter is replaced by eviction rather than by lowering the partition. That applies
-    /// to voters with a lower ordinal than a leader of the old version. In an irreversible upgrade,
-    /// it also applies to that leader, unless its ordinal is 0, because upgraded pods below it must
-    /// not be recreated at the old version.
+    /// Whether a voter is replaced by eviction rather than by lowering the partition. While an old
+    /// server leads, the partition must stay above the leader, so voters with lower ordinals are
+    /// evicted.
+    ///
+    /// In an irreversible upgrade, that leader is evicted too, unless its ordinal is 0. A partition
+    /// at its ordinal would let the upgraded pods below it be recreated on the old version.
     fn is_passed_over(&self, ordinal: u32) -> bool {
         let one_way = is_one_way(&self.run.from, &self.run.target.version);
         let passes = |leader: &&Pod| {

@@ -281,9 +281,10 @@ impl<'a> Draft<'a> {
         self.rest();
     }
 
-    /// Adds the step that deletes the volume claims left by an earlier green StatefulSet. That
-    /// requires `--delete-leftover-volumes`, or a status that shows that this upgrade created them.
-    /// Green must also have no StatefulSet and no Raft member.
+    /// Adds the step that deletes the volume claims left by an earlier green StatefulSet. The step
+    /// is added only if green now has no StatefulSet and no Raft member. In addition, either the
+    /// user passed `--delete-leftover-volumes`, or the status shows that this upgrade created the
+    /// claims.
     fn delete_leftover_claims(&mut self) {
         let green = &self.colours.green;
         let pods = green.pods(self.cluster, self.run.target.replicas);

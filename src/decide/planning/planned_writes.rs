@@ -1,4 +1,5 @@
-//! One of each kind of write a run will make, for preflight's dry runs.
+//! Lists one example of each kind of write that a run will make, so that preflight can dry-run
+//! them.
 
 use crate::{
     decide::{
@@ -65,10 +66,14 @@ pub fn writes(run: &RunRecord, observed: &Observation) -> Vec<Action> {
     writes
 }
 
-/// The write that sets the target in the spec. If admission would accept it only after
-/// `ResetProgress` has reset `status.upgrade`, returns that reset instead: a dry run does not store
-/// the reset, so the spec write would be denied. A version below `status.currentVersion` is never
-/// admitted, so its spec write is kept to show the denial.
+/// The write to dry-run for setting the target in the spec.
+///
+/// Sometimes admission accepts that write only after `ResetProgress` has reset `status.upgrade`. A
+/// dry run does not store the reset, so the spec write would be denied although the real run would
+/// succeed. In that case, this returns the reset instead.
+///
+/// If the target is below `status.currentVersion`, no reset helps. This then returns the spec
+/// write, so that preflight reports the denial.
 fn declaration(run: &RunRecord, observed: &Observation) -> Action {
     let is_admitted_after_reset = |cluster: &Cluster| {
         let current = cluster.status.current_version.as_deref();
