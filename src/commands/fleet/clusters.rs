@@ -42,8 +42,9 @@ pub(in crate::commands) trait Clusters {
     /// Reads the cluster, and runs its upgrade with `--dry-run`.
     async fn check(&self, member: &Member) -> Result<Checked, Error>;
 
-    /// Runs the member's upgrade with the strategy that the user approved. If the cluster is
-    /// paused, the upgrade may end that pause only if it is the one recorded in `approved`.
+    /// Runs the member's upgrade. `approved` is the cluster's state when the user approved the
+    /// plan, and determines the strategy. The upgrade may end the pause that is recorded in
+    /// `approved`, but no other pause.
     async fn upgrade(
         &self,
         member: &Member,
@@ -95,8 +96,8 @@ impl UnfinishedRun {
         )
     }
 
-    /// Returns a failed result if this run is a rollback, because upgrading the cluster would
-    /// reverse it.
+    /// Returns a failed result if this run is a rollback, because a fleet upgrade would undo that
+    /// rollback.
     pub(super) fn refusal(&self, cluster: &ClusterId) -> Option<Document> {
         let message = format!(
             "{cluster} is being rolled back from {}, and a fleet does not reverse a rollback. The \

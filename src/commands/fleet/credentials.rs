@@ -1,8 +1,8 @@
 //! Determines which OpenBao credential each cluster of a fleet receives, and refuses unsafe ones.
 //!
-//! The Kubernetes identity that upgrades a fleet has rights on all of its clusters. If the fleet
-//! has more than one cluster, no OpenBao server may therefore receive a token that authenticates to
-//! the API server as that identity.
+//! The Kubernetes identity that upgrades a fleet has permissions on all of the fleet's clusters. A
+//! server that received a Kubernetes API token for that identity could use it against the other
+//! clusters. So if the fleet has more than one cluster, no server may receive such a token.
 
 use std::path::Path;
 
@@ -29,8 +29,9 @@ use crate::{
 /// The pod's own token, whose audiences are those of the API server.
 const POD_TOKEN: &str = "/var/run/secrets/kubernetes.io/serviceaccount/token";
 
-/// The credential that a member's `access` selects. Returns `None` if there is none, and for the
-/// operator's upgrade ServiceAccount, which belongs to that cluster alone.
+/// Returns the credential that a member's `access` settings select, if any. Also returns `None` if
+/// the member logs in as the operator's upgrade ServiceAccount, because that account is not shared
+/// with other clusters.
 pub(super) fn of(member: &Member, login: &LoginDefaults) -> Option<Credential> {
     let access = &member.entry.access;
     if member.waivers().contains(&Waiver::NoToken) {
@@ -80,13 +81,13 @@ pub(super) fn uses<'a>(
 struct Identity {
     /// Whether the process authenticates as the ServiceAccount of the pod that it runs in.
     is_pod: bool,
-    /// The Kubernetes user name. It is looked up only if the member logs in as a ServiceAccount,
-    /// which could be this same user.
+    /// The Kubernetes user name of this process. It is looked up only if the member logs in as a
+    /// ServiceAccount, to check whether that ServiceAccount is this user.
     user: Option<String>,
-    /// The bearer token of its connection, if it has one.
+    /// The bearer token that this process sends to the API server, if any.
     bearer_token: Option<SecretString>,
-    /// The audiences of its own tokens. The API server is assumed to accept these in addition to
-    /// the defaults in `is_usual_api_audience`.
+    /// The audiences of this process's own tokens. The API server is assumed to accept these in
+    /// addition to the defaults in `is_usual_api_audience`.
     api_audiences: Vec<String>,
 }
 
@@ -134,9 +135,9 @@ impl Identity {
         is_usual_api_audience(audience) || self.api_audiences.contains(audience)
     }
 
-    /// Whether the token is this process's own bearer token, or a JWT with an audience that the API
-    /// server accepts. A JWT without an audience counts, because legacy ServiceAccount tokens have
-    /// none.
+    /// Returns true if the API server may accept the token: it is this process's own bearer token,
+    /// or a JWT with one of the API server's audiences. Also returns true for a JWT without an
+    /// audience, because legacy ServiceAccount tokens have none.
     fn is_api_token(&self, token: &SecretString) -> bool {
         let own = self.bearer_token.as_ref();
         own.is_some_and(|own| own.expose_secret() == token.expose_secret())

@@ -1,6 +1,7 @@
 //! The fleet file. `docs/schema/fleet.json` is generated from these types.
 //!
-//! On a field with a default, `schemars(required)` only removes `null` from the schema.
+//! Some fields have both a default and `schemars(required)`. They stay optional: the attribute only
+//! stops the schema from allowing `null`.
 
 use std::{
     collections::BTreeMap,
@@ -219,8 +220,9 @@ access! {
 }
 
 impl Access {
-    /// Merges these settings over those of `wave`. A token file and a login are alternatives, so
-    /// setting either one here discards the wave's settings for the other.
+    /// Merges these settings over those of `wave`. A token file and a login are alternatives. So a
+    /// token file here discards the wave's login settings, and a login setting here discards the
+    /// wave's token file.
     fn over(self, wave: &Self) -> Self {
         let mut wave = wave.clone();
         if self.token_file.is_some() {
@@ -318,7 +320,8 @@ pub(super) fn line<T>(item: &Spanned<T>) -> usize {
 }
 
 impl Fleet {
-    /// Reads and checks a file. The paths in it become relative to the current directory.
+    /// Reads and validates a fleet file. Resolves the relative paths in it against the file's
+    /// directory.
     pub(super) fn read(file: &Path) -> Result<Self, Error> {
         let text = input::read_text(file, Limit::FLEET).map_err(|error| {
             let message = format!("cannot read the fleet file {}", file.display());

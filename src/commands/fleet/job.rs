@@ -1,7 +1,8 @@
 //! `baoctl fleet job`: upgrades one cluster, as one pod of a wave's Indexed Job.
 //!
-//! The Jobs of all waves start together, and Kubernetes cannot stop starting indexes without
-//! terminating the running ones. Each pod therefore decides whether its cluster may start.
+//! The Jobs of all waves start at the same time. After a failure, Kubernetes cannot stop a Job from
+//! starting more pods without also terminating the running ones. So each pod decides for itself
+//! whether its cluster's upgrade may start.
 
 use std::{
     io,
@@ -120,8 +121,8 @@ async fn read_job(target: &TargetArgs, name: &str) -> Result<Option<WaveJob>, Er
     job.map_err(|error| ApiServer::of(&connection).unread(error))
 }
 
-/// Upgrades the member (cluster) at index `at`, once the previous wave has passed its gate: the
-/// health check and soak.
+/// Upgrades the cluster at index `at` of the fleet's members. First waits for the previous wave to
+/// finish and to pass its gate, which is the health check and the soak.
 pub(super) async fn run_index(
     schedule: &mut Schedule<'_, impl Clusters>,
     at: usize,
@@ -142,9 +143,12 @@ pub(super) async fn run_index(
     Ok(Continue(()))
 }
 
-/// Waits until the member may start. Breaks if the member is being rolled back, or if the previous
-/// wave fails its gate. Returns an error if the Job of this wave or the previous one is missing or
-/// has a failed index, except that a member resumes its own upgrade despite failures in its wave.
+/// Waits until the member may start. Returns `Break` if the member is being rolled back, or if the
+/// previous wave fails its gate.
+///
+/// Returns an error if the Job of this wave or of the previous wave is missing or has a failed
+/// index. As an exception, a failed index in this wave does not stop a member from resuming an
+/// upgrade that this Job started.
 async fn admit(
     schedule: &mut Schedule<'_, impl Clusters>,
     at: usize,
@@ -182,12 +186,13 @@ async fn admit(
         return Ok(Break(()));
     }
     let (job, _) = job_of(member.wave).await?;
-    // Applying the manifests approves ending only the pauses that existed then, so do not approve a
-    // pause that was requested after the Job was created.
+    // The user approved the upgrade by applying the manifests, which covers only a pause that
+    // existed at that time. Do not let the upgrade end a pause that was requested after the Job was
+    // created.
     found.pause.take_if(|pause| pause.at >= job.created);
-    // If an earlier pod of this Job seems to have started the unfinished run, it already waited for
-    // the soak, so skip the soak. Another process of the same user could also have started the run,
-    // so still check that the previous wave is healthy.
+    // Skip the soak if an earlier pod of this Job seems to have started the unfinished run, because
+    // that pod already waited for it. Still check that the previous wave is healthy, because the
+    // run may instead be from another process of the same user.
     let may_be_of_this_job =
         |run: &UnfinishedRun| run.is_own && run.started_at >= job.created && run.to == fleet.to;
     let resumes = found.unfinished.as_ref().is_some_and(may_be_of_this_job);

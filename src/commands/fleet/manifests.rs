@@ -41,7 +41,8 @@ use crate::{
     ui::{Format, Screen, manifests},
 };
 
-/// The fleet file and the keys of `--secret` share this directory, so relative paths work.
+/// Where a Job's pod mounts both the fleet file and the files from `--secret`, so that the fleet
+/// file can refer to those files by relative path.
 const CONFIG_DIR: &str = "/etc/baoctl";
 const SNAPSHOT_DIR: &str = "/snapshots";
 /// Holds a projected token for each cluster that logs in as the wave's ServiceAccount.
@@ -63,23 +64,25 @@ const FINAL: [ExitCode; 7] = [
     ExitCode::Declined,
 ];
 
-/// A member and the details needed to print its manifests. `local` is set only if the member is in
-/// the Kubernetes cluster that runs the Jobs, and holds what its Roles depend on.
+/// A member and the details needed to print its manifests. `local` holds the cluster and the
+/// account settings that the member's Roles are built from. It is `None` if the member is not in
+/// the Kubernetes cluster that runs the Jobs.
 struct Located {
     member: Member,
     local: Option<(Cluster, Account)>,
     token: Option<ProjectedToken>,
 }
 
-/// A token of the wave's ServiceAccount that the Kubernetes API does not accept.
+/// A projected token of the wave's ServiceAccount, for logging in to OpenBao. The Kubernetes API
+/// does not accept its audience.
 struct ProjectedToken {
     file_name: String,
     audience: String,
 }
 
 impl Located {
-    /// Returns the login defaults of an operator or Helm chart cluster. A cluster in another
-    /// context is not read, and is assumed to be an operator cluster.
+    /// Returns the login defaults for this member's platform: the operator or the Helm chart. A
+    /// cluster in another context is not read, so it is assumed to be an operator cluster.
     fn login(&self) -> &'static LoginDefaults {
         let local = self.local.as_ref();
         &local.map_or(OPERATOR, |(it, _)| Conventions::of(it)).login
@@ -316,8 +319,8 @@ async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, 
         .request(&member, FleetStrategy::Rolling, clusters.now())?;
     let kubernetes = upgrade::open(&request).await?;
     let cluster = kubernetes.cluster().await?;
-    // Write the operator's ServiceAccount into the entry, because the Jobs may not read the
-    // admission policies to find it themselves.
+    // Write the name of the operator's ServiceAccount into the entry. The Jobs cannot discover it
+    // themselves, because they lack permission to read the admission policies.
     if let Some(operator) = &kubernetes.operator {
         let account = operator.to_string().try_into().map_err(usage)?;
         member.entry.access.as_operator = Some(AsOperator::Named(account));
@@ -406,8 +409,8 @@ impl Manifests<'_> {
         format!("baoctl-{}", self.fleet.name)
     }
 
-    /// Builds the ConfigMap with the fleet file. Its selectors are resolved, so that a Job index
-    /// always means the same cluster.
+    /// Builds the ConfigMap that holds the fleet file. Each selector is replaced by the clusters
+    /// that it matches, so that a Job index always refers to the same cluster.
     fn config_map(&self) -> Result<Value, Error> {
         let mut fleet = self.fleet.clone();
         for (
@@ -464,8 +467,9 @@ impl Manifests<'_> {
                 FleetStrategy::BlueGreen => Purpose::BlueGreen,
             };
             for mut role in rbac::for_cluster(cluster, purpose, account, &[]).roles {
-                // Rename the Role after the Job, so that its binding does not overwrite one from
-                // `baoctl rbac` and replace that binding's subjects.
+                // Name the Role after the Job. With the default name, its RoleBinding would
+                // overwrite the one from `baoctl rbac`, and that binding's subjects would lose
+                // their access.
                 role.name = role.name.replacen("baoctl", name, 1);
                 roles.push(role);
             }
@@ -494,13 +498,13 @@ impl Manifests<'_> {
                 "parallelism": wave.parallelism,
                 "backoffLimitPerIndex": 3,
                 "podFailurePolicy": { "rules": [
-                    // This rule comes first, so that a halt is not retried even if the pod was
-                    // being evicted.
+                    // This rule must come first, so that a halted upgrade is not retried even if
+                    // its pod was being evicted.
                     on("FailIndex", &FINAL),
                     { "action": "Ignore",
                         "onPodConditions": [{ "type": "DisruptionTarget", "status": "True" }] },
-                    // Also retry after SIGTERM without counting a failure. The rule above misses a
-                    // pod that is deleted directly, because it gets no DisruptionTarget condition.
+                    // Also retry after SIGTERM without counting a failure. This covers a pod that
+                    // is deleted directly, which gets no DisruptionTarget condition.
                     on("Ignore", &[ExitCode::Terminated]),
                 ] },
                 "template": {
@@ -567,7 +571,8 @@ impl Manifests<'_> {
             "terminationGracePeriodSeconds": 900,
             "securityContext": {
                 "runAsNonRoot": true, "runAsUser": USER, "runAsGroup": USER, "fsGroup": USER,
-                // Otherwise each mount would make earlier snapshots readable by the group.
+                // With the default policy, the kubelet would make existing snapshots group-readable
+                // each time it mounts the volume.
                 "fsGroupChangePolicy": "OnRootMismatch",
                 "seccompProfile": { "type": "RuntimeDefault" },
             },

@@ -57,7 +57,8 @@ pub(in crate::commands) struct Member {
     pub(in crate::commands) id: ClusterId,
     /// The index of its wave in the fleet file.
     pub(super) wave: usize,
-    /// Its settings, including those of its wave. It has a name and no selector.
+    /// The cluster's settings, including those inherited from its wave. Selectors are already
+    /// resolved, so the entry always has a name.
     pub(super) entry: Entry,
     /// The line of its entry in the file.
     pub(super) line: usize,
@@ -68,15 +69,16 @@ pub(in crate::commands) struct Member {
 /// The context and namespace that the fleet command's own flags and kubeconfig select.
 #[derive(Debug, Clone, Default)]
 pub(in crate::commands) struct Scope {
-    /// The context of the entries that name none.
+    /// The context for entries that do not specify one.
     pub(in crate::commands) context: Option<String>,
     /// The namespace that every cluster must be in.
     pub(in crate::commands) namespace: Option<String>,
 }
 
 impl Scope {
-    /// Refuses a cluster in another namespace. Skipping it instead could empty a wave whose health
-    /// check must pass before the next wave starts.
+    /// Returns an error if the cluster is outside the required namespace. Skipping such clusters
+    /// could leave a wave empty, and the next wave would then start without that wave's health
+    /// check.
     fn check(&self, id: &ClusterId, file: &Path, line: usize) -> Result<(), Error> {
         match &self.namespace {
             Some(namespace) if *namespace != id.cluster.namespace => {
@@ -257,7 +259,7 @@ impl Shared {
         change
     }
 
-    /// Builds the request for the member's upgrade, as a dry run.
+    /// Builds the request for the member's upgrade, with `dry_run` set.
     pub(super) fn request(
         &self,
         member: &Member,
@@ -390,8 +392,9 @@ impl Member {
         member
     }
 
-    /// Returns this member without the settings that only writes need. A Job checks the health of
-    /// the previous wave's clusters, but has no permission to impersonate the operator there.
+    /// Returns a copy of this member without the settings that are only needed for writes. A Job
+    /// uses the copy to check the health of the previous wave, because the Job is not allowed to
+    /// impersonate the operator in that wave's clusters.
     pub(super) fn observer(&self) -> Self {
         let mut member = self.clone();
         let access = &mut member.entry.access;

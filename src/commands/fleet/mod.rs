@@ -321,7 +321,8 @@ impl FleetRun {
     }
 }
 
-/// Does work that changes nothing, unless the user asks to stop first.
+/// Runs `work`, which must not change any cluster. If a stop is requested first, cancels `work` and
+/// returns a "nothing was changed" error.
 async fn before_any_change<T>(
     stop: &Stop,
     work: impl Future<Output = Result<T, Error>>,

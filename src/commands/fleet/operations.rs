@@ -157,8 +157,9 @@ impl<C: Connector> Operations<'_, C> {
         self.document(&request, Box::pin(upgrade)).await
     }
 
-    /// Checks the cluster's health after its upgrade. Uses `token` instead of logging in if it is
-    /// set, and stores in it a token that could not be revoked, for the next check.
+    /// Checks the cluster's health after its upgrade. If `token` is set, the check uses it instead
+    /// of logging in. If the check cannot revoke its token, it leaves the token in `token` for the
+    /// next check.
     pub(in crate::commands) async fn health(
         &self,
         token: &mut KeptToken,
@@ -252,9 +253,10 @@ impl<C: Connector> Operations<'_, C> {
         })
     }
 
-    /// Builds the dry-run request for the member. Specifying an image always starts a run, so the
-    /// image is omitted if the cluster already has that image and the target version, and no run is
-    /// unfinished.
+    /// Builds the dry-run request for the member.
+    ///
+    /// A request with an image always starts a run. To avoid a needless run, the image is omitted
+    /// if the cluster already has that image and the target version, and has no unfinished run.
     fn request(
         &self,
         cluster: Option<&Cluster>,
@@ -292,7 +294,8 @@ impl<C: Connector> Operations<'_, C> {
         Box::pin(execute(request, session, invocation)).await
     }
 
-    /// The result of a command, or its error with the member's flags in each suggested command.
+    /// Runs `command` and returns its result document. If it fails, returns an error document whose
+    /// suggested commands include the member's connection flags.
     async fn document(
         &self,
         request: &Request,

@@ -98,8 +98,8 @@ impl Clusters for RealClusters {
         let mut found = Vec::new();
         let keep = |it: ClusterRef, platform, _| found.push((it, Conventions::on(platform).kind));
         let listing = k8s::each_cluster(&client, &filter, keep).await;
-        // Fail if any kind of cluster could not be listed, because the selector would silently miss
-        // those clusters.
+        // Fail if even one kind of cluster could not be listed. Otherwise the selector would
+        // silently miss the clusters of that kind.
         if let Some(error) = listing.unwrap_or_else(|error| vec![error]).pop() {
             let hint = "To select only what you can list, set `namespace`, or `kind` to \
                         openbaocluster or statefulset";

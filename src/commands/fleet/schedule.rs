@@ -53,8 +53,8 @@ pub(super) struct Schedule<'a, C> {
     pub(super) reports: Vec<MemberReport>,
     /// The evidence for the members that failed, stopped or are unhealthy.
     pub(super) failures: Vec<MemberFailure>,
-    /// The state of each cluster when it was read for the plan that the user approves. `None` if it
-    /// has not been read or could not be read.
+    /// The state of each cluster at the time of the plan that the user approves. An item is `None`
+    /// if its cluster has not been read yet or could not be read.
     pub(super) found: Vec<Option<Found>>,
     pub(super) stop: &'a Stop,
 }
@@ -141,8 +141,8 @@ impl<'a, C: Clusters> Schedule<'a, C> {
         all.filter(|at| self.members[*at].wave == wave).collect()
     }
 
-    /// For each member that was not started but has an unfinished run from earlier, adds the
-    /// command that finishes that run to its report.
+    /// Updates the report of each member that this command did not start but that has an earlier,
+    /// unfinished run. The report then suggests the command that finishes that run.
     pub(super) fn report_unfinished(&mut self) {
         for (report, found) in self.reports.iter_mut().zip(&self.found) {
             if report.state == MemberState::Pending
@@ -208,8 +208,8 @@ impl<'a, C: Clusters> Schedule<'a, C> {
         }
     }
 
-    /// Waits until these members of a wave have been healthy for its whole soak. Breaks if one
-    /// fails, or if the user asks to stop.
+    /// Waits until these members have been healthy for the wave's whole soak time. Breaks if a
+    /// member is unhealthy, or if the user asks to stop.
     pub(super) async fn gate(
         &mut self,
         wave: usize,

@@ -1,4 +1,5 @@
-//! The values of a fleet file. Each is checked as it is read, so that an error has its line.
+//! The value types of a fleet file. Each value is validated during deserialization, so that an
+//! error can report the line number.
 
 use std::{fmt, num::NonZeroU16, sync::LazyLock, time::Duration};
 
@@ -10,9 +11,10 @@ use crate::{
     model::names::is_name,
 };
 
-/// Reads an optional field that must have a value if it is present. A templating tool leaves a
-/// blank for an unset variable, and using the default instead could select other clusters or
-/// credentials, or skip a soak.
+/// Reads an optional field, and rejects a blank value.
+///
+/// A templating tool leaves a blank for an unset variable. Falling back to the default in that case
+/// could select the wrong clusters or credentials, or skip a soak.
 pub(super) fn not_blank<'de, D, T>(field: D) -> Result<Option<T>, D::Error>
 where
     D: Deserializer<'de>,
@@ -169,8 +171,9 @@ impl TryFrom<String> for Span {
 }
 
 impl Span {
-    /// Rounds up to whole seconds. Manifests and suggested commands print whole seconds, so this
-    /// gives every way of running the upgrade the same value.
+    /// Rounds up to whole seconds. Manifests and suggested commands contain only whole seconds, so
+    /// rounding keeps the duration the same whether the upgrade runs directly or through one of
+    /// them.
     pub(super) fn rounded_up(self) -> Duration {
         Duration::from_secs_f64(self.0.as_secs_f64().ceil())
     }
@@ -190,7 +193,8 @@ impl From<Span> for String {
 pub(super) struct SoakTime(pub(super) Duration);
 
 impl SoakTime {
-    /// A zero soak is not written, because Jobs with an earlier baoctl image would refuse it.
+    /// Returns true if the soak time is unset or zero, and so is not serialized. A Job that runs an
+    /// earlier baoctl image would reject a zero value.
     #[expect(clippy::ref_option, reason = "serde's signature")]
     pub(super) fn is_omitted(soak: &Option<Self>) -> bool {
         soak.is_none_or(|soak| soak.0.is_zero())
