@@ -31,8 +31,9 @@ pub(crate) struct Plan {
     pub(crate) warnings: Vec<String>,
 }
 
-/// The ID of the OpenBao cluster whose data a new repair keeps, in case the servers belong to
-/// several. `None` for a restore or a cancellation, or if it cannot be determined.
+/// Returns the ID of the OpenBao cluster whose data a new repair keeps. This matters when the
+/// servers report different cluster IDs. Returns `None` for a restore or a cancellation, or if the
+/// ID cannot be determined.
 pub(crate) fn kept_cluster(
     request: &Request,
     observed: &Observation,
@@ -171,8 +172,9 @@ fn continues(stored: &Repair, goal: &Goal) -> bool {
     }
 }
 
-/// The refusal of `repair quorum` without `--survivor`, the server whose data the cluster keeps. It
-/// suggests a server if one is suitable, but the user must name it.
+/// Builds the error for `repair quorum` without `--survivor`, the flag that names the server whose
+/// data is kept. The error suggests a suitable server if there is one, but baoctl leaves the choice
+/// to the user.
 pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
     let status = Command::baoctl("status", cluster);
     let mut leaders = leadership::claimants(&view.observed).map(|it| &it.pod.name);
@@ -450,7 +452,8 @@ impl<'a> Draft<'a> {
             Step::Replace { pods: pods.clone() },
             Step::Unblock { pod: name() },
             Step::Bootstrap { pod: name() },
-            // Restart the server, because until then it keeps the temporary cluster's Raft TLS key.
+            // Restart the server after the restore. Until it restarts, it uses the Raft TLS key of
+            // the temporary cluster that `Bootstrap` initialized.
             replace(first),
             Step::Unseal { pod: name() },
         ]);
@@ -561,8 +564,9 @@ impl<'a> Draft<'a> {
         }
     }
 
-    /// Refuses a survivor that may lack data which another server has, and a recovery when enough
-    /// voters are unsealed for an election. `--accept-data-loss` makes these warnings.
+    /// Refuses the recovery if the survivor may lack data that another server has, or if enough
+    /// voters are unsealed to elect a leader normally. With `--accept-data-loss`, only adds
+    /// warnings.
     fn compare(&mut self, survivor: &PodName, lost: &[PodName]) -> Result<(), Refusal> {
         let view = self.view;
         let own = view.health(survivor).and_then(|it| it.cluster_id.as_ref());
@@ -670,9 +674,9 @@ pub(super) fn may_remove<'a>(pod: &PodName, view: &'a View) -> Result<&'a Pod, S
     Ok(leader)
 }
 
-/// The leader, if every server is healthy enough to receive a restored snapshot from it. A server
-/// that missed the snapshot could return with the old data, and with a Raft TLS key that the others
-/// no longer accept.
+/// Returns the leader if every server is healthy enough to receive the restored snapshot. Otherwise
+/// returns the reason. A server that missed the snapshot could come back with the old data, and
+/// with a Raft TLS key that the other servers no longer accept.
 pub(super) fn may_upload(view: &View) -> Result<&Pod, String> {
     let mut problems = view.whole.problems.iter();
     match problems.find(|it| !it.pods.is_empty() && it.id != ProblemId::NonVoter) {
