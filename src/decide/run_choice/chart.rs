@@ -90,17 +90,20 @@ fn new_restart(beginning: &Beginning<'_>) -> Result<RunChoice, Refusal> {
     Ok(RunChoice::new_run(run))
 }
 
-/// Whether the template has changed since the restart began. A later command may already have
-/// retargeted the run to that template.
+/// Returns true if the pod template has changed since the restart began. A later command may
+/// already have retargeted the run to the new template, so this also checks whether the run now
+/// changes the version.
 fn has_become_an_upgrade(run: &RunRecord, beginning: &Beginning<'_>) -> bool {
     let voters = beginning.observed.voters.known();
     run.from != run.target.version
         || voters.is_some_and(|it| run.target.revision.as_ref() != Some(&it.update_revision))
 }
 
-/// Refuses to resume a run if the StatefulSet and all responding servers belong to a different
-/// cluster. The record's snapshot, waivers and leader history do not apply to this cluster. The
-/// record is not discarded automatically, because the servers may only have lost their volumes.
+/// Refuses to resume a run that was recorded for another cluster: the StatefulSet has a different
+/// UID, and all responding servers report a different cluster ID. The record's snapshot, waivers
+/// and leader history do not apply to this cluster.
+///
+/// The record is not discarded automatically, because the servers may only have lost their volumes.
 fn of_another_cluster(run: &RunRecord, beginning: &Beginning<'_>) -> Option<Refusal> {
     let cluster = beginning.cluster;
     if cluster.uid == run.target.cluster_uid {
@@ -140,8 +143,8 @@ fn needs_operator(
     beginning: &Beginning<'_>,
 ) -> Refusal {
     let cluster = &beginning.cluster.reference;
-    // Use the unfinished run only for `abort` and `rollback`. Their users need rollback advice,
-    // because the default advice below could make the upgrade irreversible.
+    // For `abort` and `rollback`, give advice on the unfinished run. The default advice, to upgrade
+    // the pods, could make the upgrade irreversible when the user wants to undo it.
     let unfinished = stored.filter(|_| matches!(goal, ColourGoal::Abort | ColourGoal::Rollback));
     let why = format!("{cluster} uses the Helm chart, and this command requires the operator");
     let refusal = Refusal::new(why);

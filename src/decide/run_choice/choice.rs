@@ -26,8 +26,8 @@ pub enum RunChoice {
 }
 
 impl RunChoice {
-    /// The result when no change is pending: `Nothing`, or a refusal with `remedy` if a server
-    /// reports a version other than `version`.
+    /// Returns the result for a cluster with no pending change. This is normally `Nothing`. If a
+    /// server reports a version other than `version`, it is a refusal that suggests `remedy`.
     pub(super) fn there_already(
         beginning: &Beginning<'_>,
         version: &Version,
@@ -60,9 +60,9 @@ impl RunChoice {
         }
     }
 
-    /// Turns `Nothing` into `EndPause` if this user paused the cluster and may end the pause. An
-    /// upgrade without `--to` does this so that a GitOps sync without a version change does not
-    /// leave the operator paused.
+    /// Turns `Nothing` into `EndPause` if this user paused the cluster and may end the pause.
+    /// Upgrades without `--to` call this, so that a GitOps sync that does not change the version
+    /// still unpauses the operator.
     pub(super) fn or_end_pause(self, beginning: &Beginning<'_>) -> Self {
         let Self::Nothing(why) = self else {
             return self;

@@ -93,9 +93,9 @@ pub(super) fn image(
     cluster.spec.image.clone().filter(|_| is_declared)
 }
 
-/// The image that the cluster ran on version `from`, before its spec changed to version `to` and
-/// image `target`. It comes from a pod that still runs `from`, or else from changing the tag of
-/// `target`.
+/// Returns the image that the cluster ran before the upgrade from version `from` to version `to`.
+/// Takes the image from a pod that still runs `from`. If there is no such pod, derives it by
+/// changing the tag of the new image, `target`.
 pub(super) fn previous_image(
     observed: &Observation,
     from: &Version,
@@ -114,7 +114,8 @@ pub(super) fn previous_image(
         .filter_map(|pod| pod.image.as_deref())
         .find(|image| !is_same_image(image, target));
     match (running, swap_tag(target, to, from)) {
-        // Prefer the form that the user wrote to a digest that was added later.
+        // Both name the same image. Prefer the derived form, which matches what the user wrote,
+        // because the pod's image may have been pinned to a digest later.
         (Some(running), Some(derived)) if is_same_image(running, &derived) => Some(derived),
         (Some(running), _) => Some(running.to_owned()),
         (None, derived) => derived,

@@ -71,8 +71,9 @@ impl Beginning<'_> {
         parse("status.currentVersion", current)
     }
 
-    /// The target of a command without `--to`: `spec.version`, or the unfinished run's target. A
-    /// change to the spec during a run must halt the run, not retarget it.
+    /// Returns the target of a command without `--to`: the unfinished run's target if there is one,
+    /// otherwise `spec.version`. The run takes precedence because a change to the spec during a run
+    /// must halt the run, not retarget it.
     pub(super) fn declared_version(&self, stored: Option<&RunRecord>) -> Result<Version, Refusal> {
         match stored {
             Some(run) => Ok(run.target.version.clone()),
@@ -105,9 +106,10 @@ impl Beginning<'_> {
             && image.is_none()
             && at_rest_with(self.cluster, &from.to_string())
             && declared::stage(self.cluster, self.observed).is_none();
-        // If the status already names the target but an image is given, start from the version that
-        // the voters run: the previous image may never have contained the target version. The
-        // checks for an irreversible upgrade depend on the real version.
+        // The status can name the target although the voters run another version, because the
+        // previous image did not contain the target version. If the user now gives an image, start
+        // from the version that the voters run. The checks for an irreversible upgrade depend on
+        // that version.
         let running = image_version::of_voters(self.observed);
         let running = running.filter(|it| from == *version && *it != version && image.is_some());
         Ok((!there).then(|| running.cloned().unwrap_or(from)))

@@ -4,8 +4,10 @@ use crate::model::{cluster::Cluster, command::Command, pause::PauseRequest};
 
 use super::refusal::Refusal;
 
-/// The pause that `resume` ends if no upgrade is unfinished. Only the user who requested the pause
-/// may end it, and not while a lock holder other than the operator relies on it. `by_name`
+/// Returns the pause that `resume` ends if no upgrade is unfinished.
+///
+/// Only the user who requested the pause may end it. The pause must also stay while a client other
+/// than the operator holds the operation lock, because that client relies on the pause. `by_name`
 /// (`--end-pause`) overrides both rules.
 ///
 /// # Errors

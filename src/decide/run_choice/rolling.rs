@@ -36,9 +36,10 @@ pub(super) fn chosen(
     Ok(RunChoice::new_run(run))
 }
 
-/// Continues the unfinished run with the same target, with another image, or as a rollback to its
-/// original version. It can also switch to a third version, but only if the previous target has
-/// never led and no responding server runs it.
+/// Applies the requested version and image to the unfinished run. The run can keep its target,
+/// change only its image, or roll back to its original version. It can also switch to a third
+/// version, but only if no server on the previous target has been leader and no responding server
+/// runs that target.
 fn retarget(
     run: &RunRecord,
     version: &Version,
@@ -56,8 +57,8 @@ fn retarget(
     if same {
         let mut changed = run.clone();
         changed.target.ask_for(image.unwrap_or_default().to_owned());
-        // The image now differs from the one in the operator's upgrade, so the run must write it to
-        // the spec.
+        // The run took over the operator's upgrade but now has a different image. Setting
+        // `superseded` makes the run write that image to the spec.
         if changed.took_over && !changed.cr_only {
             changed.superseded.get_or_insert_with(|| version.clone());
         }

@@ -113,9 +113,9 @@ fn blue_green(mut run: RunRecord, beginning: &Beginning<'_>) -> Result<RunRecord
     Ok(run)
 }
 
-/// Builds the rollback of an upgrade whose spec was set back, after which the operator dropped
-/// green from the status. The operator keeps its lock and leaves the new image in
-/// `status.blueGreen.blueImage`, so green's name is derived from that image.
+/// Builds the rollback for a blue/green upgrade whose spec was reverted to the old version. In that
+/// case the operator removes green from the status but keeps its lock. It also leaves the new image
+/// in `status.blueGreen.blueImage`, so green's name can be derived from that field.
 fn reverted(mut run: RunRecord, mut colours: BlueGreenRun, beginning: &Beginning<'_>) -> RunRecord {
     let status = beginning.cluster.status.blue_green.as_ref();
     let image = status.and_then(|status| status.blue_image.as_deref());

@@ -246,7 +246,8 @@ pub(super) fn aimed_at(
         });
     }
     changed.abandoned = (target.version < *newest).then(|| newest.clone());
-    // If another client has changed the image since, the run no longer manages it.
+    // Keep `template_image` only if the template still has the run's image. Otherwise another
+    // client has changed the image, and the run no longer manages it.
     let is_its_own = run.target.is_image(Some(&target.image));
     let written = run.template_image.filter(|_| is_its_own);
     changed.template_image = written.map(|_| TemplateImage::Written);

@@ -33,7 +33,7 @@ pub(super) fn chosen(
     let cluster = beginning.cluster;
     if let Some(run) = stored {
         let mut run = run.clone();
-        // `--take-over` without `--cr-only` lifts that restriction from the earlier run.
+        // `--take-over` without `--cr-only` clears the stored run's `--cr-only` restriction.
         run.cr_only &= driver_change != DriverChange::FromOperator;
         let asked = driver_change == DriverChange::FromOperatorLater;
         let is_recorded = cluster.run != Fact::Known(None);
@@ -63,7 +63,8 @@ pub(super) fn chosen(
         return Err(Refusal::new(why).run("To finish it with baoctl", line));
     }
     let is_started = declared::stage(cluster, beginning.observed) == Some(Stage::Started);
-    // Ending a pause comes first, and needs no take-over: the operator then continues its upgrade.
+    // Check for a pause first. Ending it needs no `--take-over`, because the operator then
+    // continues its own upgrade.
     match pause_to_end(cluster, beginning.user, end_pause)? {
         Some(request) => Ok(RunChoice::EndPause(request)),
         None if is_started && driver_change == DriverChange::ToOperator => Ok(RunChoice::Nothing(

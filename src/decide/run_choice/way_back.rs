@@ -8,9 +8,10 @@ use crate::{
 /// The rollback of a rolling upgrade.
 pub(super) fn rolled_back(run: &RunRecord, image: Option<&str>, cluster: &Cluster) -> RunRecord {
     let mut back = turned_back(run, image);
-    // If the operator refused to render the target's pod template, drop `--ignore-check
-    // operator.template`, which bypassed the operator. It does render the old version's template,
-    // and admission may require the image digest that it pins.
+    // If the operator refused to render the target's pod template, the upgrade may have bypassed it
+    // with `--ignore-check operator.template`. Drop that waiver for the rollback: the operator does
+    // render the old version's template, and an admission policy may require the image digest that
+    // the operator pins.
     if rendering::is_refused(run, cluster) {
         back.waivers.retain(|waiver| *waiver != rendering::waiver());
     }

@@ -32,9 +32,9 @@ pub(super) fn turned_forward(
     }
     let mut changed = run.clone();
     changed.abandoned = None;
-    // Require `--accept-one-way` again, because starting the rollback withdrew that consent. It is
-    // not needed if the point of no return is known to have passed, which the servers' logs may
-    // still show.
+    // It is not certain that the point of no return has passed, so require `--accept-one-way`
+    // again: starting the rollback withdrew that consent. If the servers' logs later show that the
+    // point has passed, the flag is not needed.
     if goes.is_none() && !is_too_late {
         changed.waivers.retain(|it| *it != Waiver::AcceptOneWay);
     }
@@ -68,7 +68,8 @@ fn given_up(run: &RunRecord, version: &Version, beginning: &Beginning<'_>) -> Op
         .into_iter()
         .filter_map(|present| derive(cluster, observed, present, version))
         .chain(theirs.filter_map(|pod| pod.image.clone()));
-    // Green's name is derived from its image, so only the image that gives the same name fits.
+    // Green's name is a hash that includes its image. For a blue/green run, accept only an image
+    // that reproduces the recorded name.
     let is_green = |image: &String| {
         let green = Revision::of(&version.to_string(), image, run.target.replicas);
         run.blue_green
