@@ -137,8 +137,8 @@ pub(crate) fn sealed(pod: &Pod, record: &RunRecord, observed: &Observation) -> O
 fn vote_trouble(pod: &Pod, observed: &Observation) -> Option<Blocker> {
     let name = &pod.pod.name;
     match observed.membership.known() {
-        // Only the leader's Raft configuration is trusted, so report the missing leader as the
-        // cause.
+        // Only the leader's Raft configuration is trusted, so it is unknown if there is no leader.
+        // Report the missing leader as the cause.
         None if leadership::leader(observed).is_err() => leadership::leader(observed).err(),
         None => Some(Blocker::Unseen {
             what: "the Raft configuration".to_owned(),

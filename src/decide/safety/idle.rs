@@ -23,9 +23,9 @@ pub(crate) fn cannot_write(observed: &Observation) -> bool {
     observed.membership.known().is_some_and(|it| it.assumed)
 }
 
-/// Whether this blocker is for a standby that has applied every committed entry, but needs a new
-/// one to show that it follows the leader. Requires that the run has no token and the cluster is
-/// idle, so that no entry is expected.
+/// Returns true if this blocker cannot clear until a client writes to the cluster. The standby has
+/// applied every committed entry, and needs a new entry to show that it follows the leader. No new
+/// entry is expected, because the run has no token and the cluster is idle.
 pub(crate) fn needs_write(blocker: &Blocker, world: &World<'_>) -> bool {
     let Blocker::NotCaughtUp {
         applied, wanted, ..

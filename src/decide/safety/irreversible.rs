@@ -66,17 +66,18 @@ pub(crate) fn is_ahead(run: &RunRecord, observed: &Observation) -> bool {
     has_point_of_no_return_ahead(run) && shut_by(&run.from, run, observed).is_none()
 }
 
-/// Whether a snapshot taken now can replace the one in the run record. There must be a leader, and
-/// either only the old version has led or the point of no return is still ahead. A rollback may
-/// also take one under the new version, provided that the old one can read its data.
+/// Returns true if a snapshot taken now can replace the one in the run record. There must be a
+/// leader that reports its version, and `is_too_late_for_snapshot` must be false.
 pub(crate) fn can_refresh_snapshot(run: &RunRecord, observed: &Observation) -> bool {
     let leader = leadership::leader(observed).ok();
     leader.is_some_and(|it| it.node.version().is_some()) && !is_too_late_for_snapshot(run, observed)
 }
 
-/// Whether it is too late to replace the snapshot in the run record. In an upgrade, that is so once
-/// a newer version has led and no point of no return is ahead. In a rollback, it is so once the old
-/// version can no longer lead.
+/// Returns true if it is too late to replace the snapshot in the run record.
+///
+/// In an upgrade, it is too late once a newer version has led, unless a point of no return is still
+/// ahead. In a rollback, it is too late only once the old version can no longer lead. Until then,
+/// the old version can read a snapshot that the new version takes.
 pub(crate) fn is_too_late_for_snapshot(run: &RunRecord, observed: &Observation) -> bool {
     match run.abandoned {
         Some(_) => shut_by(&run.from, run, observed).is_some(),
@@ -114,9 +115,11 @@ pub(crate) fn needs_new_leader(run: &RunRecord, observed: &Observation) -> bool 
     is_leaderless(observed) && shut_by(&run.from, run, observed).is_some()
 }
 
-/// Whether an action can pass the point of no return, by causing an election that a new server
-/// could win. Recording the new version as leader just before a step-down also counts, because
-/// later runs treat that record as proof that the point was passed.
+/// Returns true if an action can pass the point of no return, by causing an election that a new
+/// server could win.
+///
+/// Just before a step-down, baoctl writes to the run record that the new version has led. That
+/// write also counts, because later runs treat it as proof that the point was passed.
 #[must_use]
 pub fn opens(action: &Action, run: &RunRecord, observed: &Observation) -> bool {
     let is_beyond = |version: &Version| is_one_way(&run.from, version);
@@ -164,9 +167,11 @@ pub(crate) fn after_denied_step_down(world: &World<'_>) -> Option<Action> {
     })
 }
 
-/// The pod to upgrade if there is no leader although all voters are unsealed, and all run the old
-/// version. This happens if a new server led unobserved and its pod, being below the partition, was
-/// then recreated on the old version. The caller checks that there is no leader.
+/// Returns the pod to upgrade to end an outage in which all voters are unsealed and run the old
+/// version, but none can lead. The caller checks that there is no leader.
+///
+/// This happens if a new server became leader without baoctl noticing, and its pod was then
+/// recreated on the old version because its ordinal is below the partition.
 #[must_use]
 pub(crate) fn pod_to_end_outage<'a>(run: &RunRecord, observed: &'a Observation) -> Option<&'a Pod> {
     let target = &run.target;

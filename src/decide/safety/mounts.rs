@@ -52,7 +52,8 @@ pub(crate) fn is_waived(run: &RunRecord) -> bool {
     run.waivers.contains(&waiver)
 }
 
-/// Whether a log goes back to the server's post-unseal setup, in which it loads its mounts.
+/// Returns true if the log still contains the start of the server's post-unseal setup, during which
+/// the server loads its mounts.
 pub(crate) fn shows_setup(log: &[String]) -> bool {
     log.iter().any(|line| line.contains(SETUP))
 }

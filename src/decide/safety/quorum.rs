@@ -53,7 +53,8 @@ pub fn margin(world: &World<'_>, down: Option<&PodName>) -> Option<Blocker> {
 pub fn stranger(world: &World<'_>) -> Option<Blocker> {
     let membership = match &world.observed.membership {
         Fact::Known(membership) => membership,
-        // Only the leader's Raft configuration is trusted, so report a missing leader as the cause.
+        // Only the leader's Raft configuration is trusted, so it is unknown if there is no leader.
+        // Report the missing leader as the cause.
         Fact::Unknown(why) => {
             return Some(leadership::leader(world.observed).err().unwrap_or_else(|| {
                 Blocker::Unseen {
@@ -86,9 +87,11 @@ pub fn strangers(membership: &Membership, observed: &Observation) -> Vec<String>
         .collect()
 }
 
-/// The command that removes each orphaned voter, with what is known about that voter. Empty if an
-/// apparent orphan could be a live server: the other blue/green StatefulSet could not be read, or
-/// an unsealed server matches no Raft member.
+/// Returns a next step for each orphaned voter, with the command that removes it.
+///
+/// Returns none if a voter that looks orphaned could be a live server. That is possible if the run
+/// record or the other blue/green StatefulSet could not be read, or if an unsealed server matches
+/// no Raft member.
 pub(crate) fn removal_steps(membership: &Membership, observed: &Observation) -> Vec<NextStep> {
     let is_unlisted = |pod: PodName| {
         let serves = observed.node(&pod).is_some_and(NodeView::is_unsealed);

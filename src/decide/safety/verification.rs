@@ -68,9 +68,9 @@ pub(crate) fn due(
     }
 }
 
-/// Whether to skip the `--verify` command because there is no leader. The command would fail, and
-/// the only steps that a run takes then are those that end the outage. Completing the run still
-/// requires it.
+/// Returns true if the `--verify` command must be skipped because there is no leader. The command
+/// would fail, and would block the steps that end the outage, which are the only ones that a run
+/// takes then. The verification that completes the run is never skipped.
 pub(crate) fn is_suspended(decision: &Decision, world: &World<'_>) -> bool {
     !leadership::is_claimed(world.observed) && step(decision, world) != Some(Step::Completes)
 }
