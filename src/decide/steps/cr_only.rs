@@ -68,8 +68,9 @@ pub(crate) fn next(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         let what = "the operator is paused, so it cannot replace the last old pod";
         return Some(Decision::Halt(Halt::new(HaltReason::NotReplaced, what)));
     }
-    // Write the record first. The snapshot is noted in it, and without a record baoctl commits no
-    // entry to an idle cluster, whose servers then cannot show that they follow the leader.
+    // Write the run record first, for two reasons. The snapshot is recorded in it. Also, baoctl
+    // commits entries to an idle cluster only if a record exists, and the servers need new entries
+    // to show that they follow the leader.
     if matches!(&cluster.run, Fact::Known(None)) {
         return Some(Decision::Act(Action::Record {
             record: Box::new(world.run.clone()),

@@ -76,9 +76,9 @@ pub(crate) fn choose(world: &World<'_>, workload: &Workload, kind: Pool, old: &[
     in_step(world, decision, None)
 }
 
-/// Whether to replace this pod before the others. That applies to a permanent non-voter in a
-/// cluster with at least three voters, because it tests the new version while no voter is down. It
-/// requires leader-last order: a partition cannot skip pods.
+/// Returns true if this pod is replaced before the others. A permanent non-voter goes first in a
+/// cluster with at least three voters, so that the new version is tested while no voter is down.
+/// This is possible only in leader-last order, because a partition cannot skip pods.
 pub(crate) fn goes_first(pod: &PodName, run: &RunRecord, observed: &Observation) -> bool {
     run.order == Order::LeaderLast && members::is_spare(pod, observed)
 }
@@ -151,9 +151,12 @@ pub(crate) fn where_nobody_leads(
     kind: Pool,
     old: &[&Pod],
 ) -> Option<Decision> {
-    // When rolling back an irreversible upgrade, a pod that has started may have become leader and
-    // passed the point of no return, so it must keep its version. A crash-looping pod may still
-    // recover, so replace it only in the rollback of a reversible upgrade.
+    // During the rollback of an irreversible upgrade, replace only a pod that has never run. A pod
+    // that has run may have become leader and passed the point of no return, so it must keep its
+    // version.
+    //
+    // A crash-looping pod may still recover, so replace it only during the rollback of a reversible
+    // upgrade.
     let left = world.run.abandoned.as_ref();
     let door = left.is_some_and(|left| is_one_way(&world.run.target.version, left));
     let pod = old.iter().find(|pod| {
@@ -166,9 +169,10 @@ pub(crate) fn where_nobody_leads(
         };
         !let_go && fails
     })?;
-    // Normally every other server must respond, because one that does not may be a hung leader. But
-    // that can last for hours, and a pod whose image was never pulled cannot be that leader, so
-    // evict such a pod anyway. That helps only if the StatefulSet recreates it immediately.
+    // Normally, evict only if every other server responds, because an unresponsive server may be a
+    // hung leader. Such a wait can last for hours, so make an exception for a pod whose image was
+    // never pulled, which cannot be the leader. The exception applies only if the StatefulSet would
+    // recreate the pod immediately.
     let replaced_at_once = pod_failure::never_ran(pod)
         && matches!(leadership::leader(world.observed), Err(Blocker::NoLeader))
         && workload.held_up_by(&pod.pod.name).is_none();

@@ -51,9 +51,11 @@ fn in_doubt<'w>(world: &World<'w>) -> Option<&'w Version> {
 }
 
 /// Keeps a rollback from reverting the template while there is no leader, because only the new
-/// version may be able to end the outage. If the logs show that the new version has led, records
-/// that, which halts the rollback. Otherwise waits for a leader, unless the template is already
-/// reverted or a pod is broken.
+/// version may be able to end the outage.
+///
+/// If the logs show that the new version has led, this writes that fact to the run record, and the
+/// rollback then halts. Otherwise it waits for a leader, unless the template is already reverted or
+/// a pod is broken.
 pub(crate) fn during_rollback(world: &World<'_>) -> Option<Decision> {
     let newest = in_doubt(world)?;
     if world.history.stranded.confirmed {
@@ -143,9 +145,12 @@ fn candidate<'w>(world: &World<'w>) -> Option<(&'w Pod, &'w Workload)> {
     (is_due && !next_pod::is_past(set, pod) && set.pods.iter().all(is_idle)).then_some((pod, set))
 }
 
-/// The old voter with the highest ordinal, if at least two old voters remain and there is still no
-/// leader `LEADERLESS_FOR` after all servers were unsealed. Waiting longer may not help: the new
-/// servers may all be non-voters, which cannot be checked without a leader.
+/// Detects old voters that keep electing each other, and returns the one with the highest ordinal.
+/// This is the case if at least two old voters remain and there is still no leader `LEADERLESS_FOR`
+/// after all servers were unsealed.
+///
+/// Waiting longer for a new server to win may not help: the new servers may all be non-voters,
+/// which cannot be checked without a leader.
 fn electing_each_other<'w>(world: &World<'w>) -> Option<&'w Pod> {
     let (run, observed) = (world.run, world.observed);
     let voters = observed.voters.known()?;
