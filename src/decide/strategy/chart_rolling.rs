@@ -99,7 +99,8 @@ fn before_the_pods(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
 /// the only evidence that baoctl set the image.
 fn image_set(world: &World<'_>, voters: &Workload) -> Option<Decision> {
     let run = world.run;
-    // Wait for the controller: the new revision may be the only sign that baoctl set the image.
+    // baoctl may have just set the image. Wait until the StatefulSet controller has observed the
+    // template, because the new revision may be the only sign of that write.
     let is_pending = run.template_image == Some(TemplateImage::Pending);
     if is_pending && voters.is_managed_by_baoctl && !voters.is_observed() {
         return Some(Decision::wait(Blocker::NotObserved { pool: Pool::Voters }));

@@ -55,8 +55,8 @@ pub(super) fn guards(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         .or_else(|| hung_step_down::next(world))
 }
 
-/// Immediately records facts that a later run might be unable to observe: the image as an admission
-/// webhook or the operator rewrote it, and the newest version that has led.
+/// Immediately records two facts that a later run might be unable to observe: the target image
+/// after any rewrite by an admission webhook or the operator, and the newest version that has led.
 fn learned(world: &World<'_>) -> Option<Decision> {
     let run = world.run;
     let stored = world.observed.cluster.known()?.run.known()?.as_ref();

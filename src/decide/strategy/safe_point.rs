@@ -10,14 +10,16 @@ use crate::{
     model::{names::Pool, observation::Observation, record::RunRecord, workload::Pod},
 };
 
-/// Whether the run may stop now. It may not while it holds the lock without a record, a pod is
-/// being replaced, or a step-down is pending. In an irreversible upgrade (`one_way`), it also may
-/// not while an old voter remains after the new version has led. That voter cannot lead, so the
-/// cluster tolerates fewer failures than it appears to.
+/// Returns true if the run may stop now. It may not stop in any of these cases:
 ///
-/// A new pod that waits for its unseal keys does not prevent a stop, because the key holders can
-/// unseal it without the run. A blue/green run replaces no voters, but may not stop in the middle
-/// of a cutover: clients must be routed to the StatefulSet that has the leader.
+/// - It holds the lock but has not written its record.
+/// - A pod is being replaced. A new pod that only waits for its unseal keys does not count,
+///   because the key holders can unseal it without the run.
+/// - A step-down is pending.
+/// - In an irreversible upgrade (`one_way`), the new version has led and an old voter remains.
+///   That voter cannot lead, so the cluster tolerates fewer failures than it appears to.
+/// - A blue/green run is in the middle of a cutover. Clients must first be routed to the
+///   StatefulSet that has the leader.
 #[must_use]
 pub fn safe_point(
     run: &RunRecord,
