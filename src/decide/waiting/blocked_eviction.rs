@@ -10,7 +10,8 @@ use crate::{
     },
 };
 
-/// Whether waiting cannot make the budget allow this eviction.
+/// Returns true if the disruption budget will keep refusing this eviction however long the run
+/// waits.
 pub(crate) fn is_permanent(blocker: &Blocker, world: &World<'_>) -> bool {
     let observed = world.observed;
     let Some((budget, voters)) = observed.budget.as_ref().zip(observed.voters.known()) else {

@@ -39,7 +39,8 @@ pub fn joined(mut blockers: Vec<Blocker>, world: &World<'_>) -> Vec<Blocker> {
     if stepping_down(world).is_none()
         && let Err(leaderless) = leadership::leader(world.observed)
     {
-        // The step-down is no longer what the run waits for, so report the missing leader instead.
+        // No step-down is pending, or the pending one cannot finish. Report the missing leader
+        // instead of the step-down.
         for blocker in &mut blockers {
             if matches!(blocker, Blocker::SteppingDown { .. }) {
                 *blocker = leaderless.clone();

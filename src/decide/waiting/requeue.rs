@@ -1,8 +1,8 @@
 //! How soon to observe the cluster again during a wait.
 //!
 //! Watches wake the run when a Kubernetes object changes. Server state must be polled, and each
-//! poll costs two requests per server. The interval therefore depends on which of the two reports
-//! the awaited change.
+//! poll costs two requests per server. So the interval is short if the run waits for a change in a
+//! server, and long if a watch will report the change.
 
 use std::time::Duration;
 
@@ -73,8 +73,8 @@ pub(crate) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
             if *readings < 2 {
                 reading(pod, world)
             } else if world.history.waited(blocker, world.now) < SOON {
-                // baoctl commits an entry for this check, or clients write continuously. Either
-                // way, the server applies one within a few milliseconds.
+                // The server needs only to apply one new entry, either from a client or one that
+                // baoctl commits for this check. That takes a few milliseconds.
                 RECHECK_ENTRY
             } else {
                 RECHECK_NODE

@@ -69,8 +69,8 @@ pub(crate) fn until_removal(
             .observed
             .node(&pod.pod.name)
             .is_some_and(NodeView::is_unsealed);
-        // A new pod was created when the old server lost contact, so its age shows how long the
-        // member has been away.
+        // A new pod is created at about the time that the old server loses contact with the leader.
+        // So the pod's age shows how long this Raft member has been absent.
         let created = pod
             .created
             .filter(|_| is_new(pod, world) && pod.restarts == 0);
@@ -223,17 +223,18 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         // One minute is enough: a change of the spec wakes the operator at once (P23), and
         // verifying an image takes seconds.
         Blocker::AwaitingTemplate { .. } => (MINUTE, HaltReason::TemplateNotRendered),
-        // Wait longer than the operator's executor Job runs: it gives up after 10 min
+        // Allow more than the 10 minutes after which the operator's executor Job gives up
         // (`docs/facts/operator.md` P29).
         Blocker::JobsRunning { .. } => (12 * MINUTE, HaltReason::WaitedTooLong),
-        // The slowest election measured took 18.9 s (`docs/facts/openbao.md`
-        // O30).
+        // The slowest measured election took 18.9 s (`docs/facts/openbao.md` O30), so two minutes
+        // leaves a wide margin.
         Blocker::NoLeader | Blocker::TwoLeaders { .. } | Blocker::LeaderDisputed { .. } => {
             (2 * MINUTE, HaltReason::NoLeader)
         }
         Blocker::LeaderUnsettled { .. } => (5 * MINUTE, HaltReason::NoLeader),
-        // The leader first finishes the requests in progress, and a snapshot download has no time
-        // limit (O10). This applies if `hung_step_down` cannot evict the leader.
+        // Allow a long time: the leader first finishes the requests in progress, and a snapshot
+        // download has no time limit (O10). This timeout is reached only if `hung_step_down` cannot
+        // evict the leader.
         Blocker::SteppingDown { .. } => (30 * MINUTE, HaltReason::StepDownFailed),
         Blocker::PodMissing { why: None, .. } => (5 * MINUTE, HaltReason::NotReplaced),
         // Wait longer for an unresponsive webhook, which usually recovers within minutes. A
@@ -310,7 +311,7 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         // A short wait is enough: a server joins Raft before it is unsealed, or not at all (O25,
         // O26).
         Blocker::NotMember { .. } => (MINUTE, HaltReason::NotMember),
-        // Six of autopilot's promotion rounds, which are 10 s apart (O29).
+        // One minute allows for six of autopilot's promotion rounds, which are 10 s apart (O29).
         Blocker::VotePending { vote: true, .. } => (MINUTE, HaltReason::NotVoter),
         Blocker::VotePending { vote: false, .. } => (MINUTE, HaltReason::WaitedTooLong),
         // These waits end after the requested duration, so the timeout is only a backstop.
@@ -318,8 +319,8 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
             Duration::from_millis(*needed_ms) + 10 * MINUTE,
             HaltReason::WaitedTooLong,
         ),
-        // The Job normally fails at its own deadline. This applies if Kubernetes does not enforce
-        // that.
+        // The Job normally fails at its own deadline. This timeout is a backstop in case Kubernetes
+        // does not enforce that deadline.
         Blocker::HookRunning { limit_ms, .. } => (
             Duration::from_millis(*limit_ms) + 2 * MINUTE,
             HaltReason::HookFailed,
@@ -332,7 +333,8 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         // A short wait is enough: the controller updates owner references at once or never, and
         // baoctl reads the claims every 10 s.
         Blocker::VolumesOwned { .. } => (30 * SECOND, HaltReason::VolumesOwned),
-        // Endpoints normally follow within 0.3 to 0.5 s (`docs/facts/kubernetes.md` K26).
+        // Endpoints normally update within 0.5 s of a change to the Service's selector
+        // (`docs/facts/kubernetes.md` K26), so two minutes leaves a wide margin.
         Blocker::EndpointsLag { .. } => (2 * MINUTE, HaltReason::WaitedTooLong),
         // A short wait is enough: a server's post-unseal setup is quick, and is not retried after a
         // failure.
