@@ -23,9 +23,9 @@ const REFUSED: Duration = Duration::from_secs(5 * 60);
 /// budget may be waiting for an unrelated pod.
 const EVICTION_REFUSED: Duration = Duration::from_secs(10 * 60);
 
-/// The longest gap between two failures that count as one streak. A conflicting eviction is retried
-/// after two minutes (`AFTER_CONFLICTING_EVICTION`). A longer gap means that the action was not
-/// needed meanwhile: it had succeeded, and the response was lost.
+/// The longest gap between two failures that count as one streak. It exceeds the two minutes after
+/// which a conflicting eviction is retried (`AFTER_CONFLICTING_EVICTION`). A longer gap means that
+/// no retry was needed: the earlier attempt had succeeded, and only its response was lost.
 const APART: Duration = Duration::from_secs(3 * 60);
 
 /// The successes and failures of each action in one run. An action's success clears its failures;

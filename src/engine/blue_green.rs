@@ -10,9 +10,12 @@ use crate::{
 
 use super::{Kube, Ports};
 
-/// During a blue/green upgrade, reads the second StatefulSet: green's, or blue's once the status
-/// names green as the blue revision. Also returns the resources that `parts` reads, or their cached
-/// copy `known` if it is given.
+/// During a blue/green upgrade, reads the StatefulSet that the status does not name as blue. That
+/// is green's until the status lists green's revision as the current (blue) one, and the old blue's
+/// afterwards.
+///
+/// Also returns the resources that `parts` reads. If `known` is given, it is used instead of
+/// reading them again.
 pub(super) async fn of_run<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     cluster: &Cluster,

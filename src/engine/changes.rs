@@ -82,7 +82,8 @@ impl Changes {
             return;
         }
         // A server that was unsealed still counts as unsealed while it steps down or does not
-        // respond. If it has restarted, it does not, so that its unsealing is reported again.
+        // respond. The exception is an unresponsive server that has restarted, so that its next
+        // unsealing is reported.
         let pods = observed.workloads().flat_map(|set| &set.pods);
         let unsealed = pods.filter(|pod| {
             let name = &pod.pod.name;

@@ -201,8 +201,8 @@ fn set_of<'a>(
     known(set, "the StatefulSet")
 }
 
-/// The error for blue's resources differing from what the operator creates. The run then halts
-/// rather than guess what green's should be.
+/// The error to return if blue's resources are not in the form that the operator creates. The run
+/// then halts rather than guess how to derive green's resources from them.
 fn unlike(error: &GreenError) -> PortError {
     PortError::Invalid(error.to_string())
 }

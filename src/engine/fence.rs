@@ -137,10 +137,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         unless_lost(ownership, ownership.while_writing(act)).await
     }
 
-    /// Like `while_ours`, but also suspends the action while the Lease is close to expiry. Cancels
-    /// the action if no renewal succeeds within `LAST_WORD`, or if the Lease expired a while ago,
-    /// for example because the machine was suspended. Another run may then be active, and the
-    /// observation behind the action is stale.
+    /// Like `while_ours`, but also suspends the action while the Lease is close to expiry.
+    ///
+    /// Cancels the action if no renewal succeeds within `LAST_WORD`. Also cancels it if the Lease
+    /// expired a while ago, for example because the machine was suspended. In both cases another
+    /// run may be active, and the observation that led to the action is stale.
     pub(super) async fn while_held<T>(
         &self,
         ownership: &Ownership,
@@ -148,7 +149,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     ) -> Result<T, PortError> {
         let clock = self.ports.clock;
         let held = || !ownership.may_be_anothers(clock);
-        // If the action is cancelled midway, it counts as a write that may still arrive.
+        // `while_writing` records a cancelled action as a write that may still reach the server.
         let mut act = Box::pin(ownership.while_writing(act));
         let act = async {
             loop {

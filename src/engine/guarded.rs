@@ -167,9 +167,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    /// After a denied step-down, corrects the run record, which already states that the new version
-    /// has led and so forbids a rollback. If the correction fails, the record errs on the safe
-    /// side, and `resume` tries again.
+    /// Corrects the run record after a denied step-down. Before the request, baoctl recorded that
+    /// the new version has led, which forbids a rollback. If the correction fails, the record errs
+    /// on the safe side, and `resume` tries the correction again.
     async fn keep_rollback_possible(
         &mut self,
         run_state: &mut RunState,

@@ -33,8 +33,8 @@ use crate::{
 /// How long the operator's status controller takes to react to a write.
 const SETTLE: Duration = Duration::from_millis(700);
 
-/// How many consecutive reads must still show the halt. With three clusters on two cores, the
-/// controller overwrote a halt after 1.4 s.
+/// How many consecutive reads must show the halt before it counts as recorded. The status
+/// controller can be slow to overwrite a halt: it took 1.4 s with three clusters on two cores.
 const LOOKS: u32 = 5;
 
 /// The limit on attempts, each of which reads the halt and rewrites it if needed.
@@ -44,8 +44,8 @@ const TRIES: u32 = 12;
 /// API server took 17 s.
 const API_PATIENCE: Duration = Duration::from_secs(30);
 
-/// How long collecting evidence and recording a halt may take after a stop request, or in total if
-/// the API server was already unreachable when the run halted.
+/// The time limit for collecting evidence and recording a halt. It normally starts at a stop
+/// request. If the API server was already unreachable when the run halted, it starts at once.
 const GRACE: Duration = Duration::from_secs(10);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
@@ -120,10 +120,12 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
     }
 
-    /// Writes the halt to the status, and checks that it persists. A change to `status.upgrade` or
-    /// the spec wakes the paused status controller, which overwrites the halt with
-    /// Degraded=False/Paused (`docs/facts/operator.md` P19), seconds later on a loaded machine. A
-    /// change to the conditions alone does not wake it, so a later write persists.
+    /// Writes the halt to the status, and writes it again if it is overwritten.
+    ///
+    /// A change to `status.upgrade` or the spec wakes the operator's status controller even while
+    /// it is paused. The controller then replaces the halt with Degraded=False/Paused
+    /// (`docs/facts/operator.md` P19), which can take seconds on a loaded machine. A repeated write
+    /// changes only the conditions, so it does not wake the controller and it persists.
     async fn publish(
         &self,
         ownership: &Ownership,

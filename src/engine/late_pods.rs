@@ -26,16 +26,16 @@ const NOT_READY: Duration = Duration::from_secs(8);
 const MISSING: Duration = Duration::from_secs(2);
 /// How long fetched warnings are cached.
 const ASKED_AGAIN: Duration = Duration::from_secs(5);
-/// The allowance for clock skew. Kubernetes keeps events for an hour even if their cause is
-/// resolved, so a warning that predates the problem by more than this belongs to an earlier
-/// problem.
+/// The allowance for clock skew between baoctl and the cluster. A warning that predates the problem
+/// by more than this is ignored. It belongs to an earlier problem, because Kubernetes keeps events
+/// for an hour even if their cause is resolved.
 const CLOCKS_DIFFER: Duration = Duration::from_secs(60);
 /// The maximum age of a relevant StatefulSet warning, if the start of the problem was not observed.
 /// A controller's exponential back-off retries after at most 16 min.
 const RETRIED_WITHIN: Duration = Duration::from_secs(1000);
-/// The maximum age of a relevant warning about a pod that has not started, or does not report when
-/// it became unready. The kubelet repeats its warning about a missing volume every 2 min 3 s, so an
-/// older one is left over from before the volume was mounted.
+/// The maximum age of a relevant warning, for a pod that has not started or does not report when it
+/// became unready. While a volume is missing, the kubelet repeats its warning every 2 min 3 s. An
+/// older warning therefore means that the volume has since been mounted.
 const SAID_AGAIN: Duration = Duration::from_secs(123);
 /// The maximum number of objects whose warnings are fetched at once.
 const MOST: usize = 8;

@@ -45,9 +45,9 @@ pub(super) struct Ownership {
 }
 
 impl Ownership {
-    /// Acquires the Lease. Fails if another holder renews it while this process watches. A holder
-    /// that does not renew for the whole duration is considered dead. Clocks of different machines
-    /// are never compared.
+    /// Acquires the Lease. If another process holds it, watches the Lease: a renewal makes this
+    /// call fail, and a holder that does not renew for the Lease's whole duration is considered
+    /// dead. That time is measured locally, so the clocks of different machines are never compared.
     pub(super) async fn acquire<L: Leases, C: Clock>(
         kube: &L,
         clock: &C,
@@ -177,7 +177,8 @@ impl Ownership {
         self.state.borrow().is_long_over(clock.monotonic())
     }
 
-    /// Keeps renewing the Lease until it is lost. Never returns, even then.
+    /// Renews the Lease periodically until it is lost. The future never completes, even after the
+    /// loss.
     pub(super) async fn keep<L: Leases, C: Clock>(&self, kube: &L, clock: &C) {
         loop {
             let pause = if self.fenced(clock).is_some() {

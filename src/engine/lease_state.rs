@@ -84,9 +84,11 @@ impl LeaseState {
         })
     }
 
-    /// Whether another run may hold the Lease by the time that a request sent now arrives. This is
-    /// more lenient than `fenced`: on a slow connection, a renewal is 11 s old before the next one
-    /// completes, and that must not interrupt an action.
+    /// Returns true if another run may hold the Lease by the time that a request sent now arrives.
+    ///
+    /// This check interrupts an action in progress, so it is more lenient than `fenced`. On a slow
+    /// connection, 11 s can pass between sending one renewal and completing the next, and that must
+    /// not cause an interruption.
     pub(super) fn may_be_anothers(&self, now: Duration) -> bool {
         self.lost.is_some() || self.age(now) >= DURATION.saturating_sub(ON_ITS_WAY)
     }

@@ -16,9 +16,9 @@ use crate::{
 const LOOKS: u32 = 5;
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
-    /// Keeps the pods that are not upgraded from being replaced, if this run still controls the
-    /// cluster. Returns the observation that showed nothing more to write, or `None` if the run has
-    /// not begun or the update strategy could not be set.
+    /// Sets a hold that keeps the remaining old pods from being replaced, if this run still
+    /// controls the cluster. Returns the last observation, once no further write is needed. Returns
+    /// `None` if the run has not begun or the hold could not be set.
     pub(super) async fn leave(
         &mut self,
         run_state: &mut RunState,

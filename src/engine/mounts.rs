@@ -25,9 +25,9 @@ use crate::{
 /// How long a new server may take to get the keys of the OpenBao namespaces from the leader. It
 /// took up to 18 s (`docs/facts/openbao.md` O33).
 const NAMESPACE_KEYS: Duration = Duration::from_secs(45);
-/// How many mounts are requested without a pause, and the pause before each further request.
-/// Hitting a rate limit can block a client for minutes, and the run could then not observe the
-/// server.
+/// The rate at which mounts are probed: how many requests are sent without a pause, and the pause
+/// before each further request. A server's rate limit can block a client for minutes, and the run
+/// could then not observe that server.
 const PACE: (usize, Duration) = (8, Duration::from_millis(100));
 
 /// The progress of the comparison in this process. Pods are identified by their UID.
@@ -211,9 +211,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
         let mut broken = Vec::new();
         for path in failed {
-            // Ignore the logged failure if a request shows that the mount is loaded, or that it is
-            // broken on the leader too. A loaded mount counts only if all namespaces were listed:
-            // the log could mean the same path in an unlisted one.
+            // Ignore the logged failure if a request shows that the mount is loaded on the new
+            // server, or that it is broken on the leader too. Trust a loaded mount only if all
+            // namespaces were listed, because the log line could refer to the same path in an
+            // unlisted namespace.
             let is_settled = match probe {
                 Some(probe) => {
                     is_list_complete && probe.mount_state(pod, &path).await? == MountState::Loaded

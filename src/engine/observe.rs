@@ -58,9 +58,9 @@ pub(super) struct Known<'a> {
     /// The server that is stepping down. The observation waits for it only until the other servers
     /// have responded.
     pub steps_down: Option<&'a PodName>,
-    /// Whether to open the connections to the servers first, with their own timeout. An upgrade
-    /// does not: it must not wait for a server that hangs, and a slow connection is ready for a
-    /// later observation.
+    /// Whether to wait for the connections to the servers to open, under a separate timeout, before
+    /// probing them. Upgrades set this to false, because they must not wait for a server that
+    /// hangs. A connection that is slow to open is then used by a later observation.
     pub waits_for_connections: bool,
 }
 

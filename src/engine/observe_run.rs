@@ -45,8 +45,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let known = Known {
             parts: parts.as_ref().map(|(_, parts)| parts.clone()),
             // During a cutover, clients are waiting to be routed to the next leader. So do not wait
-            // for the old one, as long as the step-down is not overdue and another server can
-            // respond.
+            // for the old leader's response, provided that its step-down is not overdue and another
+            // server can respond.
             steps_down: pending
                 .filter(|step_down| {
                     // The final observation after a halt waits for every server.

@@ -38,7 +38,8 @@ use crate::{
 const REPOLL: Duration = Duration::from_secs(10);
 
 /// If an observation is older than this when the run is about to act, the run observes and decides
-/// again. Asking the servers whether they could lead takes 5 s if the leader hangs.
+/// again. Deciding can be slow: asking the servers whether they could lead takes 5 s if the leader
+/// hangs.
 const STILL_TRUE: Duration = Duration::from_secs(2);
 
 impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
@@ -319,10 +320,12 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if is_urgent && safe_point::is_out_of_reach(&self.world(run_state, observed)) {
             return Some(End::Stopped { why, safe: false });
         }
-        // This process has not started the upgrade, so an earlier one left the cluster between safe
-        // points. Stop now: reaching a safe point would mean starting work that the user asked to
-        // stop. The exception is a run that holds the lock but has no record yet, which `resume`
-        // could not find.
+        // This process has not started the upgrade, so it was an earlier process that left the
+        // cluster between safe points. Stop now: reaching a safe point would mean starting work
+        // that the user asked to stop.
+        //
+        // The exception is a run that holds the lock but has no record yet. It continues, because
+        // `resume` could not find it without a record.
         let is_locked = |cluster| is_only_locked(&self.run, cluster);
         if !run_state.history.begun && !cluster.is_some_and(is_locked) {
             return Some(End::Stopped { why, safe: false });

@@ -67,8 +67,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             .await
     }
 
-    /// Like `run`, with extra inputs. Adding them to the public [`Engine`] struct would break code
-    /// that constructs it.
+    /// Like `run`, with extra inputs. They are parameters because adding fields to the public
+    /// [`Engine`] struct would break code that constructs it.
     pub(crate) async fn run_with(
         mut self,
         verifier: Option<Verifier>,
