@@ -107,9 +107,9 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             Ok(None)
         };
         match act {
-            // Do not wrap these two in `guarded`: if it is cancelled, the Lease is not released,
-            // because a write may be in flight. `Files` guards each of its own writes, and `Save`
-            // writes only a local file.
+            // Do not wrap these two actions in `guarded`. Cancelling a guarded action keeps the
+            // Lease from being released, because a write may be in flight. Neither action needs the
+            // guard: `Files` guards each of its own writes, and `Save` writes only a local file.
             Act::Files(..) | Act::Save { .. } => write.await,
             _ => self.guarded(lease, write).await,
         }
@@ -136,8 +136,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             .settings
             .request
             .backup_file(&cluster.reference, repair);
-        // Require a minimum Raft index only from an active server. Without a leader, the last log
-        // entries are not applied, so no snapshot contains them.
+        // Require the snapshot to reach the server's applied index only if the server is active.
+        // Without a leader, the last log entries are not applied, so no snapshot contains them.
         let node = view
             .observed
             .node(&from.pod.name)

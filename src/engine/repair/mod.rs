@@ -332,9 +332,9 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
                         has_succeeded: result.is_ok(),
                         age: Duration::ZERO,
                     };
-                    // Do not remember a file operation that failed with a transient error, so that
-                    // it is retried. With `--skip-unreachable`, a remembered failure skips the
-                    // step.
+                    // If a file operation failed with a transient error, leave it out of
+                    // `memory.last` so that it is retried. With `--skip-unreachable`, a failure in
+                    // `memory.last` would skip the step.
                     let may_pass = matches!(act, Act::Files(..))
                         && result.as_ref().is_err_and(PortError::is_transient);
                     memory.last = Some(attempt).filter(|_| !may_pass);
