@@ -24,7 +24,7 @@ const WRAP_TTL: HeaderName = HeaderName::from_static("x-vault-wrap-ttl");
 /// A path that baoctl reads for two checks (`docs/facts/openbao.md` O2, O22):
 ///
 /// - Whether a token is valid. The path needs no token, but rejects an invalid one.
-/// - Whether a standby can become active. A standby that can serves this read itself.
+/// - Whether a standby can become active. If so, it serves this read instead of forwarding it.
 pub(super) const MOUNTS: &str = "sys/internal/ui/mounts";
 
 /// An OpenBao API request. Does not implement `Debug`, because a login's body contains a token.
