@@ -1,6 +1,8 @@
-//! The kinds of run, and what each can do. The stored record has no field for the kind, so it is
-//! derived. `decide::strategy` selects a module by kind; other code should call a method such as
-//! `replaces_pods` instead of matching on the kind.
+//! The kinds of run, and what each can do.
+//!
+//! The kind is not stored: it is derived from other fields of the run record. Only
+//! `decide::strategy` should match on the kind, to select a strategy module. Other code should call
+//! a method such as `replaces_pods`.
 
 use super::{cluster::Cluster, record::RunRecord};
 
@@ -50,8 +52,10 @@ impl RunKind {
     }
 
     /// Returns true if the StatefulSet normally has the `RollingUpdate` strategy, so the run must
-    /// keep it from replacing pods too early. For other kinds of run it has `OnDelete`, and setting
-    /// a partition would trigger pod replacements.
+    /// keep Kubernetes from replacing pods too early.
+    ///
+    /// In other kinds of run, the strategy is `OnDelete`. Setting a partition there would switch to
+    /// `RollingUpdate` and trigger pod replacements.
     pub(crate) const fn uses_partition(self) -> bool {
         matches!(self, Self::Rolling | Self::CrOnly | Self::Restart)
     }

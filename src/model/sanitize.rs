@@ -24,9 +24,11 @@ pub fn sanitized(text: &str, longest: usize) -> String {
     kept.map(shown).chain(['…']).collect()
 }
 
-/// Removes the escape sequences that color a program's output or move its cursor. Redact the text
-/// both before and after this call: a sequence can mark where a credential starts, or can split
-/// one.
+/// Removes the escape sequences that color a program's output or move its cursor.
+///
+/// Redact credentials both before and after this call. Before, because a sequence may be all that
+/// separates a credential from the preceding text. After, because a sequence inside a credential
+/// can keep it from being recognized.
 pub(crate) fn without_escapes(text: &str) -> String {
     // `tput sgr0` also selects the default character set.
     let text = text.replace("\u{1b}(B", "");

@@ -201,8 +201,11 @@ impl Server {
         })
     }
 
-    /// Returns the seal of the next pod. If no readable source names one, uses the seal that the
-    /// running server reports, unless the template is known to remove the seal.
+    /// Returns the seal type of the next pod.
+    ///
+    /// If the next configuration names no seal, this is the seal that the running server reports,
+    /// provided that the next configuration is partly unknown or the seal does not change.
+    /// Otherwise it is Shamir.
     pub(crate) fn next_seal(&self) -> Option<&str> {
         match (&self.next.seal, &self.next.gap) {
             (Some(seal), _) => Some(seal),

@@ -33,11 +33,11 @@ pub struct Service {
 pub struct TrackedService {
     /// The name of the Service.
     pub name: String,
-    /// The keys of the Service's selector whose label value every pod matched before the run.
+    /// The selector keys for which every pod had the selected label value before the run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub matched: Vec<String>,
-    /// The keys of the Service's selector that a new pod must have as labels, with any value. The
-    /// value differs between pods, as that of `openbao-active` does.
+    /// The selector keys that a new pod must have as labels, with any value. These labels, such as
+    /// `openbao-active`, have different values on different pods.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub present: Vec<String>,
 }

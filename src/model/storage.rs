@@ -120,8 +120,9 @@ fn locate(path: &str, mounts: &[Mount]) -> DataLocation {
     }
 }
 
-/// Returns the location of the Raft storage at `path`. The Raft log is in the subdirectory `raft`.
-/// If an ephemeral mount covers only that subdirectory, returns its location instead.
+/// Returns the location of the Raft storage at `path`. If `path` is persistent but its subdirectory
+/// `raft`, which holds the Raft log, is on an ephemeral mount, returns the location of that
+/// subdirectory instead.
 pub(crate) fn locate_raft(path: &str, mounts: &[Mount]) -> DataLocation {
     let data = locate(path, mounts);
     let log = locate(&format!("{path}/raft"), mounts);

@@ -34,7 +34,7 @@ pub struct Survey {
     pub backends: Option<Fact<Backends>>,
     /// The result of logging in to OpenBao with the identity that the run will use.
     pub login: Fact<Login>,
-    /// Whether the token was able to commit a Raft entry that changes no data.
+    /// Whether baoctl could use its token to commit a Raft entry that changes no data.
     pub idle_entry: Fact<bool>,
     /// Autopilot's summary; `None` if the token is not allowed to read it.
     pub autopilot: Fact<Option<Autopilot>>,
@@ -59,8 +59,8 @@ pub struct Survey {
     pub free_bytes: Fact<Option<u64>>,
     /// The leader's certificate, checked against the names of the pods that the run will create.
     pub certificate: Fact<ServerCertificate>,
-    /// The reason why the servers' certificates cannot be verified, in which case the servers were
-    /// not queried.
+    /// The reason why baoctl cannot verify the servers' certificates. If this is set, the servers
+    /// were not queried.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub no_trust: Option<String>,
 }
@@ -134,15 +134,15 @@ pub struct Login {
     /// A description of the token's source, such as `TokenRequest ...`. It contains no part of the
     /// token.
     pub source: String,
-    /// Its policies; empty if the token may not look itself up.
+    /// The token's policies; empty if the token is not allowed to look itself up.
     pub policies: Vec<String>,
-    /// The TTL in seconds; 0 if the token never expires or may not look itself up.
+    /// The TTL in seconds; 0 if the token never expires or is not allowed to look itself up.
     pub ttl_s: u64,
     /// Whether baoctl logs in again before the token expires.
     #[serde(default)]
     pub is_repeated: bool,
-    /// Capabilities by path. If `sys/capabilities-self` is denied, only the paths that could be
-    /// tried are listed.
+    /// The token's capabilities on each path. If `sys/capabilities-self` is denied, this lists only
+    /// the paths that baoctl could test by sending a request.
     pub capabilities: Vec<(String, Vec<String>)>,
 }
 

@@ -19,7 +19,7 @@ pub struct UpgradeLine<'a> {
     pub options: &'a str,
     /// `--image`.
     pub image: Option<&'a str>,
-    /// The waivers to repeat as flags.
+    /// The waived safety rules. Each adds its flag to the command, such as `--allow-downtime`.
     pub waivers: &'a [Waiver],
     /// `--snapshot`.
     pub snapshot: Option<&'a str>,

@@ -92,8 +92,7 @@ impl Version {
         }
     }
 
-    /// Returns the suffix if it is one, such as `dev`, that can mean either a pre-release or an
-    /// image variant.
+    /// Returns the suffix if it could mean either a pre-release or an image variant, as `dev` can.
     pub(crate) fn ambiguous_suffix(&self) -> Option<&str> {
         Some(word(self.suffixes().0)).filter(|word| AMBIGUOUS.contains(word))
     }

@@ -20,7 +20,8 @@ pub struct Volume {
 }
 
 impl Volume {
-    /// Returns true if the claim is not already being deleted, and its UID is not in `kept`.
+    /// Returns true if the claim is not already being deleted, and is not in `kept`, the UIDs of
+    /// the claims that the run must keep.
     pub(crate) fn is_deletable(&self, kept: &[String]) -> bool {
         !self.terminating && !kept.contains(&self.uid)
     }

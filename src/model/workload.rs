@@ -46,8 +46,8 @@ pub struct Workload {
     pub current_revision: String,
     /// The revision of the current template.
     pub update_revision: String,
-    /// For display: the last field manager other than baoctl that wrote to the template, followed
-    /// by up to three of the template fields that it owns.
+    /// Who last changed the template, for display. This is the name of the last field manager other
+    /// than baoctl, followed by up to three of the template fields that this manager owns.
     pub template_by: Option<String>,
     /// Whether baoctl is one of its field managers.
     pub is_managed_by_baoctl: bool,
@@ -59,16 +59,16 @@ pub struct Workload {
     /// Whether the template's liveness probe tolerates a sealed server. If it does not, the kubelet
     /// restarts the server, and the unseal keys entered so far are lost.
     pub spares_sealed: Fact<bool>,
-    /// Whether the annotation `openbao.org/maintenance` is `"true"`. `--maintenance-override` needs
-    /// it to pass the operator's admission policy.
+    /// Whether the annotation `openbao.org/maintenance` is `"true"`. With `--maintenance-override`,
+    /// this annotation lets baoctl's writes pass the operator's admission policy.
     pub maintenance: bool,
     /// Whether baoctl added that annotation, and must therefore remove it.
     pub maintenance_ours: bool,
     /// The operator's record of the template that it applied last. Older operators keep no record.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rendered: Option<Rendered>,
-    /// Whether the StatefulSet has an annotation with which the operator marks an unfinished retry
-    /// of an upgrade, or an unfinished repair of the template.
+    /// Whether the operator has annotated the StatefulSet to show that it is still retrying an
+    /// upgrade or repairing the template.
     #[serde(default)]
     pub operator_hold: bool,
     /// How long the startup probe of the template allows a server to start; 0 without one.
@@ -129,8 +129,8 @@ pub enum UpdateStrategy {
     RollingUpdate {
         /// Ordinals below it stay on the current revision; absent means 0.
         partition: u32,
-        /// Whether `maxUnavailable` may exceed its default of 1, so that one write can take down
-        /// several pods. Any percentage counts.
+        /// Whether `maxUnavailable` may exceed its default of 1, in which case one write can take
+        /// down several pods. True for any value that is a percentage.
         max_unavailable_above_one: bool,
     },
     /// The controller replaces no pods. A deleted pod is recreated with the update revision.

@@ -121,7 +121,8 @@ fn why(error: &Yaml, text: &str) -> String {
         | Yaml::AliasReplayStackDepthExceeded { .. } => {
             "the file is too large or too deeply nested when its aliases are expanded".to_owned()
         }
-        // For a missing value, the parser reports the position of the colon, so `value` can be ":".
+        // The value is missing. In that case the parser may report the position of the colon, so
+        // `value` can be ":".
         Yaml::InvalidScalar { ty, .. } if matches!(value, "" | ":") => {
             format!("the value is blank; specify {}", kind(ty))
         }

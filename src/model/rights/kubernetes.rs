@@ -23,8 +23,8 @@ pub struct Need {
     pub why: &'static str,
 }
 
-/// The objects that a permission covers. A request to create, list or watch objects names none, so
-/// it needs `Any`.
+/// The objects that a permission covers. RBAC cannot restrict baoctl's create, list and watch
+/// requests to a named object, so those verbs need `Any`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Object {
     /// Any object in the namespace.
@@ -78,7 +78,8 @@ pub enum Condition {
     OnTheLease,
     /// No operator manages the cluster, and `--set-image` writes the template.
     SetsImage,
-    /// The Helm chart's budget never allows an eviction, and `--allow-downtime` was given.
+    /// The Helm chart's PodDisruptionBudget never allows an eviction, and `--allow-downtime` was
+    /// given, so baoctl deletes the pods instead.
     DeletesPods,
 }
 
@@ -116,7 +117,8 @@ const fn any(
 }
 
 impl Need {
-    /// Its API group, for a cluster whose operator serves `group`.
+    /// Returns the API group of the resource. For an OpenBaoCluster, that is `group`, the API group
+    /// that the cluster's operator serves.
     pub(crate) fn group_in(&self, group: ApiGroup) -> &'static str {
         if self.group == OPENBAO {
             group.name()

@@ -1,6 +1,7 @@
-//! The permissions of the recovery commands. Each needs the permissions of `status`, and more. They
-//! are kept apart because adding a variant to the public [`super::Purpose`] would break library
-//! users.
+//! The permissions of the recovery commands, which all need more than `status` does.
+//!
+//! These commands have their own enum, because adding a variant to the public [`super::Purpose`]
+//! would break library users.
 
 use super::{ClusterKind, Grants, PathNeed, Purpose, Rule, policy_needs};
 use crate::model::{names::ClusterRef, platform::ApiGroup};
@@ -52,8 +53,8 @@ impl RecoveryPurpose {
         own.iter().chain(policy_needs(Purpose::Status))
     }
 
-    /// Renames the `status` Role in `grants` for this purpose, and adds the rules that the purpose
-    /// needs.
+    /// Turns the `status` Role in `grants` into the Role for this purpose, by renaming it and
+    /// adding the extra rules.
     pub(crate) fn extend(
         self,
         grants: &mut Grants,

@@ -128,7 +128,8 @@ pub(super) struct Releases {
     source: Text,
 }
 
-/// After a server of `since` or later has been the leader, no older server can lead.
+/// An irreversible upgrade: once a server at version `since` or later has been the leader, no older
+/// server can lead.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct IrreversibleStep {
@@ -195,8 +196,8 @@ pub(super) struct Advisories {
     pub(super) ids: List<Text>,
     /// The first release with the fix, for each minor version that received it.
     pub(super) fixed_in: List<Version>,
-    /// What an attacker can do, set only for a serious flaw. Messages always name the advisories
-    /// that have an impact.
+    /// What an attacker can do. Set only for a serious flaw. Messages that summarize advisories
+    /// always name the serious ones.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) impact: Option<Text>,
     source: Text,

@@ -54,8 +54,8 @@ fn crosses(from: &Version, to: &Version, since: &Version) -> bool {
 }
 
 impl Advisories {
-    /// Returns true if `version` lacks the fix. A minor version without a fixed release is
-    /// affected, unless it is newer than every fixed release.
+    /// Returns true if `version` lacks the fix. If its minor version received no fix, `version` is
+    /// affected unless it is newer than every fixed release.
     fn affect(&self, version: &Version) -> bool {
         let fixes = self.fixed_in.iter();
         let own = fixes.clone().filter(|it| it.line() == version.line()).min();
@@ -68,7 +68,8 @@ impl VersionData {
         &BUILT_IN
     }
 
-    /// The built-in facts and those in the text of a user's file, which can only add to them.
+    /// Returns the built-in facts combined with those in `text`, the contents of the user's `file`.
+    /// The file can add facts, but cannot remove any.
     pub(crate) fn with_file(file: &Path, text: &str) -> Result<Self, YamlError> {
         let mut facts = Facts::clone(&BUILT_IN.facts);
         facts.extend(Facts::parse(text)?);
@@ -157,7 +158,8 @@ impl VersionData {
             .collect()
     }
 
-    /// Returns the row that says that this kind of image is published for `from` but not for `to`.
+    /// Returns the matching row if the kind of image that `reference` names is published for `from`
+    /// but not for `to`.
     pub(crate) fn discontinued(
         &self,
         reference: &str,
