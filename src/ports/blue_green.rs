@@ -17,15 +17,18 @@ use crate::model::{
 };
 
 /// Reads and writes the blue and green objects, the public Service, and the status that records
-/// which revision is which. A revision is the hash in the names and labels of one side's
-/// StatefulSet, ConfigMap and volume claims.
+/// which revision is blue and which is green.
+///
+/// A revision is a hash that identifies blue or green. It appears in the names and labels of that
+/// side's StatefulSet, ConfigMap and volume claims.
 #[expect(
     async_fn_in_trait,
     reason = "only called on one thread, by generic code"
 )]
 pub trait Colours {
-    /// Returns the sorted revisions that have a StatefulSet in this cluster. They identify blue
-    /// before the first blue/green upgrade, when the status does not name it yet.
+    /// Returns the sorted revisions that have a StatefulSet in this cluster. Before the first
+    /// blue/green upgrade, the status does not name blue's revision, so baoctl finds it in this
+    /// list.
     async fn revisions(&self, cluster: &Cluster) -> Result<Vec<Revision>, PortError>;
 
     /// The StatefulSet of a revision with its pods; `None` when there is none.
@@ -115,8 +118,8 @@ pub trait Colours {
     ) -> Result<(), PortError>;
 
     /// Empties the self-initialization configuration, so that green's first pod does not initialize
-    /// a separate cluster. The operator restores it within a second of being unpaused
-    /// (`docs/facts/operator.md` P35). Conditional on the resourceVersion of `file`.
+    /// a separate cluster. Once the operator is unpaused, it restores the configuration within a
+    /// second (`docs/facts/operator.md` P35). Conditional on the resourceVersion of `file`.
     async fn empty_self_init(&self, file: &ConfigFile, mode: WriteMode) -> Result<(), PortError>;
 
     /// Replaces the text of a configuration. Conditional on the resourceVersion of `file`.
@@ -161,8 +164,8 @@ pub trait Colours {
     /// `Retain`, the data is lost.
     async fn delete_volume(&self, volume: &Volume, mode: WriteMode) -> Result<(), PortError>;
 
-    /// Writes `status.blueGreen` under the name of the operator's field manager for that field, so
-    /// that the operator can continue from it if it is unpaused (P16).
+    /// Writes `status.blueGreen` with the field manager name that the operator uses for this field.
+    /// If the operator is unpaused, it can then continue from this status (P16).
     async fn publish_colours(
         &self,
         cluster: &Cluster,

@@ -20,8 +20,8 @@ pub trait Clock {
     /// Waits for `duration`.
     async fn sleep(&self, duration: Duration);
 
-    /// Runs blocking work, such as disk I/O, on another thread, so that other tasks continue, above
-    /// all the Lease renewal. With a simulated clock, the work takes no time.
+    /// Runs blocking work, such as disk I/O, on another thread, so that it does not stall the Lease
+    /// renewal and other tasks. With a simulated clock, the work takes no time.
     async fn beside<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,

@@ -68,9 +68,10 @@ impl PortError {
         }
     }
 
-    /// Like `is_transient`, but also accepts `Forbidden` if the call `failed_before` with a
-    /// transient error. An API server that has just come back forbids everything at first
-    /// (`docs/facts/kubernetes.md` K31).
+    /// Returns true if a retry may succeed. Unlike `is_transient`, this includes `Forbidden` if
+    /// `failed_before` is true, meaning that an earlier attempt had a transient error. An API
+    /// server that has just restarted forbids every request at first (`docs/facts/kubernetes.md`
+    /// K31).
     #[must_use]
     pub const fn may_pass(&self, failed_before: bool) -> bool {
         self.is_transient() || (failed_before && matches!(self, Self::Forbidden(_)))

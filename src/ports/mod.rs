@@ -214,8 +214,10 @@ pub trait Checkpoints {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// Stores the run record and sets `spec.paused=true`, in one write. Also removes the stored
-    /// pause request if it equals `answers`, the request that this run takes over.
+    /// Stores the run record and sets `spec.paused=true`, in one write.
+    ///
+    /// `answers` is the pause request that this run supersedes, if any. The same write removes the
+    /// stored pause request if it still equals `answers`.
     async fn begin(
         &self,
         cluster: &Cluster,
@@ -250,8 +252,9 @@ pub trait Checkpoints {
         mode: WriteMode,
     ) -> Result<(), PortError>;
 
-    /// Reports a halt: sets the Degraded condition to True with the reason and, if `status.upgrade`
-    /// exists, sets its failure. Repeating the call with the same time changes only the conditions.
+    /// Reports a halt by setting the Degraded condition to True with the halt's reason. If
+    /// `status.upgrade` exists, also records the failure there. A repeated call with the same `at`
+    /// changes only the conditions.
     async fn publish_halt(
         &self,
         cluster: &Cluster,

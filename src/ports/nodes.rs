@@ -49,8 +49,8 @@ pub trait BaoNodes {
         Err(PortError::unsupported())
     }
 
-    /// Tests whether a standby could become active. A standby that has completed its setup after
-    /// unsealing serves a read itself, while one whose setup failed redirects the read.
+    /// Tests whether a standby could become active, by sending it a read. A standby that completed
+    /// its setup after unsealing serves the read itself. A standby whose setup failed redirects it.
     async fn could_lead(&self, pod: &Pod) -> Result<bool, PortError>;
 
     /// Sends `PUT sys/step-down` to this server, without forwarding. Success only means that the
@@ -62,13 +62,15 @@ pub trait BaoNodes {
     /// error the outcome is unknown, so read the membership again.
     async fn promote(&self, leader: &Pod, id: &PodName) -> Result<(), PortError>;
 
-    /// Like `promote`, but demotes the member. A leader keeps its vote until it loses leadership.
-    /// An id that is not a member may still be recorded, and a later member with that id then
-    /// remains a non-voter (`docs/facts/openbao.md` O24).
+    /// Like `promote`, but demotes the member to non-voter. A demoted leader keeps its vote until
+    /// it loses leadership.
+    ///
+    /// OpenBao may record the request even if `id` is not a member. A server that joins later with
+    /// that id then remains a non-voter (`docs/facts/openbao.md` O24).
     async fn demote(&self, leader: &Pod, id: &PodName) -> Result<(), PortError>;
 
-    /// Reads autopilot's summary from the leader. `membership` includes this summary only if it had
-    /// to use the autopilot state because the token cannot read the Raft configuration.
+    /// Reads autopilot's summary from the leader. The result of `membership` includes this summary
+    /// only as a fallback, when the token cannot read the Raft configuration.
     async fn autopilot(&self, leader: &Pod) -> Result<Autopilot, PortError>;
 
     /// Asks the leader, without forwarding, to remove a member immediately. The removed server
@@ -82,8 +84,9 @@ pub trait BaoNodes {
     /// [`PortError::Invalid`] if the token can do neither.
     async fn touch(&self, leader: &Pod) -> Result<(), PortError>;
 
-    /// Sends the write of `touch` to a standby, to test that the standby forwards writes to the
-    /// leader. Health checks, member lists and reads succeed even if forwarding is broken.
+    /// Sends the same write as `touch`, but to a standby, to test that the standby forwards writes
+    /// to the leader. Only a write can show this: health checks, member lists and reads succeed
+    /// even if forwarding is broken.
     async fn forward(&self, standby: &Pod, leader: &Pod) -> Result<(), PortError>;
 
     /// Downloads a Raft snapshot from the leader, verifies each entry of the archive, and stores it

@@ -103,8 +103,8 @@ pub(crate) trait RepairKube {
 #[derive(Clone)]
 pub(crate) struct TemporaryRoot {
     pub(crate) token: SecretString,
-    /// Whether the temporary cluster has the snapshot's seal key. This is assumed with auto-unseal.
-    /// A new Shamir seal never has it.
+    /// Whether the temporary cluster has the same seal key as the snapshot. With auto-unseal,
+    /// baoctl assumes that it does. A new Shamir seal always has a different key.
     pub(crate) seal: SealKey,
 }
 

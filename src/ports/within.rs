@@ -28,9 +28,11 @@ pub fn within<T, C: Clock>(
     within_or(clock, limit, call, overdue)
 }
 
-/// Like `within`, for a call with any result type: on timeout, `otherwise` builds the result from
-/// the timeout message. The call is boxed first, so that the returned future holds one pointer
-/// instead of several copies of the call.
+/// Like `within`, for a call with any result type. On timeout, `otherwise` builds the result from
+/// the timeout message.
+///
+/// The call is boxed to keep the returned future small. Unboxed, the future would reserve space for
+/// several copies of the call.
 pub fn within_or<T, C: Clock>(
     clock: &C,
     limit: Duration,
