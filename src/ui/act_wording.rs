@@ -48,8 +48,8 @@ pub(super) fn begun(action: &Action, verbose: bool) -> String {
     }
 }
 
-/// The message for a completed action. Returns `None` for actions that other messages report, and
-/// for routine bookkeeping, some of which is shown if `verbose` is set.
+/// Returns the message for a completed action, or `None` if other messages report the action.
+/// Routine bookkeeping also has no message, although `verbose` shows some of it.
 pub(super) fn done(action: &Action, verbose: bool) -> Option<String> {
     Some(match action {
         Action::Hold { .. }

@@ -88,8 +88,8 @@ impl Renderer for Background {
         }
     }
 
-    /// Does not wait for the output, because a blocked reader would then keep the command from
-    /// handling a request to exit.
+    /// Returns without waiting for the output to be written. If it waited, a blocked pipe or
+    /// terminal would keep the command from handling a request to exit.
     fn close(&mut self, result: &Document) -> io::Result<()> {
         // The channel has capacity for the only result that is ever sent.
         let _ = self.result.try_send(result.clone());

@@ -10,8 +10,8 @@ pub(super) fn told(status: &UpgradeStatus) -> Option<String> {
         let phase = status.phase.as_deref().filter(|_| !degraded)?;
         return Some(format!("reports {phase} and not Degraded, but {risk}"));
     }
-    // A halted run leaves Degraded set until it is resumed, so Degraded is no contradiction while a
-    // run is unfinished.
+    // A halted run leaves Degraded set until it is resumed. So Degraded on a healthy cluster is a
+    // contradiction only if there is no unfinished run.
     let serves = health.unseen.is_none() && health.serving == health.voters;
     (degraded && serves && status.run.is_none())
         .then(|| "reports Degraded, but all voters are up".to_owned())

@@ -6,8 +6,8 @@ use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::report::{Case, End};
 
-/// Returns the XML. It has a test suite for each category of checks, one for the pods or for each
-/// wave of a fleet, and one for the command itself.
+/// Returns the JUnit XML. Each category of checks is a test suite. So are the pods (or, for a
+/// fleet, each wave) and the command itself.
 ///
 /// # Errors
 /// When it cannot be written as XML.

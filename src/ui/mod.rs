@@ -202,7 +202,8 @@ impl Screen {
         self.progress().is_some()
     }
 
-    /// Returns true if a live view is drawn on the terminal. Log lines would corrupt it.
+    /// Returns true if a live view is drawn on the terminal. Log lines must not be printed then,
+    /// because they would corrupt the view.
     #[must_use]
     pub fn is_live(self) -> bool {
         self.progress == Progress::Auto && self.err.terminal && self.format != Format::Ndjson

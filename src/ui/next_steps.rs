@@ -34,8 +34,9 @@ impl<'a> Steps<'a> {
         self
     }
 
-    /// Prints each description after `front`, and its command below it after `indent`.
-    /// Commands are never wrapped, because the line breaks would be pasted too.
+    /// Prints each step's description with the prefix `front`, and its command on the next line
+    /// with the prefix `indent`. Commands are never wrapped, because a user who copies one would
+    /// also copy the line breaks.
     pub(super) fn write(
         &self,
         out: &mut dyn Write,

@@ -145,8 +145,8 @@ fn upgraded(out: &mut dyn Write, look: Look, result: &UpgradeResult) -> io::Resu
         let all = result.pods.len();
         let verified = |pod: &&PodResult| pod.timings.total_ms() == 0;
         let replaced = all - result.pods.iter().filter(verified).count();
-        // A pod without timings was only verified: it was already upgraded, or this is a blue/green
-        // run.
+        // A pod without timings was verified but not replaced. Either it was already upgraded, or
+        // this is a blue/green run.
         let pods = if result.resumed && replaced == 0 {
             format!("{} verified", count(all as u64, "pod"))
         } else if result.resumed {
@@ -212,8 +212,8 @@ fn so_far(run: &UpgradeResult) -> Vec<String> {
     }
     let halted_for = run.halt.as_ref().and_then(|halt| halt.pod.as_ref());
     let done = run.pods.iter().map(|done| &done.pod);
-    // Omit a completed pod that no longer runs the target version. It may have been recreated on
-    // the old one.
+    // Omit a completed pod that no longer runs the target version, for example because it was
+    // recreated with the old version.
     let to = run.to.as_ref().map(ToString::to_string);
     let left = |pod: &PodName| {
         let mut versions = run.health.iter().flat_map(|health| &health.versions);

@@ -23,8 +23,9 @@ use super::{
     worth_telling::WorthTelling,
 };
 
-/// Writes lines with UTC timestamps. In live mode, they appear above a status line. That line first
-/// appears when the run starts, acts or waits, so it does not overlap the confirmation prompt.
+/// Writes progress lines with UTC timestamps. In live mode, they appear above a status line. The
+/// status line is not drawn until the run starts, acts or waits, so that it does not cover the
+/// confirmation prompt.
 #[derive(Debug)]
 pub struct Plain<W> {
     out: W,
@@ -35,8 +36,8 @@ pub struct Plain<W> {
     shown: Vec<Blocker>,
     /// The pod problems that were already printed during the current wait.
     troubles: BTreeSet<String>,
-    /// The start time and line of the current wait, held back until the wait has lasted for
-    /// `SHORT`.
+    /// The start time of the current wait, and the line that reports it. The line is printed only
+    /// once the wait has lasted for `SHORT`.
     wait: Option<(Timestamp, String)>,
     /// Filters out routine events. `None` with `-v`.
     worth: Option<WorthTelling>,
@@ -99,8 +100,8 @@ impl<W: Write> Plain<W> {
         let mut lines = Vec::new();
         let look = self.look;
         match &event.event {
-            // The wait is over, so drop its held-back line. A preflight means that a new process
-            // has started, so any pending wait belonged to the previous one.
+            // The wait is over, so discard its unprinted line. `PreflightDone` counts because it
+            // means that a new process has started, so any wait belonged to the previous process.
             EventKind::ActionStarted { .. }
             | EventKind::PreflightDone { .. }
             | EventKind::PodDone { .. } => self.wait = None,
@@ -147,7 +148,8 @@ impl<W: Write> Plain<W> {
                     writeln!(lines, "{line}")?;
                     write_remedies(&mut lines, look, blockers)?;
                 } else if another && !self.live && !blockers.is_empty() {
-                    // Use the time at which the line becomes due, so that timestamps stay in order.
+                    // This line is printed only after `SHORT`. Stamp it with that later time, so
+                    // that the timestamps stay in order.
                     let told_at = self.stamp(event.at + SHORT);
                     self.wait = Some((event.at, look.line(&told_at, Tone::Faint, &text)));
                 }

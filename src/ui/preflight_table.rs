@@ -73,8 +73,9 @@ pub fn notable(out: &mut dyn Write, look: Look, findings: &[Finding]) -> io::Res
         .try_for_each(|(finding, blocked)| row(out, look, finding, blocked, width))
 }
 
-/// Shortens the result of a run that failed preflight, for a screen that already shows the
-/// findings: the error then only names the checks. Returns `None` for any other result.
+/// If `result` is a run that failed preflight, returns a copy whose error only names the failed
+/// checks, for use when their findings are already on the screen. Returns `None` for any other
+/// result.
 #[must_use]
 pub fn without_repetition(result: &Document) -> Option<Document> {
     let Document::UpgradeResult(run) = result else {

@@ -47,13 +47,15 @@ pub fn consent(
     if !can_ask() {
         return Err(PromptError::NeedsTerminal);
     }
-    // Do not lock stderr: if a signal interrupts the prompt, its message is also written there.
+    // Do not lock stderr, because baoctl must still be able to write there if a signal interrupts
+    // the prompt.
     let (mut input, mut out) = (io::stdin().lock(), io::stderr());
     ask(question, word, look, &mut input, &mut out)
 }
 
-/// Prompts on the given streams. The question should name the target. Only `y` or `yes` confirms,
-/// or only `word` if one is given. An empty line or end of input declines.
+/// Prompts on the given streams. The question should name the target. If `word` is given, the user
+/// must type it to confirm. Otherwise `y` or `yes` confirms. Any other answer declines, including
+/// an empty line or end of input.
 ///
 /// # Errors
 /// When the terminal cannot be read or written.

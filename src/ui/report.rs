@@ -16,7 +16,8 @@ use super::document::{Document, FleetReport, MemberFailure, UpgradeResult};
 /// The prefix of the suite name for a fleet wave.
 pub(super) const WAVE: &str = "wave ";
 
-/// Collects what the result document lacks: the checks that passed and the pods that were planned.
+/// Collects from a command's events what a report needs but the result document lacks: the checks
+/// that passed, and the pods that were planned.
 #[derive(Debug, Clone, Default)]
 pub struct Report {
     findings: Vec<Finding>,
@@ -237,8 +238,8 @@ fn command(document: &Document, told: bool) -> Case {
     Case {
         end: match code {
             ExitCode::Ok => End::Passed,
-            // A pause or a declined prompt is what the user asked for, unless there is also an
-            // error.
+            // The user chose to pause or to decline the prompt, so without an error this is not a
+            // failure.
             ExitCode::Paused | ExitCode::Declined if error.is_none() => End::Skipped,
             _ if told => End::Skipped,
             _ => End::Failed(error.map_or(code.outcome(), |error| &error.code).to_owned()),

@@ -11,7 +11,8 @@ pub(crate) struct RunText {
     /// the cluster".
     pub(crate) after_safe_stop: &'static str,
     pub(crate) after_forced_exit: &'static str,
-    /// The text of the `paused` row in `status` if the run needs the operator paused and it is not.
+    /// The text of the `paused` row in `status` when the operator should be paused for the run, but
+    /// is not.
     pub(crate) missing_pause: Option<&'static str>,
 }
 

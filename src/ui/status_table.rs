@@ -287,7 +287,8 @@ fn gone(driver: &SilentDriver) -> String {
     )
 }
 
-/// The `paused` row, shown if the operator is paused or if an unfinished run needs it to be.
+/// Returns the `paused` row. It is shown if the operator is paused, or should be paused for an
+/// unfinished run.
 fn paused(status: &UpgradeStatus) -> Option<(Tone, String)> {
     if status.paused == Some(true) {
         return Some((Tone::Notice, unpausing(status)));

@@ -8,7 +8,8 @@ use crate::model::{ci_commands::escape_text, finding::Verdict};
 
 use super::columns::Columns;
 
-/// The indentation of text whose prefix is so long that it is printed on its own line.
+/// The indentation that `Look::line` gives the text when a long prefix is printed on a line of its
+/// own.
 const ALONE: usize = 6;
 
 /// The display settings of stdout or stderr.
@@ -38,7 +39,7 @@ pub enum Detail {
     Wide,
 }
 
-/// The color or emphasis of a text. The text must convey its meaning without it.
+/// The color or emphasis of a text. The text must also be understandable without this styling.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Tone {
     /// Unstyled text.

@@ -53,9 +53,9 @@ pub fn write<const N: usize>(
     Ok(())
 }
 
-/// Like [`write()`], but if the rows do not fit even without the spare columns, prints the values
-/// of column `group` as headings instead. This is for context names, which can be longer than the
-/// rest of the row.
+/// Like [`write()`], but if the rows are still too wide without the `spare` columns, removes column
+/// `group` and prints its values as headings above their rows. This is meant for context names,
+/// which can be longer than the rest of the row.
 pub(super) fn write_grouped<const N: usize>(
     out: &mut dyn Write,
     look: Look,

@@ -23,8 +23,8 @@ pub struct Watched {
     last: Option<Summary>,
 }
 
-/// The status without its Raft lags and Lease age, and each problem's id and pods. A status is
-/// written again only if this changes.
+/// What is compared to decide whether a status has changed and must be written again: the status
+/// without its Raft lags and Lease age, plus the id and pods of each problem.
 type Summary = (Document, Vec<(ProblemId, Vec<PodName>)>);
 
 impl Watched {

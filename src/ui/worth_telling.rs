@@ -11,8 +11,8 @@ use crate::{
 /// leader after a step-down, and a write that fails once and then succeeds.
 #[derive(Debug, Default)]
 pub(super) struct WorthTelling {
-    /// The unfinished pods that this run is replacing or has created. Their state changes are
-    /// routine.
+    /// The pods that this run is replacing or has created, until they are done. Their state changes
+    /// are routine.
     expected: BTreeSet<PodName>,
     /// The newly created pods that have not caught up yet.
     created: BTreeSet<PodName>,
@@ -25,8 +25,9 @@ pub(super) struct WorthTelling {
     failures: BTreeMap<String, (String, u32)>,
 }
 
-/// A failing action is retried every second or two. Print its second failure, and then one in this
-/// many, which is about one a minute.
+/// The number of failures between two reports of a failing action. The second failure is printed,
+/// and then every 40th. An action is retried every second or two, so that is about one line a
+/// minute.
 const TOLD_AGAIN: u32 = 40;
 
 impl WorthTelling {
@@ -48,7 +49,8 @@ impl WorthTelling {
             EventKind::ActionFailed { action, error } => {
                 let (known, times) = self.failures.entry(action.to_string()).or_default();
                 if known != error {
-                    // Restart the count so that a changed error is printed immediately.
+                    // Make a changed error count as the second failure, which is printed. An
+                    // action's very first failure still counts as the first.
                     *times = (*times).min(1);
                     known.clone_from(error);
                 }

@@ -29,8 +29,8 @@ pub struct CheckList {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Check {
-    /// The check's id, as `--only` and `--ignore-check` accept it, with the category before the
-    /// dot.
+    /// The id of the check, which `--only` and `--ignore-check` accept. The part before the dot is
+    /// the check's category.
     pub id: String,
     /// The condition that must be true for the check to pass.
     pub asks: String,

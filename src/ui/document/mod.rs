@@ -358,8 +358,9 @@ impl Document {
         self
     }
 
-    /// Returns true if human-readable output shows an error on stderr instead of a result. A
-    /// `preflight` report with failed checks counts as a result, but a halted run does not.
+    /// Returns true if the human-readable output for this document is an error on stderr, rather
+    /// than a result. For example, a halted run is shown as an error, but a `preflight` report with
+    /// failed checks is shown as a result.
     #[must_use]
     pub fn is_failure(&self) -> bool {
         match self {

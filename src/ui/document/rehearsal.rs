@@ -28,8 +28,9 @@ pub struct Rehearsal {
     pub lost: u64,
     /// The longest time without an acknowledged write, in milliseconds.
     pub longest_gap_ms: u64,
-    /// Whether the operator was unpaused while baoctl was down or disconnected and no partition
-    /// protected the pods, in which case the pod replacements that follow are not checked.
+    /// Whether the operator was free to replace pods without baoctl. This happens if the operator
+    /// is unpaused while baoctl is down or disconnected, and no StatefulSet partition protects the
+    /// pods. The pod replacements that follow are not checked against the invariants.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub exposed: bool,
     /// The planned faults, split by whether they took effect.
@@ -135,8 +136,9 @@ pub struct RehearsalReport {
     /// The results of `--crashes`, if it was passed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub crashes: Option<CrashTally>,
-    /// The number of rehearsals in which the operator was unpaused while baoctl was down or
-    /// disconnected and no partition protected the pods.
+    /// The number of rehearsals in which the operator was free to replace pods without baoctl. This
+    /// happens if the operator is unpaused while baoctl is down or disconnected, and no StatefulSet
+    /// partition protects the pods.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub exposed: u64,
     /// The number of times that baoctl was killed.
@@ -193,11 +195,11 @@ pub struct CrashTally {
     /// The number of crash points, three for each write: before the request, before the response
     /// and after the response.
     pub points: u64,
-    /// The number of crashes that led to the same final state as a run without a crash, or to the
-    /// same exit code if `endsOnly` is true.
+    /// The number of crashes after which the final state was the same as in a run without a crash.
+    /// If `endsOnly` is true, only the exit code has to be the same.
     pub same: u64,
-    /// Whether only exit codes were compared, because the state after a rollback depends on how far
-    /// the upgrade had progressed.
+    /// Whether only exit codes were compared. Final states are not compared for a rollback, because
+    /// its final state depends on how far the upgrade had progressed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub ends_only: bool,
     /// The number of crashes after which baoctl had to be run more than once, for example because

@@ -69,7 +69,7 @@ pub struct UpgradeResult {
     pub image: Option<String>,
     /// The order in which the pods are replaced.
     pub order: Option<Order>,
-    /// The results of the preflight checks that neither passed nor were skipped.
+    /// The results of the preflight checks, excluding those that passed or were skipped.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub findings: Vec<Finding>,
     /// The pods that this invocation replaced or verified, in the order in which they finished.

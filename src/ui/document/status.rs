@@ -53,8 +53,8 @@ pub struct UpgradeStatus {
     pub phase: Option<String>,
     /// Whether the operator is paused for this cluster (`spec.paused`).
     pub paused: Option<bool>,
-    /// The voters, possibly including the leader, that Kubernetes would replace if the operator
-    /// were unpaused during the unfinished run.
+    /// The voters that Kubernetes would replace if the operator were unpaused during the unfinished
+    /// run. The leader can be among them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub replaced_by_unpausing: Vec<PodName>,
     /// A user's request to pause the run.
@@ -82,7 +82,8 @@ pub struct UpgradeStatus {
     /// outdated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub template: Option<TemplateStatus>,
-    /// The storage type, if it is not Raft, in which case no leader or quorum is reported.
+    /// The storage type, present only if it is not Raft. For such a cluster, no leader or quorum is
+    /// reported.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub storage: Option<String>,
     /// The Degraded condition, if its status is True.
@@ -146,8 +147,8 @@ pub struct TemplateStatus {
     /// Whether Kubernetes replaces outdated pods automatically, because the update strategy is not
     /// `OnDelete`.
     pub rolls_by_itself: bool,
-    /// The newest version that a voter runs, present only if the template has an older version, so
-    /// that a restart would downgrade the pod.
+    /// The newest version that any voter runs. Present only if the template has an older version,
+    /// which means that restarting that voter would downgrade it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub downgrades_from: Option<Version>,
     /// The pods that match the template, but started before their configuration changed.
@@ -280,9 +281,9 @@ impl UpgradeStatus {
         view
     }
 
-    /// Replaces a pod's state with the problem that the assessment found, for the problems that a
-    /// server's own health report does not show. Also clears the role and lag of a server that is
-    /// not a member of this Raft cluster.
+    /// Corrects the pod rows with the assessment, which finds problems that a server's own health
+    /// report does not show. Such a problem replaces the pod's `state`. If the server is not a
+    /// member of this Raft cluster, its role and lag are also cleared.
     pub(crate) fn correct_pods(&mut self, assessment: &Assessment) {
         for (row, server) in self.pods.iter_mut().filter_map(|row| {
             let server = assessment.servers.iter().find(|it| it.pod == row.pod)?;

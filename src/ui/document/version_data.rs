@@ -10,7 +10,7 @@ use crate::model::version_data::VersionData;
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct VersionDataUse {
-    /// The date of the data, after which releases and advisories are unknown to baoctl.
+    /// The date of the data. baoctl does not know about later releases and advisories.
     pub(crate) as_of: Date,
     /// The file that was passed with `--version-data`.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -14,15 +14,15 @@ use super::{LiveView, NoReturn};
 
 /// The minimum number of rows for the pod table, however short the terminal is.
 const FEWEST: usize = 3;
-/// The maximum number of lines that a wrapped text can take. The first limit applies to the heading
-/// and to the cluster line, and the second to the description of the current wait.
+/// The maximum number of lines after wrapping: 2 each for the heading and the cluster line, and 3
+/// for the description of the current wait.
 const MOST: (usize, usize) = (2, 3);
 /// On a terminal with fewer rows than this, text is truncated to one line instead of wrapped.
 const LOW: usize = 12;
 
 impl LiveView {
-    /// Returns the view's lines for a terminal of this size. There are fewer lines than `rows`,
-    /// unless the terminal is too short for the minimal view.
+    /// Returns the view's lines for a terminal of this size. The view leaves at least one of the
+    /// `rows` free, unless the terminal is too short for the minimal view.
     #[must_use]
     pub fn lines(&self, look: Look, columns: usize, rows: usize) -> Vec<String> {
         let low = rows < LOW;

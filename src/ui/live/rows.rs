@@ -24,8 +24,8 @@ struct Row {
 }
 
 impl LiveView {
-    /// Returns the table's lines. If they exceed `room`, the rows at either end are replaced by a
-    /// count.
+    /// Returns the table's lines. If there are more than `room`, rows are hidden at the top or the
+    /// bottom, and a line such as `… 3 pods after` takes their place.
     pub(super) fn table(&self, look: Look, columns: usize, room: usize) -> Vec<String> {
         let narrow = columns < NARROW;
         let rows = self.pods.iter().map(|pod| self.row(look, narrow, pod));
