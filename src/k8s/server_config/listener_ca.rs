@@ -14,9 +14,9 @@ use crate::{
 };
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Returns the PEM certificates to trust, and the Secret name and key that each came from. They
-    /// are the listener's own certificate, because many Secrets hold no CA, followed by the first
-    /// CA that can be read.
+    /// Returns a PEM bundle of the certificates to trust, and the Secret name and key that each
+    /// came from. The bundle starts with the listener's own certificate, because many Secrets hold
+    /// no CA. The first CA that can be read, if any, follows it.
     pub(crate) async fn listener_ca(
         &self,
         endpoints: &Endpoints,
@@ -75,7 +75,7 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-/// The Secret and key that provide a file of the container.
+/// Returns the name and key of the Secret that is mounted at the path `file` in the container.
 fn secret_file(container: &Container, volumes: &[Volume], file: &str) -> Option<(String, String)> {
     let mounts = container.volume_mounts.iter().flatten();
     let mounts =

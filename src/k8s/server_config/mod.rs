@@ -1,4 +1,5 @@
-//! Reads the effective configuration of the running servers and of their template.
+//! Reads the effective configuration of the running servers, and the configuration that new pods
+//! would get from the pod template.
 
 mod decode;
 mod details;
@@ -102,8 +103,7 @@ impl<C: Clock + 'static> Kube<C> {
                 found = Some(Launch { copy, ..*now }.describe(sources));
             }
             let changed = found.iter().flat_map(|found| &found.changed);
-            // Report only the sources that still exist, because a restart cannot apply a deleted
-            // one.
+            // Leave deleted sources out of the changed ones: a restart could not load them.
             let changed = changed.filter(|source| matches!(sources.get(source), Some(Ok(Some(_)))));
             let changed_since_start = changed.map(ToString::to_string).collect();
             let (running, running_details) = found.map(|it| (it.config, it.details)).unzip();
@@ -135,15 +135,17 @@ impl<C: Clock + 'static> Kube<C> {
         self.server_details.borrow().clone()
     }
 
-    /// Reads the configuration file that a running server was started with from its container.
-    /// After `helm upgrade` has overwritten the ConfigMap, no API reports the server's Raft path.
+    /// Reads the configuration file that a running server started with, by running `cat` in its
+    /// container. Once `helm upgrade` has overwritten the ConfigMap, this is the only way to find
+    /// the server's Raft path, because no API reports it.
     async fn read_copy(&self, pod: &str) -> Result<String, String> {
         let read = self.exec(pod, &["cat", CHART_COPY]).await;
         read.map_err(|error| format!("reading {CHART_COPY} through pods/exec failed: {error}"))
     }
 }
 
-/// Describes how the current pod was started. `next` describes its replacement.
+/// Returns the launch settings of the existing pod, or `None` if there is no pod. `next` holds the
+/// settings that its replacement would have.
 fn running<'a>(next: &Launch<'a>, started: Option<Timestamp>) -> Option<Launch<'a>> {
     let spec = next.pod?.spec.as_ref()?;
     Some(Launch {
@@ -154,9 +156,9 @@ fn running<'a>(next: &Launch<'a>, started: Option<Timestamp>) -> Option<Launch<'
     })
 }
 
-/// When a server read its configuration, or `None` if it is not running. Unless the container has
-/// restarted, this is the pod's creation time, which comes from the same clock as a ConfigMap's
-/// timestamps.
+/// Returns when a server read its configuration, or `None` if it is not running. After a container
+/// restart, this is the container's start time. Otherwise it is the pod's creation time, which
+/// comes from the same clock as the ConfigMap timestamps that it is compared with.
 fn started(workload: &Workload, name: &PodName) -> Option<Timestamp> {
     let pod = workload.pods.iter().find(|pod| pod.pod.name == *name)?;
     match pod.container {
@@ -166,8 +168,9 @@ fn started(workload: &Workload, name: &PodName) -> Option<Timestamp> {
     }
 }
 
-/// The volumes that the StatefulSet controller gives a pod. A claim template overrides a volume of
-/// the same name, so the claims come first, where a search by name finds them.
+/// Returns the volumes that the StatefulSet controller gives a pod. A claim template overrides a
+/// volume of the same name. The claims are therefore listed first, so that a search by name finds
+/// the claim.
 fn volumes_of(set: &StatefulSet, pod: &PodName) -> Vec<Volume> {
     let Some(spec) = &set.spec else {
         return Vec::new();

@@ -78,8 +78,8 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-/// The start of a `Gap::Unreadable` message that means a failed request, which a retry may fix.
-/// `Gap` is public API, so this case has no variant of its own.
+/// The prefix that marks a `Gap::Unreadable` message as a failed request, which a retry may fix. A
+/// prefix is used instead of a new variant because `Gap` is public API.
 const READING: &str = "reading";
 
 pub(super) fn failed_read(gap: &Gap) -> Option<PortError> {

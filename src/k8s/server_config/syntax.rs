@@ -6,10 +6,11 @@ pub(super) use super::decode::Body;
 use super::{decode::decode, hcl};
 use crate::model::server_config::{Listener, Plugin, ServerConfig};
 
-/// Applies a file to `config` in the way the server merges several files.
+/// Merges the settings of one file into `config`, in the same way as OpenBao merges its
+/// configuration files.
 ///
 /// # Errors
-/// Why OpenBao would reject the file. The text is never quoted, because it can hold credentials.
+/// OpenBao would reject the file. The error never quotes the file, which can hold credentials.
 pub(super) fn merge(text: &str, config: &mut ServerConfig) -> Result<(), String> {
     let file = parse(text)?;
     let storage = only_block(&file, &["storage", "backend"])?;
@@ -59,8 +60,8 @@ pub(crate) fn parse(text: &str) -> Result<Body, String> {
     hcl::parse(text).map(decode)
 }
 
-/// Returns the label and body of a block, under the first of `names` that the file uses. Fails if
-/// the block is repeated.
+/// Returns the label and body of a block that may appear only once, and fails if it is repeated.
+/// `names` are alternative names for the block, in order of preference.
 fn only_block<'a>(file: &'a Body, names: &[&str]) -> Result<Option<(&'a str, &'a Body)>, String> {
     let Some(name) = names.iter().find(|name| file.contains_key(**name)) else {
         return Ok(None);
@@ -72,7 +73,8 @@ fn only_block<'a>(file: &'a Body, names: &[&str]) -> Result<Option<(&'a str, &'a
     }
 }
 
-/// Iterates over the bodies of a block, which is an object, or a list of objects if it is repeated.
+/// Iterates over the bodies of a parsed block. `value` is an object if the block appears once, and
+/// a list of objects if it is repeated.
 pub(super) fn bodies(value: &Value) -> impl Iterator<Item = &Body> {
     let values = value
         .as_array()
@@ -80,7 +82,8 @@ pub(super) fn bodies(value: &Value) -> impl Iterator<Item = &Body> {
     values.iter().filter_map(Value::as_object)
 }
 
-/// The blocks of one type, each with its first label.
+/// Returns the first label and the body of each block of type `block`. For `listener "tcp" {}`, the
+/// type is `listener` and the label is `tcp`.
 pub(super) fn labelled<'a>(
     file: &'a Body,
     block: &str,

@@ -59,7 +59,7 @@ impl Projection {
         }
     }
 
-    /// The key that provides a path within the volume.
+    /// Returns the ConfigMap or Secret key that is mounted at `path` within the volume.
     pub(super) fn key_of<'a>(&'a self, path: &'a str) -> &'a str {
         let item = self.items.iter().flatten().find(|item| item.path == path);
         item.map_or(path, |item| &item.key)
@@ -74,8 +74,9 @@ impl Projection {
     }
 }
 
-/// Returns the ConfigMaps and Secrets of the volume that holds `path`, and the path within that
-/// volume. Returns `None` if no such volume holds it.
+/// Finds the volume that holds the container path `path`. Returns the volume's ConfigMaps and
+/// Secrets, and the path relative to the volume. Returns `None` if there is no such volume, or if
+/// it has no ConfigMap or Secret.
 pub(super) fn projected(
     path: &str,
     container: &Container,
