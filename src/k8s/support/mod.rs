@@ -25,8 +25,8 @@ pub(crate) struct Collection {
     /// Objects by kind, without the fields that can hold credentials.
     pub(crate) objects: Parts<Vec<Value>>,
     pub(crate) logs: Parts<String>,
-    /// Holds the credentials that were removed from the objects, to remove them from other texts
-    /// too.
+    /// Remembers the credentials that were removed from `objects`, so that it can also remove them
+    /// from logs and other text.
     pub(crate) redactor: Redactor,
 }
 
@@ -41,8 +41,8 @@ impl Collection {
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Reads whatever the user may read. `limit` applies to each read, and Secrets are never
-    /// requested.
+    /// Reads the cluster's objects and logs, as far as the user's permissions allow. Never requests
+    /// Secrets. `limit` is the timeout for each read.
     pub(crate) async fn collect(
         &self,
         cluster: &Cluster,

@@ -60,8 +60,8 @@ impl<C: Clock + 'static> Kube<C> {
         reads.push(("leases", self.lease_path()));
         let reads = reads.iter().map(|(resource, path)| async move {
             let mut found = self.objects_at(resource, path, limit).await;
-            // If listing fails, get the servers' ConfigMap by name. The Role from `baoctl rbac`
-            // allows only that.
+            // If listing ConfigMaps fails, get the servers' ConfigMap by name. The Role from
+            // `baoctl rbac` allows that request, but not a list.
             if *resource == "configmaps" && found.is_err() {
                 let path = names::core_path(namespace, resource, &cluster.config_map());
                 found = self.objects_at(resource, &path, limit).await.or(found);

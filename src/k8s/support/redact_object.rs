@@ -83,8 +83,8 @@ fn fields(value: &mut Value) -> impl Iterator<Item = (&String, &mut Value)> {
     value.as_object_mut().into_iter().flatten()
 }
 
-/// Calls `visit` for each field of an object with the field's name, or for each item of a list with
-/// `key`.
+/// Calls `visit` with the name and value of each child of `value`. List items have no name, so they
+/// get `key`, the name of the list.
 fn descend(key: &str, value: &mut Value, mut visit: impl FnMut(&str, &mut Value)) {
     match value {
         Value::Array(items) => items.iter_mut().for_each(|item| visit(key, item)),
@@ -118,8 +118,9 @@ fn variable(variable: &mut Value, redactor: &mut Redactor) {
     }
 }
 
-/// Replaces a ConfigMap entry with its parsed and redacted settings, which also drops its comments.
-/// Redacts the whole entry if it is not a server configuration or its name suggests a credential.
+/// Replaces the text of a ConfigMap entry with its parsed and redacted settings. Parsing also drops
+/// the file's comments. If the entry is not a server configuration, or its name suggests a
+/// credential, redacts the whole entry instead.
 fn config_file(name: &str, file: &mut Value, redactor: &mut Redactor) {
     match file.as_str().map(parse_config) {
         Some(Ok(body)) if !body.is_empty() && !is_sensitive(name) => {

@@ -1,4 +1,5 @@
-//! Removes the credentials that a cluster's objects contain from the texts of a support bundle.
+//! Redacts the text of a support bundle, including credentials that were found in the cluster's
+//! objects.
 
 use std::collections::BTreeSet;
 
