@@ -35,8 +35,8 @@ pub(crate) fn strictest(
 fn parse(budget: &PodDisruptionBudget, replicas: u32) -> DisruptionBudget {
     let status = budget.status.clone().unwrap_or_default();
     let is_current = status.observed_generation >= budget.metadata.generation;
-    // Count at least `replicas` pods: with an integer minAvailable, expectedPods counts only the
-    // pods that exist now.
+    // `expectedPods` can be too low: with an integer `minAvailable`, it counts only the pods that
+    // exist now. Use `replicas` if that is higher.
     let pods = i64::from(status.expected_pods).max(replicas.into());
     DisruptionBudget {
         name: clean(&budget.name_any()),

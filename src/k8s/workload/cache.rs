@@ -1,5 +1,5 @@
-//! Caches the parsed form of each StatefulSet, because most observations find the same objects in
-//! the watch caches again.
+//! Caches the parsed form of each StatefulSet. Most observations get unchanged objects from the
+//! watch caches, so there is no need to parse them again.
 
 use std::{cell::RefCell, rc::Rc};
 
@@ -12,8 +12,8 @@ use crate::{model::workload::Workload, ports::PortError};
 #[derive(Default)]
 pub(crate) struct WorkloadCache(RefCell<Vec<Entry>>);
 
-/// A parsed StatefulSet and the objects that it came from. Entries are matched by pointer, so each
-/// keeps its objects alive to prevent reuse of their addresses.
+/// A parsed StatefulSet and the objects that it was parsed from. Lookups compare the objects by
+/// pointer. Holding them here prevents a new object from being allocated at the same address.
 struct Entry {
     set: Rc<StatefulSet>,
     pods: Vec<Rc<Pod>>,

@@ -45,8 +45,8 @@ impl<C: Clock + 'static> Kube<C> {
     ) -> PodEvidence {
         let mut log = Vec::new();
         let name = pod.pod.name.as_str();
-        // A panic is followed by hundreds of lines, so read much more of the server's log than of
-        // another container's.
+        // Read much more of the server's log than of another container's, because the server prints
+        // hundreds of lines after a panic message.
         let (container, restarts, size) = match container {
             None => (CONTAINER, pod.restarts, SEARCHED),
             Some(other) => (other.name.as_str(), other.restarts, (LINES, BYTES)),
@@ -85,8 +85,8 @@ impl<C: Clock + 'static> Kube<C> {
             .collect()
     }
 
-    /// Returns the lines that contain `text` in the end of the server's log, as limited by
-    /// `SEARCHED`.
+    /// Searches the end of the server's log, and returns the lines that contain `text`. `SEARCHED`
+    /// limits how much of the log is read.
     pub(crate) async fn find_in_log(&self, pod: &workload::Pod, text: &str) -> Vec<String> {
         let log = self.read_log(pod.pod.name.as_str(), CONTAINER, false, SEARCHED);
         let found = log.await;
@@ -130,10 +130,10 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-/// The end of a container's log, limited in lines and bytes.
+/// Returns the end of a container's log, limited to `lines` lines and `bytes` bytes.
 ///
-/// The kubelet applies the byte limit from the oldest line, which cuts off the newest. In that
-/// case, this requests fewer lines until the last line fits.
+/// If the requested lines exceed the byte limit, the kubelet cuts off the newest ones. This
+/// function then retries with fewer lines until the response includes the last line.
 pub(crate) async fn log_tail(
     api: &Api<Pod>,
     pod: &str,
@@ -160,7 +160,8 @@ pub(crate) async fn log_tail(
     }
 }
 
-/// When an event was last seen, by whichever of its times is filled in.
+/// Returns when an event was last seen. Events have several optional timestamps, so this uses the
+/// first one that is set.
 fn when(event: &Event) -> Option<jiff::Timestamp> {
     let series = event
         .series

@@ -52,8 +52,8 @@ fn owners<'a>(
         })
 }
 
-/// The field manager, other than baoctl, that last wrote `spec.paused`. A manager that removed the
-/// field owns nothing, so it cannot be identified.
+/// Returns the field manager, other than baoctl, that last wrote `spec.paused`. If a manager
+/// removed the field instead, `managedFields` does not show which one.
 pub(crate) fn unpaused_by(object: &DynamicObject) -> Option<String> {
     owners(object, "/f:spec/f:paused")
         .filter(|entry| entry.manager.as_deref() != Some(MANAGER))
@@ -73,9 +73,11 @@ pub(crate) fn version_owners(object: &DynamicObject) -> Vec<String> {
     owners
 }
 
-/// Builds the JSON patch that removes the run record and the `managedFields` entries that block the
-/// operator, and restores `spec.paused` unless a pause is requested. Returns `None` if there is
-/// nothing to change. Send it to the main resource: through `/status`, it would be ignored.
+/// Builds the JSON patch that returns control to the operator, or `None` if there is nothing to
+/// change. The patch removes the run record and the `managedFields` entries that block the
+/// operator. It also restores `spec.paused` to `paused`, unless a user has requested a pause.
+///
+/// Send the patch to the main resource, because the `/status` subresource would ignore it.
 pub(crate) fn relinquish(object: &DynamicObject, paused: Option<bool>) -> Option<Value> {
     let mut changes = strip(object);
     let annotations = object.metadata.annotations.as_ref();
@@ -88,8 +90,8 @@ pub(crate) fn relinquish(object: &DynamicObject, paused: Option<bool>) -> Option
     }
     let now = object.data.pointer("/spec/paused");
     match (paused, now) {
-        // A pause was requested during the run, so stay paused. The request stays after the run,
-        // and records the previous value of `spec.paused`.
+        // A user requested a pause during the run, so leave `spec.paused` as it is. The request's
+        // annotation outlives the run, and stores the value to restore later.
         _ if there(PAUSE_REQUESTED) => {}
         (None, Some(_)) => changes.push(json!({ "op": "remove", "path": "/spec/paused" })),
         (Some(wanted), now) if now != Some(&Value::Bool(wanted)) => {

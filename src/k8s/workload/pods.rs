@@ -32,7 +32,8 @@ pub(crate) fn parse(
     }
     let name = pod.name_any();
     let ordinal = name.strip_prefix(set)?.strip_prefix('-')?.parse().ok()?;
-    // The suffix of `prod-01` parses as a number, but the controller never uses such a name.
+    // Reject a name such as `prod-01`. Its suffix parses as an ordinal, but the StatefulSet
+    // controller never creates such a name.
     if PodName::of(set, ordinal).as_str() != name {
         return None;
     }
@@ -96,8 +97,9 @@ fn is_owned(pod: &Pod, set_uid: &str) -> bool {
     owners.any(|owner| owner.uid == set_uid)
 }
 
-/// Whether the StatefulSet will adopt this pod: it has no controller, and its labels match. Until
-/// then the pod keeps running, so it must not count as missing (`docs/facts/kubernetes.md` K25).
+/// Returns true if the StatefulSet will adopt this pod, because the pod has no controller and
+/// matches the selector. The pod keeps running while it waits for adoption, so it must not count as
+/// missing (`docs/facts/kubernetes.md` K25).
 fn is_adoptable(pod: &Pod, selector: &LabelSelector) -> bool {
     let mut owners = pod.owner_references().iter();
     let mut labels = selector.match_labels.iter().flatten();
@@ -118,8 +120,8 @@ fn other_containers(pod: &Pod) -> Vec<OtherContainer> {
     let Some(status) = &pod.status else {
         return Vec::new();
     };
-    // Identify sidecars by the spec. The status cannot, because a regular init container also
-    // reports `started`.
+    // Use the pod's spec to tell sidecars from regular init containers. Their statuses look alike,
+    // because both report `started`.
     let is_sidecar = |name: &str| {
         let specs = pod.spec.iter().filter_map(|it| it.init_containers.as_ref());
         specs

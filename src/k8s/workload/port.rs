@@ -46,8 +46,8 @@ impl<C: Clock + 'static> Workloads for Kube<C> {
             self.watches.catch_up().await;
         }
         let name = statefulsets::name(cluster, pool);
-        // If the spec has no read replicas, nothing creates their StatefulSet, so the watch cache
-        // is enough to confirm its absence.
+        // If the spec has no read replicas, nothing creates a StatefulSet for them. Use the watch
+        // cache in that case, even if the caller asked for a fresh read.
         let of_set = match pool {
             Pool::ReadReplicas if cluster.spec.read_replicas == 0 => Freshness::Watched,
             _ => freshness,
@@ -213,8 +213,8 @@ impl<C: Clock + 'static> Workloads for Kube<C> {
     }
 }
 
-/// Whether the API server does not serve the eviction API. A 404 for a missing pod differs in that
-/// it names the pod.
+/// Returns true if the error means that the API server has no eviction API. A missing pod also
+/// causes a 404, but that error names the pod.
 fn not_served(status: &kube::core::Status, pod: &str) -> bool {
     let about_pod = status
         .details
@@ -235,8 +235,8 @@ impl<C: Clock + 'static> Kube<C> {
             match self.watches.read(|kinds| kinds.statefulsets.copy.get(name)) {
                 Some(Some(set)) => return Ok(Some(set)),
                 // Trust the cache's "not found" only for read replicas. The voters' StatefulSet is
-                // expected to exist, and the watch misses it if it lacks the labels, so confirm its
-                // absence with a request.
+                // expected to exist, but the watch sees it only if it has the cluster's labels.
+                // Request it directly before reporting it missing.
                 Some(None) if pool == Pool::ReadReplicas => return Ok(None),
                 _ => {}
             }

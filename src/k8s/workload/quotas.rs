@@ -23,9 +23,9 @@ use crate::{
 type Amounts = BTreeMap<String, i64>;
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Reads the namespace's remaining quota, and how much of it one new pod would use. That amount
-    /// is taken from the existing pod named `like`, so it includes what admission controllers
-    /// added.
+    /// Reads the namespace's remaining quota, and estimates how much of it one new pod would use.
+    /// `like` names an existing pod to base the estimate on, so that the estimate includes anything
+    /// that admission controllers add.
     pub(crate) async fn read_room(&self, like: &PodName) -> Result<Room, PortError> {
         let (quotas, _) = self.list::<ResourceQuota>("resourcequotas", "").await?;
         if quotas.is_empty() {

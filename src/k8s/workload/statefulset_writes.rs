@@ -16,8 +16,8 @@ use crate::{
     ports::{Clock, PortError, WriteMode},
 };
 
-/// A patch for the spec that sets an update strategy under which the controller does not replace
-/// pods: `OnDelete`, or a partition, which protects the pods with lower ordinals.
+/// Returns a spec patch that stops the StatefulSet controller from replacing pods. It sets either
+/// `OnDelete`, or a partition, below which pods are not replaced.
 pub(crate) fn held(hold: Hold) -> Value {
     match hold {
         Hold::Partition(partition) => rolling(partition),
@@ -46,8 +46,8 @@ pub(crate) fn with_image(image: &str) -> Value {
     })
 }
 
-/// Removes the annotations that would make the operator continue a retry or repair that baoctl took
-/// over.
+/// Makes the patch `body` remove the operator's retry and template-repair annotations. Otherwise,
+/// the operator would continue that work after baoctl has taken it over.
 fn drop_operator_holds(body: &mut Value, workload: &Workload) {
     for key in OPERATOR_HOLDS
         .into_iter()
@@ -118,8 +118,8 @@ impl<C: Clock + 'static> Kube<C> {
     ) -> Result<(), PortError> {
         let set = self.same_set(workload).await?;
         if set.annotations().contains_key(MAINTENANCE_OURS) {
-            // The stored object still has the maintenance annotation, so the operator's admission
-            // policy allows the write that removes it.
+            // One write is enough. The operator's admission policy looks for the maintenance
+            // annotation on the stored object, so it allows the write that removes the annotation.
             let mut body = json!({
                 "metadata": {
                     "resourceVersion": workload.resource_version.0,

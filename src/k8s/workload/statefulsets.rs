@@ -40,9 +40,9 @@ pub(crate) fn name(cluster: &Cluster, pool: Pool) -> String {
     }
 }
 
-/// Whether an object belongs to this cluster, by its owner reference to an OpenBaoCluster or, if it
-/// has none, by its label. The name is not enough: the StatefulSet `prod-read` can hold the read
-/// replicas of `prod` or the voters of a cluster named `prod-read`.
+/// Returns true if an object belongs to this cluster. Checks the object's owner reference to an
+/// OpenBaoCluster or, if there is none, its cluster label. Names are ambiguous: the StatefulSet
+/// `prod-read` can hold the read replicas of `prod`, or the voters of a cluster named `prod-read`.
 ///
 /// For a Helm chart cluster, only its own StatefulSet matches.
 pub(crate) fn belongs(object: &impl ResourceExt, cluster: &Cluster) -> bool {
@@ -218,8 +218,9 @@ fn template_by(set: &StatefulSet) -> Option<String> {
 /// How many of a manager's fields are shown.
 const SHOWN: usize = 3;
 
-/// Collects the paths of the leaf fields in a `FieldsV1` set. It stops at `SHOWN` plus one, because
-/// this runs whenever a StatefulSet is parsed.
+/// Collects the paths of the leaf fields in a `FieldsV1` set. This runs whenever a StatefulSet is
+/// parsed, so it stops early, at `SHOWN + 1` paths. The extra path tells the caller that there are
+/// more than it shows.
 fn leaves(fields: &Value, path: &str, found: &mut Vec<String>) {
     let below = fields.as_object().into_iter().flatten();
     let mut any = false;
@@ -254,7 +255,8 @@ fn strategy(
             .unwrap_or_default(),
         max_unavailable_above_one: rolling
             .and_then(|rolling| rolling.max_unavailable.as_ref())
-            // A percentage may come to one pod or more, so only the integer 1 is certain.
+            // A percentage can amount to more than one pod, so treat every value except the integer
+            // 1 as above one.
             .is_some_and(|most| *most != IntOrString::Int(1)),
     }
 }
