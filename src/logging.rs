@@ -12,9 +12,9 @@ use crate::model::ci_commands::escape_text;
 /// requests at debug level.
 const ALL: &str = "info,baoctl=debug";
 
-/// Writes log lines to stderr, and escapes text that a CI system would run as a logging command,
-/// such as `##[error]`, because a line can quote errors from the cluster. The subscriber writes
-/// each line in one call, so a command is never split across writes.
+/// Writes log lines to stderr. A line can quote errors from the cluster, so this escapes text that
+/// a CI system would run as a logging command, such as `##[error]`. Escaping each write separately
+/// is safe, because the subscriber writes a whole line at a time.
 struct EscapedStderr;
 
 impl io::Write for EscapedStderr {
@@ -42,8 +42,8 @@ pub fn start(verbosity: u8, color: bool, file: Option<File>) {
         .with_writer(|| EscapedStderr)
         .with_ansi(color)
         .with_target(verbosity > 1);
-    // Omit timestamps by default: warnings appear within the normal output, which in a rehearsal
-    // shows simulated time.
+    // Omit timestamps by default. Warnings appear between the lines of normal output, and in a
+    // rehearsal those lines show simulated time rather than real time.
     let lines = if verbosity == 0 {
         lines.without_time().boxed()
     } else {
