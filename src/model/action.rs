@@ -44,7 +44,7 @@ pub enum Action {
         /// The path of the snapshot file.
         file: String,
     },
-    /// Write the run record, to save what a resumed run could not observe in the cluster.
+    /// Update the run record with information that a resumed run could not observe in the cluster.
     Record {
         /// The updated run record.
         record: Box<RunRecord>,
@@ -63,14 +63,15 @@ pub enum Action {
         /// The ordinals of the upgraded pods.
         completed_pods: Vec<u32>,
     },
-    /// Reset the progress in `status.upgrade`, so that `spec.version` can be lowered. Admission
-    /// denies a lower version while an upgrade has progress.
+    /// Reset the progress in `status.upgrade`, so that `spec.version` can be lowered. The
+    /// operator's admission checks reject a lower version while the status shows upgrade progress.
     ResetProgress,
     /// Write a failure to `status.upgrade`, so that the operator does not continue the upgrade.
     HoldUpgrade,
     /// Set `spec.paused=false`, so that the operator renders the pod template.
     Unpause,
-    /// Publish why the run halted, as the upgrade's failure and in the Degraded condition.
+    /// Write the reason for the halt to the failure in `status.upgrade` and to the Degraded
+    /// condition.
     PublishHalt {
         /// The cause of the halt, with its evidence.
         halt: Box<Halt>,
@@ -98,8 +99,8 @@ pub enum Action {
         image: String,
     },
     /// Remove baoctl from the field managers of a pod template that no operator manages. Otherwise,
-    /// the next apply would fail with a conflict on the image that baoctl set
-    /// (`docs/facts/chart.md` H12).
+    /// baoctl would own the image field, and the next server-side apply, such as by Helm, would
+    /// fail with a conflict (`docs/facts/chart.md` H12).
     DisownTemplate,
     /// Ask the leader to step down.
     StepDown {
@@ -128,7 +129,8 @@ pub enum Action {
         /// Green's revision.
         revision: Revision,
     },
-    /// Replace the configuration that green used to join the cluster with that of a regular voter.
+    /// Replace the configuration with which the green servers joined as non-voters with a regular
+    /// voter's configuration.
     WriteVoterConfig {
         /// The revision that now serves clients.
         revision: Revision,
@@ -204,8 +206,8 @@ pub enum Action {
         /// The last pod that still runs the old version.
         pod: PodRef,
     },
-    /// Hand the upgrade over to the operator: write the progress that it continues from, and clear
-    /// the failure and the lock.
+    /// Hand the upgrade over to the operator. This writes the current progress for the operator to
+    /// continue from, and clears the failure and the lock.
     HandOver {
         /// Pods with this ordinal or a higher one have been upgraded.
         current_partition: u32,
@@ -219,8 +221,9 @@ pub enum Action {
     RemoveRecord,
 }
 
-/// A change to a Raft member, requested from the leader. Except for a removal, it takes effect in
-/// autopilot's next round, up to 10 s later (`docs/facts/openbao.md` O23).
+/// A change to a Raft member, requested from the leader. A promotion or demotion takes effect only
+/// in autopilot's next round, up to 10 s later. A removal has no such delay
+/// (`docs/facts/openbao.md` O23).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
@@ -305,9 +308,9 @@ impl ReleaseBy {
 
 impl Action {
     /// Returns true if the action can make a server unavailable, move leadership, change the Raft
-    /// membership, delete data or end the run's control of the cluster. If such an action was
-    /// decided from the watch cache, the decision is repeated with a fresh read from the API
-    /// server.
+    /// membership, delete data or end the run's control of the cluster. The engine never performs
+    /// such an action based on the watch cache alone. It first reads the state from the API server
+    /// and decides again.
     #[must_use]
     pub const fn is_disruptive(&self) -> bool {
         matches!(

@@ -251,8 +251,8 @@ impl Serialize for ProblemId {
     }
 }
 
-/// Logs and extra requests that an assessment uses besides the observation. Any of them may be
-/// missing.
+/// The extra inputs of an assessment, besides the observation: logs, and the results of additional
+/// requests. Any of them may be missing.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Evidence {
     /// The logs of the servers that show a symptom.

@@ -30,7 +30,8 @@ pub struct Backend {
     pub external: bool,
 }
 
-/// How a server responds to a request for a mount's help (`docs/facts/openbao.md` O32).
+/// The state of a mount on one server, determined by requesting `<mount>/?help=1`
+/// (`docs/facts/openbao.md` O32).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum MountState {
     Loaded,
@@ -40,7 +41,7 @@ pub(crate) enum MountState {
     Missing,
     /// The mount's namespace is sealed on this server.
     Sealed,
-    /// An error that has another cause, such as a failing audit device.
+    /// The request failed for another reason, such as a failing audit device.
     Failing,
     /// The state cannot be determined: the server forwards reads, or the namespace is locked.
     Hidden,

@@ -123,8 +123,8 @@ pub enum Blocker {
         pod: PodName,
         /// A description of the pod's state, from its status.
         state: String,
-        /// The kind of problem, such as `Image`, `CrashLoop` or `Sidecar`, if it needs intervention
-        /// or is outside OpenBao's control.
+        /// The kind of problem, such as `Image`, `CrashLoop` or `Sidecar`. Present only if the
+        /// problem needs intervention or is outside OpenBao's control.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         trouble: Option<String>,
     },
@@ -148,8 +148,8 @@ pub enum Blocker {
     NodeSealed {
         /// The name of the server's pod.
         pod: PodName,
-        /// How many unseal keys have been provided and are required, if the server is unsealed
-        /// manually.
+        /// The number of unseal keys entered so far, and the number required. Present only if the
+        /// server is unsealed manually.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         keys: Option<UnsealKeys>,
         /// The command that key holders run to unseal the server, if baoctl is waiting for them.
@@ -170,7 +170,7 @@ pub enum Blocker {
         /// The ID in the Raft configuration.
         listed: String,
     },
-    /// A new pod lacks a label by which a Service selected the old pods.
+    /// A new pod lacks a label that a Service used to select the old pods.
     NotSelected {
         /// The name of the pod.
         pod: PodName,
@@ -219,8 +219,8 @@ pub enum Blocker {
         /// The number of voters required for quorum.
         needed: usize,
     },
-    /// A server has not yet shown that it keeps up with the leader. It must pass two checks that it
-    /// has applied the entries that the leader committed.
+    /// A server has not yet shown that it keeps up with the leader. baoctl must see twice that the
+    /// server has applied the entries that the leader committed.
     NotCaughtUp {
         /// The name of the server's pod.
         pod: PodName,
@@ -242,8 +242,9 @@ pub enum Blocker {
         /// The name of the server's pod.
         pod: PodName,
     },
-    /// A standby could not become leader, because its setup has failed. The sign of this is that it
-    /// forwards requests that a healthy standby handles itself (`docs/facts/openbao.md` O2).
+    /// A standby would fail to become the active server, because its setup has failed. baoctl
+    /// detects this when the standby forwards a request that a healthy standby handles itself
+    /// (`docs/facts/openbao.md` O2).
     CannotLead {
         /// The name of the server's pod.
         pod: PodName,
@@ -294,8 +295,8 @@ pub enum Blocker {
         /// The names of the claims.
         volumes: Vec<String>,
     },
-    /// Volume claims that must be kept would be deleted with the StatefulSet or pod that
-    /// owns them.
+    /// Some volume claims must be kept, but a StatefulSet or pod still owns them. Deleting the
+    /// owner would also delete the claims.
     VolumesOwned {
         /// The name of the StatefulSet.
         statefulset: String,
@@ -387,7 +388,8 @@ impl Blocker {
     }
 
     /// Returns true if both blockers describe the same wait, ignoring their counters and durations.
-    /// Wait timeouts use this, and so does output that prints only changes.
+    /// Used to track how long a wait has lasted for its timeout, and to avoid printing the same
+    /// wait again.
     #[must_use]
     pub fn same_wait(&self, other: &Self) -> bool {
         let what = match (self, other) {
@@ -398,13 +400,14 @@ impl Blocker {
         what && self.code() == other.code() && self.pod() == other.pod()
     }
 
-    /// Returns the detail that tells the user what to do about the blocker's pod, if there is one:
-    /// the cause of the problem, or the unseal command. A wait is reported again when it changes.
+    /// Returns the detail that helps the user fix the blocker's pod, if there is one: the cause of
+    /// the problem, or the unseal command. If this detail changes, the wait is reported again.
     #[must_use]
     pub fn trouble(&self) -> Option<&str> {
         match self {
             Self::PodNotReady { trouble, .. } => trouble.as_deref(),
-            // Report the wait again so that key holders can copy the unseal command.
+            // Include the unseal command, so that the wait is reported again with a command for key
+            // holders to copy.
             Self::NodeSealed { unseal, .. } => unseal.as_deref(),
             Self::PodMissing { why, .. } | Self::PodTerminating { why, .. } => why.as_deref(),
             _ => None,

@@ -22,8 +22,9 @@ fn names(pods: &[PodName]) -> String {
 }
 
 impl Blocker {
-    /// Returns a description and the command that ends this wait. `Display` omits the command,
-    /// because commands must not be line-wrapped.
+    /// Returns the command that the user can run to end this wait, if there is one, as
+    /// (description, command). `Display` omits the command, because commands must not be
+    /// line-wrapped.
     pub(crate) fn remedy(&self) -> Option<(String, &str)> {
         match self {
             Self::NodeSealed {

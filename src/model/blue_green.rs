@@ -159,8 +159,8 @@ impl BlueGreenStatus {
         self.phase == Some(BlueGreenPhase::Cleanup) || self.blue_revision.as_ref() == Some(green)
     }
 
-    /// Returns true if the upgrade to `green` is past `DeployingGreen`, so green's volumes belong
-    /// to this upgrade.
+    /// Returns true if the upgrade to `green` is past the `DeployingGreen` phase. From then on,
+    /// green's volumes are known to belong to this upgrade rather than to an earlier attempt.
     pub(crate) fn has_deployed(&self, green: &Revision) -> bool {
         let rank = self.phase.as_ref().map_or(0, BlueGreenPhase::rank);
         self.green_revision.as_ref() == Some(green) && rank > BlueGreenPhase::DeployingGreen.rank()

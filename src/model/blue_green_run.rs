@@ -27,12 +27,12 @@ pub struct BlueGreenRun {
     /// Job is deleted after an hour, and a run can be paused for longer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hook_passed_at: Option<Timestamp>,
-    /// When baoctl saw that the cutover was complete: green leads and every blue server is demoted,
-    /// or the reverse in a rollback.
+    /// When baoctl saw that the cutover was complete: a green server is the leader, and every blue
+    /// server is demoted. In a rollback, blue and green swap roles.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cut_over_at: Option<Timestamp>,
-    /// Whether baoctl may delete volume claims that are left over from before the run and have the
-    /// names that green's pods use.
+    /// Whether baoctl may delete leftover volume claims. These are claims from before the run that
+    /// have the same names as green's claims.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub delete_leftover_volumes: bool,
     /// Whether blue's volumes are deleted when blue is removed.
@@ -41,8 +41,8 @@ pub struct BlueGreenRun {
 }
 
 impl BlueGreenRun {
-    /// Returns true if the run may have reached its `--until` stage. For `ready` this is not
-    /// certain, because only the servers show whether green is in sync.
+    /// Returns true if the run may have reached its `--until` stage. For `--until ready`, the phase
+    /// shows only that green is syncing. Only the servers can confirm that green is in sync.
     #[must_use]
     pub fn may_have_arrived(&self, phase: Option<&BlueGreenPhase>) -> bool {
         match self.until {
@@ -60,7 +60,8 @@ impl BlueGreenRun {
 pub enum Until {
     /// The green servers are in sync as non-voters. The servers that handle clients are unchanged.
     Ready,
-    /// Green has the leader and serves clients. The blue servers still run, as non-voters.
+    /// A green server is the leader, and green serves clients. The blue servers still run, as
+    /// non-voters.
     Cutover,
     /// Blue has been removed.
     Done,

@@ -47,8 +47,9 @@ pub enum TemplateOwner {
 }
 
 impl TemplateOwner {
-    /// Returns true if the tool automatically reverts other changes to the template, within seconds
-    /// or at its next interval. Helm reverts them only at the next `helm upgrade`.
+    /// Returns true if the tool automatically reverts changes that others make to the template,
+    /// either within seconds or at its next sync. Plain Helm reverts them only at the next `helm
+    /// upgrade`.
     #[must_use]
     pub const fn reverts(&self) -> bool {
         !matches!(self, Self::HelmRelease(_))

@@ -54,8 +54,9 @@ pub struct Cluster {
     pub operator: OperatorProfile,
     /// The field managers that own `spec.version`. Preflight warns if one is a GitOps tool.
     pub version_owners: Vec<String>,
-    /// Field managers whose entries must be removed before the operator can write again: baoctl's
-    /// own, and `openbao-upgrade-manager`'s after a stuck run (`docs/facts/operator.md` P17).
+    /// The field managers whose `managedFields` entries must be removed before the operator can
+    /// write again. These are baoctl itself and, after a stuck upgrade, `openbao-upgrade-manager`
+    /// (`docs/facts/operator.md` P17).
     pub foreign_managers: Vec<String>,
 }
 
@@ -118,8 +119,9 @@ impl Cluster {
         lock.is_some_and(|lock| lock.is_operators() && lock.operation == "Upgrade")
     }
 
-    /// The target version of an upgrade that the operator has not finished. `status.upgrade` covers
-    /// only rolling upgrades, so a blue/green upgrade uses `spec.version`.
+    /// Returns the target version of an upgrade that the operator has not finished. For a rolling
+    /// upgrade, it comes from `status.upgrade`. A blue/green upgrade does not set that field, so
+    /// its target is `spec.version`.
     #[must_use]
     pub fn operator_upgrade(&self) -> Option<&str> {
         let rolling = self.status.upgrade.as_ref();
@@ -131,8 +133,8 @@ impl Cluster {
     }
 }
 
-/// The annotations, labels and settings with which newer operators show that something else
-/// controls part of the cluster (P22).
+/// The annotations, labels and settings that show that a restore or another controller restricts
+/// changes to the cluster. Only newer operators use them (P22).
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct OwnershipMarks {
@@ -234,8 +236,9 @@ pub struct ClusterStatus {
     /// Whether the operator is in break-glass mode: `status.breakGlass.active` is set and has not
     /// been acknowledged.
     pub break_glass: bool,
-    /// `status.blueGreen`. If the strategy is BlueGreen and the status names no blue revision yet,
-    /// an observation fills it in from the run record or the only StatefulSet.
+    /// `status.blueGreen`. With the BlueGreen strategy, the stored status may have no blue revision
+    /// yet. baoctl then fills in the revision when it observes the cluster, from the run record or
+    /// from the cluster's only StatefulSet.
     pub blue_green: Option<BlueGreenStatus>,
     /// `status.acceptedUpgradeStrategy`.
     pub accepted_strategy: Option<String>,
@@ -348,8 +351,8 @@ impl OperationLock {
         self.holder.starts_with(Self::OURS)
     }
 
-    /// Returns true if `--take-over` may take the lock from its holder. This excludes a restore,
-    /// which would continue without the lock and replace the servers' data.
+    /// Returns true if `--take-over` may take the lock from its holder. The lock of a restore must
+    /// not be taken, because the restore would continue anyway and replace the servers' data.
     #[must_use]
     pub fn may_be_taken_over(&self) -> bool {
         self.operation != "Restore"

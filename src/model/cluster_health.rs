@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::names::PodName;
 
-/// The entry in [`ClusterHealth::away`] of a server that the leader does not list.
+/// The reason shown in [`ClusterHealth::away`] for a server that is missing from the leader's Raft
+/// configuration.
 pub(crate) const REMOVED: &str = "removed from Raft";
 
 /// The leader, the quorum and the state of each voter. Shown at the end of error messages and by
@@ -44,8 +45,8 @@ pub struct ClusterHealth {
     /// Voters whose server is not initialized and has no data.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub empty: Vec<PodName>,
-    /// Why the cluster cannot be observed, in which case the other fields show the last known
-    /// state.
+    /// Why the cluster cannot be observed now. If this is present, the other fields show the last
+    /// known state.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unseen: Option<String>,
     /// When the cluster was last observed, if it cannot be observed now.
@@ -54,9 +55,13 @@ pub struct ClusterHealth {
 }
 
 impl ClusterHealth {
-    /// Returns true if the cluster has no leader or no quorum, if a voter is sealed or empty, or if
-    /// several voters are down and one more failure would lose quorum. Returns false if the cluster
-    /// cannot be observed, because it is not known to be down.
+    /// Returns true if any of these holds:
+    ///
+    /// - The cluster has no leader or no quorum.
+    /// - A voter is sealed or empty.
+    /// - Several voters are down, and one more failure would lose quorum.
+    ///
+    /// Returns false if the cluster cannot be observed, because it is then not known to be down.
     #[must_use]
     pub fn at_risk(&self) -> bool {
         self.risk().is_some()

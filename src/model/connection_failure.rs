@@ -4,15 +4,15 @@ use std::fmt;
 
 /// A known cause of a failed connection.
 ///
-/// An observation stores only the text of an error, and adding a field to its public types would
-/// break library users. Errors therefore include this type's text, and [`Self::in_error`] recovers
-/// the value.
+/// An observation stores an error only as text, because adding a field for the cause to its public
+/// types would break library users. Each error message therefore includes the text of its cause,
+/// and [`Self::in_error`] finds the cause by searching for that text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ConnectionFailure {
     /// The connection was refused by the pod itself, not by the API server or the kubelet.
     PortClosed,
-    /// The certificate failed verification, and baoctl could not reread the CA, so its copy may be
-    /// outdated.
+    /// The certificate failed verification, and baoctl could not reread the CA. The CA that baoctl
+    /// loaded earlier may be outdated.
     CaUnreadable,
     InvalidCertificate,
     UnsupportedAlgorithm,

@@ -23,8 +23,8 @@ pub enum ExitCode {
     PreflightWarned,
     /// The run halted and saved its progress; the cluster is still serving.
     Halted,
-    /// Halted, and the cluster is at risk: it has no leader, a sealed or empty voter, no quorum, or
-    /// a failure tolerance of 0 with more than one voter down
+    /// The run halted, and the cluster is at risk. The cluster has no leader or no quorum, a voter
+    /// is sealed or empty, or several voters are down and one more failure would lose quorum
     /// ([`crate::model::cluster_health::ClusterHealth::at_risk`]).
     HaltedAtRisk,
     /// Paused at a safe point on request.

@@ -137,10 +137,11 @@ impl Finding {
     }
 }
 
-/// The findings to show to a person, each with the number of others that it blocks.
+/// Returns the findings to show to the user, each with the number of other findings that it blocks.
 ///
-/// A blocked finding is omitted in favour of its cause, unless the cause is not in the list, or
-/// the finding stops the upgrade and its cause does not.
+/// A finding that is blocked by another one is normally omitted, because its cause is shown
+/// instead. It is still shown in two cases: its cause is not in `findings`, or it stops the upgrade
+/// while its cause does not.
 pub(crate) fn reported(findings: &[Finding]) -> Vec<(&Finding, usize)> {
     let explains = |cause: &Finding, finding: &Finding| {
         finding.blocked_by.as_ref() == Some(&cause.id)

@@ -117,8 +117,8 @@ pub enum HaltReason {
     LeaseUnavailable,
     /// The run record is gone or cannot be read.
     RecordLost,
-    /// The pod template or the update strategy was changed outside the run, or baoctl's writes keep
-    /// conflicting with another writer or being undone.
+    /// The pod template or the update strategy was changed outside the run, or another writer keeps
+    /// conflicting with baoctl's writes or undoing them.
     WorkloadChanged,
     /// The operator did not render the pod template of the target.
     TemplateNotRendered,
@@ -177,8 +177,8 @@ pub enum HaltReason {
     VerifyFailed,
     /// A Job with the hook's name exists, but this run did not create it.
     HookNotOurs,
-    /// Volume claims with the names that green's pods use are left over from before the run, or
-    /// were deleted but did not disappear in time.
+    /// Volume claims from before the run have the same names as green's claims. Also used if such
+    /// claims were deleted but did not disappear in time.
     VolumesLeft,
     /// Deleting the blue StatefulSet would delete volume claims that must be kept.
     VolumesOwned,

@@ -5,7 +5,8 @@ use serde::{Deserialize, Serialize};
 
 use super::names::ResourceVersion;
 
-/// The Job that has the hook's name. It may not have been created by baoctl.
+/// An existing Job with the name of the pre-promotion hook's Job. Something other than baoctl may
+/// have created it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct HookJob {

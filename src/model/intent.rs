@@ -61,8 +61,8 @@ pub enum Order {
     /// Highest ordinal first, controlled by the StatefulSet's partition. baoctl first moves
     /// leadership to the pod with ordinal 0.
     ReverseOrdinal,
-    /// Standbys from the highest ordinal down, then the leader. baoctl evicts a pod if lowering the
-    /// StatefulSet's partition cannot replace it in that order.
+    /// Standbys from the highest ordinal down, then the leader. If lowering the StatefulSet's
+    /// partition would not replace a pod in that order, baoctl evicts the pod instead.
     LeaderLast,
 }
 

@@ -58,8 +58,9 @@ pub(crate) enum Refusal {
 }
 
 impl LoginFailure {
-    /// Whether the cause can be an API server that is unavailable, or that has just started and
-    /// forbids every request (`docs/facts/kubernetes.md` K31).
+    /// Returns true if a temporary API server problem could explain the failure. The API server may
+    /// be unavailable, or it may have just started and still forbid every request
+    /// (`docs/facts/kubernetes.md` K31).
     pub(crate) const fn may_be_temporary(&self) -> bool {
         matches!(
             self,

@@ -31,9 +31,9 @@ pub struct Observation {
     pub voters: Fact<Workload>,
     /// The read replicas' StatefulSet; `None` if the cluster has none.
     pub read_replicas: Fact<Option<Workload>>,
-    /// The second StatefulSet of a blue/green run; `None` if it does not exist. This is green until
-    /// the OpenBaoCluster's status names green as the voters' revision, and the remains of blue
-    /// after that.
+    /// The second StatefulSet of a blue/green run; `None` if it does not exist. At first, this is
+    /// green. Once the OpenBaoCluster's status names green's revision as the current one, green is
+    /// in `voters` and this is the old blue StatefulSet.
     pub other_colour: Fact<Option<Workload>>,
     /// The blue/green objects other than the StatefulSets; `None` if the run is not blue/green.
     pub colour_parts: Fact<Option<ColourParts>>,
@@ -44,8 +44,9 @@ pub struct Observation {
     pub nodes: BTreeMap<PodName, NodeView>,
     /// The Raft members, as the leader lists them.
     pub membership: Fact<Membership>,
-    /// Whether each pod's server is able to become leader, based on its own response. Empty unless
-    /// the next step relies on a successor, because the servers are only asked then.
+    /// Whether each pod's server is able to become leader, based on its own response. The servers
+    /// are asked only if the next step needs one of them to take over as leader, so this is
+    /// otherwise empty.
     pub candidates: BTreeMap<PodName, Fact<bool>>,
     /// The number of evictions that the most restrictive disruption budget allows now; `None`
     /// without a budget.
@@ -79,8 +80,9 @@ impl Observation {
         self.other_colour.known().and_then(Option::as_ref)
     }
 
-    /// Returns true if green's StatefulSet exists, either as the second StatefulSet or, once the
-    /// status lists its revision as blue, as the voters' StatefulSet.
+    /// Returns true if green has a StatefulSet. Any of these counts: a second StatefulSet exists,
+    /// the voters' StatefulSet has green's name, or the status lists green's revision as the
+    /// current (blue) one.
     #[must_use]
     pub fn has_green(&self, green: &Revision) -> bool {
         let cluster = self.cluster.known();
@@ -116,9 +118,9 @@ impl Observation {
         self.voters.known().into_iter().chain(self.other_colour())
     }
 
-    /// Returns false if the StatefulSet controller has not yet processed the latest template of a
-    /// Helm chart cluster. Until it has, the update revision is that of the previous template, so
-    /// no pod appears outdated.
+    /// Returns true unless this is a Helm chart cluster whose latest pod template the StatefulSet
+    /// controller has not processed yet. During that delay, the update revision still refers to the
+    /// previous template, so no pod appears outdated.
     #[must_use]
     pub fn knows_the_template(&self) -> bool {
         let chart = self.cluster.known().and_then(|it| it.chart.as_ref());
@@ -134,8 +136,9 @@ impl Observation {
     }
 
     /// Returns true if, during a blue/green run, the pod's server has initialized a separate
-    /// cluster (`docs/facts/openbao.md` O25). Such a server leads only its own cluster, so it must
-    /// not count as this cluster's leader or as passing the point of no return.
+    /// cluster (`docs/facts/openbao.md` O25). Such a server leads only its own cluster. It must not
+    /// count as this cluster's leader, or as a sign that the upgrade has passed its point of no
+    /// return.
     fn has_founded_another(&self, pod: &Pod) -> bool {
         let run = self.cluster.known().and_then(|cluster| cluster.run.known());
         let run = run.and_then(Option::as_ref);

@@ -173,8 +173,8 @@ impl OperatorProfile {
         self.is_since(OperatorGeneration::RecordsTemplate)
     }
 
-    /// Returns true if the operator renders the template of a failed upgrade without replacing
-    /// pods, and records what it rendered (P45).
+    /// Returns true if the operator still renders the pod template while an upgrade is marked as
+    /// failed, without replacing any pods. Such an operator also records what it rendered (P45).
     pub(crate) fn renders_held_templates(self) -> bool {
         self.is_since(OperatorGeneration::RecordsTemplate)
     }
@@ -191,22 +191,22 @@ impl OperatorProfile {
         self.is_since(OperatorGeneration::RecordsTemplate) && reloads(one) != reloads(other)
     }
 
-    /// Returns true if the operator neither runs this rolling upgrade nor renders its template
-    /// (P47).
+    /// Returns true if the operator refuses a rolling upgrade between these versions. It then does
+    /// not render the pod template either (P47).
     pub(crate) fn refuses_upgrade(self, from: &Version, to: &Version) -> bool {
         self.group >= ApiGroup::KubeBao && from.line() < (2, 6) && to.line() >= (2, 6)
     }
 
     /// Returns true if updating the OpenBaoCluster may need permissions on the objects that its
-    /// spec references (P48). Operator 0.3 introduced this, but baoctl cannot distinguish it from
-    /// the releases just before it, so this is also true for those.
+    /// spec references (P48). Operator 0.3 introduced this requirement. baoctl cannot tell 0.3 from
+    /// the releases just before it, so those also return true.
     pub(crate) fn authorizes_references(self) -> bool {
         self.is_since(OperatorGeneration::ObservesGeneration)
     }
 
-    /// Returns true if the operator may mark its objects with an annotation that other users cannot
-    /// set (P49). Operator 0.4.0 introduced this. Earlier releases of the same generation ignore
-    /// the annotation.
+    /// Returns true if the operator may mark its objects with `openbao.org/owner-uid`, an
+    /// annotation that other users cannot set (P49). Operator 0.4.0 introduced it. Earlier releases
+    /// of the same generation also return true, but they ignore the annotation.
     pub(crate) fn marks_owned_objects(self) -> bool {
         self.is_since(OperatorGeneration::ObservesGeneration)
     }

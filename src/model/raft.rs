@@ -10,8 +10,9 @@ pub const fn quorum(voters: usize) -> usize {
     voters / 2 + 1
 }
 
-/// The Raft members, as the leader lists them. Only this list reveals a removed peer, because such
-/// a peer responds to every other request like a healthy one (`docs/facts/openbao.md` O17).
+/// The Raft members, as the leader lists them. This list is the only way to detect that a server
+/// was removed from Raft, because a removed server still responds like a healthy one
+/// (`docs/facts/openbao.md` O17).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Membership {
@@ -66,8 +67,8 @@ pub struct Peer {
     pub id: String,
     /// Host and port, as configured.
     pub address: String,
-    /// The pod whose name equals the id, or the first DNS label of the address; `None` if no pod of
-    /// this cluster matches.
+    /// The member's pod: the one whose name equals the ID or the first DNS label of the address.
+    /// `None` if no pod of this cluster matches.
     pub pod: Option<PodName>,
     /// Whether it votes.
     pub voter: bool,
@@ -77,9 +78,9 @@ pub struct Peer {
 }
 
 impl Peer {
-    /// Returns the pod whose name equals the peer's id or, failing that, the first DNS label of its
-    /// address (`docs/facts/chart.md` H5). Call this before sanitizing the values, which could make
-    /// two different names equal.
+    /// Returns the pod of a Raft member. Looks for a pod named `id`, then for a pod named after the
+    /// first DNS label of `address` (`docs/facts/chart.md` H5). Pass unsanitized values, because
+    /// sanitizing could make two different names equal.
     #[must_use]
     pub fn pod_of(id: &str, address: &str, pods: &[PodName]) -> Option<PodName> {
         let host = address.rsplit_once(':').map_or(address, |(host, _)| host);

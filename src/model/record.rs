@@ -17,8 +17,9 @@ use super::{
 };
 
 /// The record of an unfinished run, stored in the annotation `baoctl.openbao.org/run`. It holds the
-/// run's target and options, and past events that cannot be observed later. It does not hold the
-/// next step: that is derived from the live cluster, which takes precedence if the two differ.
+/// run's target and options, and past events that cannot be observed later. baoctl derives the next
+/// step from the live cluster instead of storing it. If the record and the cluster disagree, the
+/// cluster takes precedence.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
@@ -58,16 +59,16 @@ pub struct RunRecord {
     /// The safety rules that the user explicitly waived.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub waivers: Vec<Waiver>,
-    /// The newest version that has been leader, or may have been: it is recorded before a step-down
-    /// that could elect it. If this is the target of an irreversible upgrade, baoctl treats the
-    /// point of no return as passed.
+    /// The newest version that has been leader, or may have been. baoctl records a version before
+    /// any step-down that could make it leader. Once this equals the target of an irreversible
+    /// upgrade, baoctl treats the point of no return as passed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub newest_active: Option<Version>,
     /// The target version that the run abandoned in order to roll back.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub abandoned: Option<Version>,
-    /// The version of an earlier target that this run's target replaced. `spec.version` may still
-    /// have this value.
+    /// The previous target version, if this run replaced it with a new target. `spec.version` may
+    /// still have the previous value.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub superseded: Option<Version>,
     /// Whether the run took over an upgrade that the operator had left unfinished.
@@ -101,11 +102,11 @@ pub struct RunRecord {
 }
 
 impl RunRecord {
-    /// The format version that baoctl writes by default. A new kind of run that a released baoctl
-    /// would misread needs a higher version (`docs/compatibility.md`).
+    /// The format version that baoctl writes by default. If earlier baoctl releases would misread a
+    /// new kind of run, give its record a higher version (`docs/compatibility.md`).
     pub const FORMAT: u32 = 1;
-    /// The format version of a blue/green run whose blue has no revision suffix. It is the highest
-    /// version that baoctl reads as a run record.
+    /// The format version for a blue/green run in which blue's object names have no revision
+    /// suffix. baoctl reads no higher version as a run record.
     pub(crate) const FORMAT_UNREVISIONED: u32 = 2;
     /// The annotation's key.
     pub const ANNOTATION: &'static str = "baoctl.openbao.org/run";
@@ -118,8 +119,9 @@ impl RunRecord {
         self.blue_green = Some(colours);
     }
 
-    /// Returns the revision that serves when the run is complete, and the revision that is removed:
-    /// (green, blue), or (blue, green) during a rollback. `None` for a rolling run.
+    /// Returns two revisions: the one that serves clients when the run is complete, and the one
+    /// that the run removes. That is (green, blue), or (blue, green) during a rollback. Returns
+    /// `None` for a rolling run.
     #[must_use]
     pub fn rising_and_falling(&self) -> Option<(&Revision, &Revision)> {
         let colours = self.blue_green.as_ref()?;
@@ -207,7 +209,8 @@ impl RunRecord {
         }
     }
 
-    /// The command that continues the run. It repeats the flag of a pending snapshot.
+    /// Returns the command that continues the run. It includes `--snapshot` if the requested
+    /// snapshot has not been taken yet.
     pub(crate) fn resume_command(&self, cluster: &ClusterRef) -> Command {
         if self.cr_only {
             // The operator owns the upgrade until its last pod has been replaced, so the user must
@@ -219,8 +222,9 @@ impl RunRecord {
         command.optional("--snapshot", snapshot)
     }
 
-    /// Returns the path of the requested snapshot, if it has not been taken yet. An earlier
-    /// snapshot with a different path stays in the record until the new one is verified.
+    /// Returns the path of the requested snapshot, if it has not been taken yet. The paths are
+    /// compared because the record can still hold an earlier snapshot, which stays until the new
+    /// one is verified.
     pub(crate) fn pending_snapshot(&self) -> Option<&String> {
         let taken = self.snapshot.as_ref().map(|snapshot| &snapshot.file);
         let wanted = self.snapshot_wanted.as_ref();

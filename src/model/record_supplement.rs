@@ -8,16 +8,18 @@ use serde::{Deserialize, Serialize};
 
 use super::{record::RunRecord, version::Version};
 
-/// The supplement of this process's run. The Kubernetes adapter stores it with every record.
+/// A shared handle to the supplement of the current run. The Kubernetes adapter includes the
+/// supplement whenever it writes the run record.
 pub(crate) type SharedSupplement = Rc<RefCell<RecordSupplement>>;
 
 /// The fields that are stored with a run record but are not part of its public type. A field is
-/// `None` until it is read or determined, and writing the record then keeps the stored value.
+/// `None` until it is read or determined. While a field is `None`, writing the record leaves the
+/// field's stored value unchanged.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct RecordSupplement {
     pub(crate) snapshot_source: Option<SnapshotSource>,
-    /// The UIDs of the volume claims that have the names that green's pods use, but that this
-    /// upgrade is not known to have created.
+    /// The UIDs of green's volume claims that may be left over from before this upgrade, because
+    /// the upgrade is not known to have created them.
     pub(crate) earlier_claims: Option<Vec<String>>,
     /// The most recent halt. Set only for a Helm chart cluster, which has no status to store it in.
     pub(crate) last_halt: Option<LastHalt>,

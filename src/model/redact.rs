@@ -1,8 +1,8 @@
 //! Finds credentials in free text, such as log lines, events and error messages.
 //!
-//! The Kubernetes and OpenBao clients redact a text when they read it, before they truncate it. The
-//! rules that diagnose a fault match on the redacted text, so nothing but the credential itself may
-//! be replaced.
+//! The Kubernetes and OpenBao clients redact text as soon as they read it, before they truncate it.
+//! Fault diagnosis later searches the redacted text for known messages, so redaction must replace
+//! only the credential and keep the words around it.
 
 use std::{borrow::Cow, ops::Range, sync::OnceLock};
 
@@ -35,8 +35,9 @@ const REJECTIONS: [&str; 5] = [
     "has expired",
 ];
 
-/// Words that start the cause of an error or a field of a log line, and so are not a credential. Go
-/// joins errors with colons, as in `cannot read password: permission denied`.
+/// Words that start an error message or a log field, and so are not a credential. Go joins errors
+/// with colons, so `cannot read password: permission denied` would otherwise seem to contain a
+/// password.
 const CAUSE_WORDS: &str = "accessdenied accessdeniedexception address bad cannot check-and-set \
     client.timeout code connection context could denied dial eof err error expired failed \
     forbidden get i/o invalid key lookup missing no nocredentialproviders not open permission \
@@ -67,7 +68,7 @@ struct Form {
 const FORMS: [Form; 11] = [
     Form {
         hints: &["PRIVATE KEY"],
-        // A whole key, or the part that is left at the end or the start of a truncated text.
+        // Matches a whole key, or a partial key at the start or end of a truncated text.
         pattern: concat!(
             r"(?s)(-----BEGIN [A-Z ]*PRIVATE KEY-----(?:.*?-----END [A-Z ]*PRIVATE KEY-----|",
             r"(?:(?:[ \r\n]|\\n)+(?:[A-Za-z0-9+/=]{16,}|[A-Za-z0-9+/=]+\z))*)|",
@@ -192,7 +193,8 @@ fn known_forms(text: &str) -> Vec<Range<usize>> {
     found
 }
 
-/// Distinguishes a token from the end of a longer host name or Go function name.
+/// Returns true if `token` is an OpenBao token. The token pattern can also match the end of a host
+/// name or Go function name, so this checks the text before the match.
 fn is_openbao_token(before: &str, token: &str) -> bool {
     let follows_color = without_color(before).len() < before.len();
     let follows_escape = ends_with_any(before, &["\\n", "\\t", "%3D", "%20"]);
@@ -338,8 +340,8 @@ fn named_value(text: &str, separator: usize) -> Option<Range<usize>> {
     (!is_empty).then_some(start..start + length)
 }
 
-/// Returns the length of the rest of a password, after a quote or bracket that only seemed to end
-/// it.
+/// Returns how many more bytes belong to a password that contains a quote or bracket, such as
+/// `"ab"cd`. `rest` is the text after the character that seemed to end the password.
 fn continuation_length(rest: &str) -> usize {
     let word = rest.trim_start_matches(['"', '\'']);
     match word.starts_with(char::is_alphanumeric) {
@@ -350,11 +352,13 @@ fn continuation_length(rest: &str) -> usize {
     }
 }
 
-/// Whether the unquoted text after a colon is a credential. Sentences and addresses have colons too.
+/// Returns true if the unquoted text after a colon is a credential, rather than part of a sentence
+/// or an address.
 fn is_value_after_colon(kind: NameKind, label: &str, after: &str) -> bool {
     let value = after.trim_start_matches(BLANKS);
     if label.ends_with(['"', '\'']) {
-        // Accept a JSON number, but not an error about an object: `secrets "bao-token": gone`.
+        // After a quoted name, a JSON number is a credential. An error message about a named object
+        // is not, as in `secrets "bao-token": gone`.
         return value.starts_with(|c: char| c.is_ascii_digit())
             || (kind == NameKind::Password && !starts_a_cause(value));
     }
@@ -374,7 +378,8 @@ fn is_value_after_colon(kind: NameKind, label: &str, after: &str) -> bool {
         && word.chars().all(char::is_alphabetic)
         && rest.starts_with(' ')
         && value.len() - rest.len() <= LONGEST_PLAIN_WORD;
-    // In `bad token: password="a b"`, the value of the next name is the credential.
+    // In `bad token: password="a b"`, the credential belongs to `password`, so the text after
+    // `token:` is not itself a value.
     let (field, rest) = value.split_at(value.len() - value.trim_start_matches(is_name_char).len());
     let is_field = rest.starts_with('=') && is_sensitive(field);
     !(is_sentence || is_field || starts_a_cause(value) || ends_with_any(label, &names_an_entry))
@@ -405,7 +410,8 @@ fn starts_a_cause(text: &str) -> bool {
     causes.any(|cause| cause.eq_ignore_ascii_case(word))
 }
 
-/// The length of the quoted value that starts `text`. Without a closing quote, it ends with its line.
+/// Returns the length of the quoted value at the start of `text`. If the closing quote is missing,
+/// the value runs to the end of the line.
 fn quoted_length(text: &str) -> Option<usize> {
     // If the value is nested in another quoted text, its quotes are escaped. Count the backslashes
     // to recognize the matching closing quote.
@@ -428,7 +434,8 @@ fn quoted_length(text: &str) -> Option<usize> {
     Some(text.len())
 }
 
-/// The length of the list that starts `text`, which can have a line for each item.
+/// Returns the length of the bracketed list at the start of `text`. The list can span several
+/// lines.
 fn list_length(text: &str) -> Option<usize> {
     let items = text.strip_prefix('[')?;
     match items.find(['[', ']']) {

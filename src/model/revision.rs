@@ -11,8 +11,8 @@ use super::names::{PodName, is_name};
 /// The identifier of the blue or green side of a cluster, used in object names and labels.
 ///
 /// After a switch from rolling upgrades, blue is "unrevisioned": it has no revision in its names or
-/// labels. It is then stored as `@` followed by the pods' controller revision, by which the
-/// operator selects them.
+/// labels. The operator then selects blue's pods by their `controller-revision-hash` label, and
+/// this identifier is `@` followed by that label's value.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(transparent)]
@@ -23,7 +23,7 @@ impl Revision {
     /// claims, and in the public Service's selector.
     pub const LABEL: &'static str = "openbao.org/revision";
 
-    /// The label that selects the pods of a blue that has no revision suffix.
+    /// The label that selects blue's pods if blue is unrevisioned.
     pub(crate) const CONTROLLER_LABEL: &'static str = "controller-revision-hash";
 
     /// The number of hexadecimal digits of the digest that are kept.
@@ -34,8 +34,11 @@ impl Revision {
     const LONGEST: usize = 58;
 
     /// Computes the revision in the same way as the operator. `image` is `spec.image` verbatim, or
-    /// empty if that is unset. The same inputs always give the same revision, so a second attempt
-    /// finds the volumes of the first (`docs/facts/openbao.md` O26).
+    /// empty if that is unset.
+    ///
+    /// The same inputs always give the same revision. A second attempt at an upgrade therefore gets
+    /// the same claim names, and finds any volumes that the first attempt left
+    /// (`docs/facts/openbao.md` O26).
     #[must_use]
     pub fn of(version: &str, image: &str, replicas: u32) -> Self {
         let text = format!("version={version}\nimage={image}\nreplicas={replicas}\n");
@@ -44,8 +47,9 @@ impl Revision {
         Self(digest)
     }
 
-    /// Parses a stored revision; `None` if the text cannot be part of an object name. It need not
-    /// be a hash, because the operator adopts any value from the pods' label.
+    /// Parses a stored revision. Returns `None` if the text cannot be part of an object name. The
+    /// text need not be a hash, because the operator accepts whatever value it finds in the pods'
+    /// revision label.
     #[must_use]
     pub fn named(text: &str) -> Option<Self> {
         let inner = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
@@ -69,7 +73,7 @@ impl Revision {
         self.0.strip_prefix('@')
     }
 
-    /// The label and value that select its pods among those of the cluster.
+    /// Returns the label and value that select this revision's pods from all pods of the cluster.
     pub(crate) fn selector(&self) -> (&'static str, &str) {
         self.controller_revision()
             .map_or((Self::LABEL, &self.0), |it| (Self::CONTROLLER_LABEL, it))

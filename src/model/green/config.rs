@@ -3,9 +3,9 @@
 use super::GreenError;
 use crate::model::{platform::OperatorProfile, revision::Revision};
 
-/// The settings that green adds to blue's storage stanza. The first makes green join as a
-/// non-voter. The second, which only older operators add, keeps it from starting an election while
-/// it is far behind.
+/// The settings that green adds to blue's storage stanza. `retry_join_as_non_voter` makes a green
+/// server join as a non-voter. `election_timeout`, which only older operators add, keeps the server
+/// from starting an election while it is far behind.
 const SETTINGS: [(&str, &str); 2] = [
     ("retry_join_as_non_voter", "true"),
     ("election_timeout", "\"30s\""),
@@ -67,8 +67,9 @@ pub(crate) fn config_for(
     Ok(green.join("\n"))
 }
 
-/// Reverses [`config`], which gives the configuration that the operator renders once green is the
-/// only set of voters. Returns `None` if the text does not make a server join as a non-voter.
+/// Reverses [`config`]: turns green's configuration into that of a regular voter. The result is
+/// what the operator renders once green is the only set of voters. Returns `None` if `text` lacks
+/// the setting to join as a non-voter.
 pub(crate) fn voter_config(text: &str, cluster: &str) -> Option<String> {
     let mut stanza = Stanza::find(text).ok()?;
     let is_green = stanza.settings.contains(&SETTINGS[0]);

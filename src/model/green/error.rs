@@ -1,7 +1,8 @@
 //! The errors from deriving green's resources from blue's.
 
-/// Blue is not in the format that the operator generates. baoctl fails rather than guesses, because
-/// a green that joins as a voter, or does not join, is worse than no green.
+/// The ways in which blue's resources can differ from the format that the operator generates.
+/// baoctl fails instead of guessing, because a wrong guess could create green servers that join as
+/// voters or do not join at all.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum GreenError {
     /// The configuration has no Raft storage stanza, or more than one.
@@ -13,8 +14,8 @@ pub enum GreenError {
         /// The line number, starting at 1.
         line: usize,
     },
-    /// Blue already has a green-only setting, so it was never given a regular voter's
-    /// configuration.
+    /// Blue's configuration already has a setting that only green should have. Blue was therefore
+    /// never given a regular voter's configuration.
     #[error("the configuration already has {0}")]
     Present(&'static str),
     /// No `auto_join` selects servers by the cluster label alone.

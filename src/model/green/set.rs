@@ -35,9 +35,10 @@ pub struct Green<'a> {
 
 /// Builds the manifest of green's StatefulSet from blue's stored StatefulSet.
 ///
-/// Green keeps blue's self-init volume. Otherwise, the operator would have to add it later, which
-/// its own admission policy denies (`docs/facts/operator.md` P15). The self-init ConfigMap must
-/// therefore be empty while green's first pod starts.
+/// Green keeps blue's self-init volume. Without it, the operator would try to add the volume later,
+/// and its own admission policy would deny that change (`docs/facts/operator.md` P15). Because
+/// green mounts the self-init ConfigMap, the ConfigMap must be empty while green's first pod
+/// starts.
 ///
 /// # Errors
 ///
@@ -77,9 +78,9 @@ pub fn statefulset(blue: &Value, green: &Green<'_>) -> Result<Value, GreenError>
     }))
 }
 
-/// Returns true if the StatefulSet's pods mount the self-init ConfigMap. It must be empty when
-/// green's first pod starts, or that pod initializes a separate cluster (`docs/facts/openbao.md`
-/// O25).
+/// Returns true if the StatefulSet's pods mount the self-init ConfigMap. That ConfigMap must be
+/// empty when green's first pod starts, or the pod initializes a separate cluster
+/// (`docs/facts/openbao.md` O25).
 #[must_use]
 pub fn has_self_init(set: &Value, cluster: &str) -> bool {
     let name = format!("{cluster}-config-init");

@@ -17,7 +17,8 @@ use super::{
     version::Version,
 };
 
-/// What a repair is for. A command continues a recorded repair only if it has the same goal.
+/// The purpose of a repair. A command continues an unfinished repair only if both have the same
+/// goal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "camelCase")]
 pub(crate) enum Goal {
@@ -119,9 +120,9 @@ pub(crate) struct Options {
 }
 
 impl Request {
-    /// Returns the path for the backup of the current data, with a number appended for each backup
-    /// after the first. The path comes from `--backup` or the default, because a path stored in the
-    /// cluster is not trusted.
+    /// Returns the path for the backup of the current data. Each backup after the first gets a
+    /// number appended. The path is `--backup` or a default name, never the one in the repair
+    /// record, because a path stored in the cluster is not trusted.
     pub(crate) fn backup_file(&self, cluster: &ClusterRef, repair: &Repair) -> String {
         let default = || format!("{}-before-{}.snap", cluster.name, repair.id);
         let name = self.options.backup.clone().unwrap_or_else(default);
@@ -163,7 +164,8 @@ pub(crate) struct Repair {
     pub(crate) paused_before: Option<bool>,
     /// The ID of the cluster whose data is kept. Servers that report another ID are ignored.
     pub(crate) cluster_id: Option<String>,
-    /// The image that wrote the data: the leader's, or else the newest of any pod.
+    /// The image that wrote the data. This is the leader's image or, without a leader, the newest
+    /// image of any pod.
     pub(crate) image: Option<String>,
     /// The volumes that the repair changes.
     pub(crate) volumes: Vec<Volume>,
@@ -173,19 +175,19 @@ pub(crate) struct Repair {
     /// The pods that the current step replaces, once it has begun.
     pub(crate) replacing: Option<Vec<PodRef>>,
     pub(crate) marker: Option<Marker>,
-    /// The value of `--backup` when the repair began. A continued repair overwrites an existing
-    /// file given with `--backup` only if it has this name.
+    /// The value of `--backup` when the repair began. If the repair is continued with the same
+    /// value, baoctl may overwrite that file. It refuses to overwrite any other file given with
+    /// `--backup`.
     pub(crate) backup_name: Option<String>,
     /// The snapshot of the data before the repair.
     pub(crate) backup: Option<SnapshotRecord>,
 }
 
 impl Repair {
-    /// The format version of a repair record, which is stored in the run annotation. Releases that
-    /// support only upgrades reject this version.
+    /// The format version of a repair record. Repair records share an annotation with run records,
+    /// and this version makes releases that support only upgrades reject them.
     pub(crate) const FORMAT: u32 = 3;
-    /// The reason that `Cluster::run` gives for being unknown if the annotation holds a repair
-    /// record.
+    /// If the run annotation holds a repair record, `Cluster::run` is `Unknown` with this reason.
     pub(crate) const UNFINISHED: &'static str = "a repair or restore is unfinished";
 
     pub(crate) fn step(&self) -> Option<&Step> {
@@ -269,9 +271,11 @@ pub(crate) struct Volume {
     pub(crate) has_data: bool,
 }
 
-/// The proof of a restore: a wrapping token around an empty value, created just before the restore.
-/// No snapshot can contain the token, so its disappearance proves that a server has applied the
-/// snapshot. Looking it up needs no credential, and it grants access to nothing.
+/// A token that shows whether a server has applied a restored snapshot.
+///
+/// It is a wrapping token around an empty value, created just before the restore. The snapshot is
+/// older and cannot contain the token, so the token disappears when the snapshot is applied.
+/// Looking up the token needs no credential, and the token grants access to nothing.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Marker {

@@ -89,8 +89,8 @@ pub(crate) enum Step {
 #[serde(rename_all = "camelCase")]
 pub(crate) enum Restart {
     Undecided,
-    /// A restart is needed. The value is the container's restart count before it, so a different
-    /// count shows that the restart has happened.
+    /// A restart is needed. The value is the container's restart count beforehand. Once the count
+    /// changes, the restart has happened.
     After(u32),
     /// No restart is needed: the server is sealed, and reads the file when it is unsealed.
     NotNeeded,

@@ -17,8 +17,9 @@ impl Grants {
     /// Returns the least-privilege Roles for a purpose on a cluster.
     ///
     /// `operator` is the namespace and name of the operator's ServiceAccount. If it is set, the
-    /// account impersonates the operator for the writes that the operator's admission policy denies
-    /// to other users, and needs no permission of its own for them.
+    /// Roles allow impersonating the operator. They then omit the permissions for writes that the
+    /// operator's admission policy denies to other users, because baoctl makes those writes as the
+    /// operator.
     #[must_use]
     pub fn least(
         purpose: Purpose,
@@ -72,7 +73,8 @@ impl Grants {
         }
     }
 
-    /// Adds what the admission policy requires for the references in a cluster's spec.
+    /// Adds the permissions that the operator's admission policy requires for the objects and
+    /// features that a cluster's spec references.
     pub(crate) fn allow_references(
         &mut self,
         cluster: &ClusterRef,
