@@ -14,9 +14,9 @@ use crate::{
     ports::PortError,
 };
 
-/// Finds the operator's ServiceAccount in its admission policy, which only cluster administrators
-/// can write. A Deployment is not proof: any user who can create one in any namespace can give it
-/// the operator's labels.
+/// Finds the operator's ServiceAccount by reading the operator's admission policy. The policy is
+/// trusted because only cluster administrators can write it. A Deployment is not trusted: any user
+/// who can create one, in any namespace, can give it the operator's labels.
 ///
 /// # Errors
 ///
@@ -40,8 +40,8 @@ fn is_the_lock(name: &str) -> bool {
     name.contains("lock-managed-resource") || name.contains("lock-controller-statefulset")
 }
 
-/// Reads the account from the policy of a newer operator, which has the namespace and the name in
-/// two variables, each a CEL string literal.
+/// Reads the account from a newer operator's policy. Such a policy holds the account's namespace
+/// and name in two variables, each a CEL string literal.
 fn account_in_variables(spec: &Value) -> Option<OperatorAccount> {
     let literal = |name: &str| {
         let mut variables = spec["variables"].as_array()?.iter();
@@ -73,9 +73,10 @@ fn account_in(text: &str) -> Option<OperatorAccount> {
 }
 
 /// Returns the operator's default image for the executor, the Job that steps the leader down
-/// (`docs/facts/operator.md` P29). Only Deployments that run as the operator's ServiceAccount, in
-/// its namespace, are trusted, because the image gets the upgrade ServiceAccount's access to
-/// OpenBao.
+/// (`docs/facts/operator.md` P29).
+///
+/// The image runs with the upgrade ServiceAccount's access to OpenBao. So it is taken only from
+/// Deployments in the operator's namespace that run as the operator's ServiceAccount.
 pub(crate) async fn executor_image(
     client: &Client,
     named: Option<&OperatorAccount>,

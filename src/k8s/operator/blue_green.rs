@@ -50,9 +50,9 @@ pub(crate) fn status(status: &Value) -> Result<Option<BlueGreenStatus>, PortErro
     }))
 }
 
-/// Sets `blueGreen` in `plane`, the status fields that the caller will apply. Fields whose meaning
-/// is unchanged keep their exact stored value, and unknown fields from newer operators are
-/// preserved.
+/// Sets `blueGreen` in `plane`, which holds the status fields that the caller will apply. A field
+/// is rewritten only if its parsed value differs from the wanted one. Unknown fields from newer
+/// operators are preserved.
 pub(crate) fn write(
     plane: &mut Map<String, Value>,
     wanted: &BlueGreenStatus,

@@ -30,8 +30,8 @@ use crate::{
     ports::PortError,
 };
 
-/// The OpenBao JWT role for upgrades that the operator creates if the spec names none
-/// (`docs/facts/operator.md` P8).
+/// The OpenBao JWT role to log in with for an upgrade, if the spec names none. The operator creates
+/// this role (`docs/facts/operator.md` P8).
 const DEFAULT_ROLE: &str = "openbao-operator-upgrade";
 
 /// Parses an OpenBaoCluster. Operator releases have renamed some fields, so those are looked up

@@ -1,8 +1,8 @@
-//! Finds PersistentVolumeClaims that have the names that the green StatefulSet uses, but existed
-//! before the blue/green upgrade began.
+//! Finds PersistentVolumeClaims that are named like green's, but existed before the blue/green
+//! upgrade began.
 //!
-//! The names depend only on the version, image and replica count. Claims that an earlier upgrade
-//! retained therefore look like green's when the spec returns to those values.
+//! A claim's name depends only on the version, image and replica count. If the spec returns to
+//! values that it had before, the claims retained from that time look like green's.
 
 use jiff::Timestamp;
 use k8s_openapi::{api::core::v1::PersistentVolumeClaim, apimachinery::pkg::apis::meta::v1::Time};
@@ -18,7 +18,8 @@ use crate::{
 };
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Returns the UIDs of the `volumes` that the unfinished upgrade is not known to have created.
+    /// Returns the UIDs of the `volumes` that may predate the unfinished upgrade: all except those
+    /// known to have been created since it started.
     pub(crate) async fn earlier_claims(
         &self,
         cluster: &Cluster,

@@ -137,8 +137,9 @@ fn why(job: &Job) -> String {
 /// The name of the hook's container.
 const CONTAINER: &str = "validation";
 
-/// Builds the Job as the operator would (`docs/facts/operator.md` P36). Only the Job has labels:
-/// its pod must not be selected as a server or count towards the servers' disruption budget.
+/// Builds the Job as the operator would (`docs/facts/operator.md` P36). The pod template gets no
+/// labels, so that the hook's pod is not selected as a server or counted towards the servers'
+/// disruption budget.
 fn job(cluster: &Cluster, hook: &PromotionHook, run: &str, maintenance: bool) -> Value {
     let reference = &cluster.reference;
     let mut annotations = json!({ HookJob::RUN: run });
@@ -175,9 +176,9 @@ fn job(cluster: &Cluster, hook: &PromotionHook, run: &str, maintenance: bool) ->
             "template": {
                 "spec": {
                     "restartPolicy": "Never",
-                    // The operator omits this security context. An operator tenant's namespace
-                    // enforces the restricted Pod Security Standard, which rejects the pod without
-                    // it (P9).
+                    // Unlike the operator, set a security context. The operator's tenant namespaces
+                    // enforce the restricted Pod Security Standard, which rejects a pod that has
+                    // none (P9).
                     "securityContext": {
                         "runAsNonRoot": true,
                         "runAsUser": 1000,

@@ -14,8 +14,9 @@ const ACTION: &str = "rolling-stepdown-leader";
 /// The maximum length of the readable part of the Job's name.
 const READABLE: usize = 52;
 
-/// The Job's name: a readable part and a hash of the cluster, action and run id. The operator also
-/// hashes the blue and green revisions, which are empty in a rolling upgrade.
+/// Returns the Job's name: a readable part and a hash of the cluster, action and run id. The hashed
+/// text ends in two empty fields, which the operator uses for the blue and green revisions in a
+/// blue/green upgrade.
 pub(crate) fn name(cluster: &str, run_id: &str) -> String {
     let readable = format!("upgrade-{cluster}-{ACTION}")
         .to_lowercase()

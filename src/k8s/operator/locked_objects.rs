@@ -29,8 +29,9 @@ pub(crate) struct LockedObject<'a> {
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Creates an object with the operator's field manager, which then owns all of its fields
-    /// (P17). An apply would modify an existing object, so this first checks that there is none.
+    /// Creates an object by server-side apply under the operator's field manager, so that the
+    /// operator owns all of its fields (P17). Returns a conflict if the object already exists,
+    /// because the apply would modify it.
     pub(crate) async fn make_locked<T: DeserializeOwned>(
         &self,
         object: &LockedObject<'_>,
@@ -46,9 +47,9 @@ impl<C: Clock + 'static> Kube<C> {
         self.write_locked(object, kind, body, mode).await
     }
 
-    /// Prepares the `owner-uid` annotation of a new object. If baoctl impersonates an operator that
-    /// uses the annotation, sets it. Without impersonation, removes it, because admission would
-    /// deny it (P49).
+    /// Sets or removes the `owner-uid` annotation of a new object. Sets it if baoctl impersonates
+    /// the operator and that operator uses the annotation. Removes it if baoctl does not
+    /// impersonate the operator, because the admission policy would deny the write (P49).
     pub(crate) fn mark_owner(&self, body: &mut Value) {
         let metadata = &mut body["metadata"];
         if !self.as_operator {
@@ -93,9 +94,9 @@ impl<C: Clock + 'static> Kube<C> {
         serde_json::from_value(stored).map_err(|error| PortError::Other(format!("{what}: {error}")))
     }
 
-    /// Deletes the object with this UID. With `--maintenance-override`, first adds the maintenance
-    /// annotation if it is missing, because admission checks the stored object. In that case, a dry
-    /// run can test only the patch.
+    /// Deletes the object with this UID. With `--maintenance-override`, first patches in the
+    /// maintenance annotation if it is missing, because admission checks the stored object. A dry
+    /// run does not store the annotation, so it then tests only the patch and skips the deletion.
     pub(crate) async fn delete_locked(
         &self,
         object: &LockedObject<'_>,

@@ -64,8 +64,8 @@ impl<C: Clock + 'static> Kube<C> {
         let selector = names::selector(&self.reference);
         let mut sets = match self.list::<StatefulSet>("statefulsets", &selector).await {
             Ok((sets, _)) => sets,
-            // Continue without the StatefulSets, because the Roles that earlier releases printed
-            // for `pause` cannot list them.
+            // Continue without the StatefulSets. The Role for `pause` that earlier baoctl releases
+            // printed does not allow listing them.
             Err(PortError::Forbidden(_)) => Vec::new(),
             Err(error) => return Err(error),
         };
@@ -96,9 +96,11 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-/// The groups in which the API server serves OpenBaoClusters, oldest first. A group whose discovery
-/// is forbidden counts as served. Requesting an object would not show this, because authorization
-/// comes first and returns 403 for any group.
+/// Returns the API groups in which the API server serves OpenBaoClusters, oldest first. If
+/// discovery of a group is forbidden, assumes that the group is served.
+///
+/// This uses discovery rather than a request for an object. Such a request is authorized first, so
+/// it can return 403 even for a group that does not exist.
 pub(crate) async fn served_groups(client: &Client) -> Result<Vec<ApiGroup>, PortError> {
     let answers = join_all(ApiGroup::ALL.map(|group| serves(client, group))).await;
     let mut served = Vec::new();

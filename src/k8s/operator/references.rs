@@ -9,8 +9,9 @@ use crate::model::{
     rights::{Reference, ReferenceKind},
 };
 
-/// Fields that name an object. Each row has the object's kind, the flag that must be enabled (if
-/// any), and the field. A `*` stands for every item of a list.
+/// The spec fields that name another object. Each row has that object's kind, a boolean field that
+/// must be true for the row to apply (if any), and the field with the name. A `*` stands for every
+/// item of a list.
 #[rustfmt::skip]
 const NAMED: &[(ReferenceKind, Option<&str>, &str)] = {
     use ReferenceKind::{

@@ -93,8 +93,9 @@ impl<C: Clock + 'static> Kube<C> {
             }
             stored => stored?,
         };
-        // Restoring `spec.paused` made baoctl its owner again, so remove that ownership too. Retry
-        // on a conflict, because the unpaused operator can write at any time.
+        // Restoring `spec.paused` made baoctl the owner of that field in `managedFields` again, so
+        // remove that entry too. Retry on a conflict, because the unpaused operator can write at
+        // any time.
         for _ in 0..TRIES {
             let patch = ownership::strip_only(&*stored).filter(|_| mode == WriteMode::Real);
             let Some(patch) = patch else { return Ok(()) };

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::{k8s::client::wire, model::platform::OperatorProfile, ports::PortError};
 
-/// Which of the fields that differ between operator releases the schema has.
+/// The CRD's schema differs between operator releases. This records which optional fields it has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub struct Schema {

@@ -1,9 +1,9 @@
 //! Builds the changes that baoctl makes to the OpenBaoCluster's status. Each of the operator's
 //! controllers owns one part of the status, called a plane.
 //!
-//! baoctl force-applies a whole plane with its controller's field manager. So a run that dies
-//! leaves no field ownership that would make an unpaused operator's writes fail
-//! (`docs/facts/operator.md` P16).
+//! baoctl force-applies a whole plane under the field manager of the controller that owns it.
+//! baoctl therefore owns no status fields itself, so a run that dies cannot cause ownership
+//! conflicts for the operator once it is unpaused (`docs/facts/operator.md` P16).
 
 use jiff::Timestamp;
 use kube::core::DynamicObject;
@@ -54,8 +54,8 @@ const FAILURE: [&str; 4] = [
     "lastErrorAt",
 ];
 
-/// A merge patch that removes the failure and `startedAt` from `status.upgrade`. They prevent an
-/// operator older than 0.4 from continuing its upgrade.
+/// Returns a merge patch that removes the failure fields and `startedAt` from `status.upgrade`.
+/// These fields prevent an operator older than 0.4 from continuing its upgrade.
 pub(crate) fn failure_and_beginning() -> Value {
     let fields = FAILURE.iter().chain(&["startedAt"]);
     let nulls = fields.map(|key| ((*key).to_owned(), Value::Null));
@@ -83,8 +83,9 @@ pub(crate) fn progress(plane: &mut Map<String, Value>, progress: &Progress) {
     }
 }
 
-/// Sets a failure in the plane, in each form that the schema supports. Returns false if the status
-/// has no upgrade: adding one would make an unpaused operator resume it.
+/// Records a failure in `upgrade`, in each form that the schema supports. Returns false, without a
+/// change, if the status has no `upgrade`. If baoctl added that field, the operator would try to
+/// resume an upgrade once it is unpaused.
 pub(crate) fn failure(
     plane: &mut Map<String, Value>,
     halt: &Halt,

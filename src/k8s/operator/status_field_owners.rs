@@ -1,9 +1,9 @@
 //! Field ownership in the OpenBaoCluster's status. Each of the operator's controllers applies its
 //! own part of the status, called a plane.
 //!
-//! A server-side apply with a controller's field manager removes that controller's ownership of
-//! every field that it omits. So baoctl finds all the fields of the plane in `managedFields`,
-//! merges its changes into them, and applies the whole plane.
+//! baoctl applies its changes under that controller's field manager. The manager loses ownership of
+//! every field that a server-side apply omits. So baoctl finds all the fields of the plane in
+//! `managedFields`, merges its changes into them, and applies the whole plane.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use kube::core::DynamicObject;
@@ -68,8 +68,8 @@ impl Plane {
             return self.completed(plane);
         };
         for entry in entries(object) {
-            // An apply does not remove fields that the manager wrote with an update, so skip those
-            // entries.
+            // Use only `Apply` entries. Fields that the manager wrote with an `Update` need not be
+            // included, because an apply does not remove them.
             if entry.manager.as_deref() == Some(self.manager())
                 && entry.operation.as_deref() == Some("Apply")
                 && let Some(fields) = owned(entry)

@@ -59,9 +59,9 @@ impl<C: Clock + 'static> Kube<C> {
     /// Applies a whole plane with its controller's field manager, only if `object` is still the
     /// stored version.
     ///
-    /// Fields that must disappear are removed first with a merge patch, which takes them from every
-    /// owner. An apply alone would keep the fields that other managers also own, leaving a partial
-    /// `upgrade` that the schema rejects.
+    /// Fields to be deleted are first removed with a merge patch, which works whoever owns them. An
+    /// apply alone would keep the fields that other managers also own, leaving a partial `upgrade`
+    /// that the schema rejects.
     pub(crate) async fn apply(
         &self,
         object: &Rc<DynamicObject>,
@@ -119,8 +119,8 @@ impl<C: Clock + 'static> Kube<C> {
         Ok(())
     }
 
-    /// Removes status fields from every owner with a merge patch of nulls, which creates no new
-    /// ownership. A dry run returns the object unchanged.
+    /// Removes status fields with a merge patch of nulls. This works whichever managers own the
+    /// fields, and adds no new owner. A dry run returns the object unchanged.
     pub(crate) async fn remove(
         &self,
         object: &Rc<DynamicObject>,

@@ -42,8 +42,8 @@ impl<C: Clock + 'static> Kube<C> {
             if self.maintenance_override {
                 body["metadata"]["annotations"] = json!({ MAINTENANCE: "true" });
             }
-            // Mark the account as baoctl's, so that the run deletes it later. It keeps the
-            // maintenance annotation until then.
+            // Mark the account as baoctl's, so that the run deletes it later. The account keeps the
+            // maintenance annotation until it is deleted.
             if self.maintenance_override && marks {
                 body["metadata"]["annotations"][MAINTENANCE_OURS] = json!("true");
             }
