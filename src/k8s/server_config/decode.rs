@@ -103,9 +103,9 @@ fn backend(block: &str, labels: &[String], items: Items) -> (Vec<String>, Body) 
     (vec![kind], body)
 }
 
-/// Returns the labels and settings of a `listener`, `plugin` or `audit` block, which OpenBao parses
-/// itself rather than passing it to a backend. Among the labels, only a listener's type ignores
-/// case.
+/// Returns the labels and settings of a `listener`, `plugin` or `audit` block. OpenBao parses these
+/// blocks itself rather than passing them to a backend. A listener's type is converted to lower
+/// case. The other labels are case-sensitive.
 fn structure(attributes: &[&str], labels: &[String], items: Items) -> (Vec<String>, Body) {
     let body = body(items, Case::Ignored);
     let label = |(index, attribute): (usize, &&str)| {

@@ -91,9 +91,9 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-/// Chooses the listener to connect to. If part of the configuration is unknown (`gap`), accepts
-/// only the default port or the readiness probe's port, because the unknown part may have a better
-/// listener.
+/// Chooses the listener to connect to. If part of the configuration is unknown (`gap`), that part
+/// may define a better listener. The choice is then accepted only if it is on the default port or
+/// the readiness probe's port.
 fn choose<'a>(
     route: Route,
     config: &'a ConfigDetails,

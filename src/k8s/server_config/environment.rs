@@ -27,9 +27,11 @@ pub(super) struct Reference<'a> {
 pub(super) struct Environment(BTreeMap<String, String>);
 
 impl Environment {
-    /// Resolves the variables as the kubelet does, but follows a `configMapKeyRef` or
-    /// `secretKeyRef` only for the variables that `override_files` uses. `pod` is the current pod
-    /// called `name`, and `read` returns the data of a ConfigMap or Secret.
+    /// Resolves a container's variables as the kubelet does, with one exception: a
+    /// `configMapKeyRef` or `secretKeyRef` is read only if `override_files` uses the variable.
+    ///
+    /// `name` is the pod's name, and `pod` is the current pod with that name, if any. `read`
+    /// returns the data of a ConfigMap or Secret.
     pub(super) fn of<'a>(
         container: &Container,
         (name, pod): (&str, Option<&Pod>),

@@ -52,9 +52,9 @@ impl Generated {
         }
     }
 
-    /// Whether a change to the ConfigMap means that a server must restart. It does not with the
-    /// operator, which never changes the Raft path or the node ID, and rewrites the ConfigMap
-    /// without a restart after a blue/green upgrade.
+    /// Returns true if a change to the ConfigMap means that a server must restart. False for the
+    /// operator, which never changes the Raft path or the node ID. The operator also rewrites the
+    /// ConfigMap after a blue/green upgrade without restarting the servers.
     pub(super) const fn changes_need_restart(self) -> bool {
         matches!(self, Self::Chart)
     }
@@ -234,9 +234,9 @@ impl Launch<'_> {
         None
     }
 
-    /// Parses the file at the path `within` of a volume, or the configuration files in that
-    /// directory, and adds the settings to `found`. `render` replaces the placeholders in each
-    /// file.
+    /// Parses the configuration at `within`, a path inside a volume, and adds the settings to
+    /// `found`. The path can be one file or a directory of files. `render` replaces the
+    /// placeholders in each file.
     fn merge(
         &self,
         projections: &[Projection],
@@ -306,8 +306,9 @@ impl Launch<'_> {
     }
 }
 
-/// Whether the server loads `file` if `-config` points to `within`: either that file itself, or a
-/// `.hcl` or `.json` file directly in that directory. Both paths are relative to a volume.
+/// Returns true if the server loads `file` when `-config` points to `within`. It does if `file` is
+/// `within` itself, or is a `.hcl` or `.json` file directly in the directory `within`. Both paths
+/// are relative to a volume.
 fn is_loaded(file: &str, within: &str) -> bool {
     let (directory, name) = file.rsplit_once('/').unwrap_or(("", file));
     let extension = name.rsplit_once('.').map(|(_, extension)| extension);

@@ -27,8 +27,9 @@ fn skip_token(input: &mut &str, token: &str) -> bool {
     skip(input, token)
 }
 
-/// Whether the object ends here: at a closing brace, which is consumed, or at the end of the file.
-/// Either can come in the middle of a member. A null character counts as the end of the file.
+/// Returns true if the object ends here, at a closing brace (which is consumed) or at the end of
+/// the file. An object can end even in the middle of a member. A null character counts as the end
+/// of the file.
 fn ends_object(input: &mut &str) -> bool {
     skip_token(input, "}") || skip(input, "\0") || input.is_empty()
 }

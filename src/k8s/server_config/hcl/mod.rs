@@ -10,7 +10,8 @@ mod native;
 use serde_json::Value;
 use winnow::error::ContextError;
 
-/// Limits the parser's recursion. Labels count as levels, and real files have fewer than ten.
+/// The maximum nesting depth, which limits the parser's recursion. Each label counts as a level.
+/// Real files have fewer than ten levels.
 const MAX_DEPTH: usize = 64;
 /// The maximum length of a key or label. It limits memory use: in JSON, many blocks can share one
 /// label, and each gets a copy.

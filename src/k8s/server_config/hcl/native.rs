@@ -100,7 +100,7 @@ fn value(input: &mut &str, depth: usize) -> Parsed<Node> {
     Ok(Node::Scalar(scalar))
 }
 
-/// Parses a list. HCL 1 allows extra commas, and requires none after a nested list.
+/// Parses a list. HCL 1 allows extra commas, and the comma after a nested list is optional.
 fn list(input: &mut &str, depth: usize) -> Parsed<Node> {
     skip(input, "[");
     let mut elements = Vec::new();
