@@ -133,8 +133,9 @@ pub(super) async fn server(
     Ok((clean(&format!("{}.{}", info.major, info.minor)), skew))
 }
 
-/// Returns the user name that the API server reports, sanitized for use in a lock holder identity,
-/// whose parts are separated by `/`.
+/// Returns the user name that the API server reports. The name becomes part of a lock holder
+/// identity, so characters such as `/`, which separates the identity's parts, are replaced with
+/// `-`.
 ///
 /// # Errors
 ///
@@ -168,8 +169,8 @@ pub async fn user(client: &Client) -> Result<String, PortError> {
     })
 }
 
-/// Whether the API server serves the kind `OpenBaoCluster`. A 404 alone does not show whether the
-/// object or its kind is missing.
+/// Returns true if the API server serves the kind `OpenBaoCluster`. Use this after a 404, which can
+/// mean that either the object or its kind is missing.
 ///
 /// # Errors
 ///
@@ -179,9 +180,11 @@ pub async fn serves_clusters(client: &Client) -> Result<bool, PortError> {
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Requests a token with this audience for the operator's upgrade ServiceAccount. The operator
-    /// creates that account only when it needs it (`docs/facts/operator.md` P8), so this creates a
-    /// missing one if `allow_account_creation` has been called.
+    /// Requests a token with this audience for the operator's upgrade ServiceAccount.
+    ///
+    /// The account may be missing, because the operator creates it only on demand
+    /// (`docs/facts/operator.md` P8). baoctl then creates it, if `allow_account_creation` has been
+    /// called.
     ///
     /// # Errors
     ///

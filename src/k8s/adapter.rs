@@ -34,8 +34,8 @@ use crate::{
     ports::{Clock, Freshness, PortError},
 };
 
-/// How many recent versions of the OpenBaoCluster are kept. A write needs the raw object that it
-/// was decided on, because the model omits parts of the status.
+/// How many recent versions of the OpenBaoCluster are kept. The parsed model omits parts of the
+/// status, so a write needs the raw object, in the version that the decision to write was based on.
 const VIEWS: usize = 8;
 
 /// The identities that baoctl uses for requests to the API server.
@@ -124,9 +124,9 @@ impl<C: Clock + 'static> Kube<C> {
         })
     }
 
-    /// Allows baoctl to create the upgrade ServiceAccount, which it logs in to OpenBao with, if the
-    /// operator has not created it yet. Until this is called, a missing account is an error, so
-    /// that checks and dry runs do not create one.
+    /// Allows baoctl to create the upgrade ServiceAccount if the operator has not created it yet.
+    /// baoctl uses this account to log in to OpenBao. Until this method is called, a missing
+    /// account is an error, so that checks and dry runs do not create one.
     pub fn allow_account_creation(&self) {
         self.may_create_account.set(true);
     }
@@ -236,8 +236,8 @@ impl<C: Clock + 'static> Kube<C> {
     ///
     /// # Errors
     ///
-    /// A request fails. If reading the CRD is forbidden, the OpenAPI document is used instead, and
-    /// then a guess from the object.
+    /// A request fails. Being forbidden to read the CRD is not an error: baoctl then uses the
+    /// OpenAPI document or, failing that, guesses from the OpenBaoCluster object.
     pub async fn schema(&self) -> Result<Schema, PortError> {
         if let Some(schema) = self.schema.get() {
             return Ok(*schema);

@@ -38,8 +38,9 @@ pub(crate) struct ClusterFilter<'a> {
     pub(crate) group: Option<ApiGroup>,
 }
 
-/// Calls `found` for each cluster. Returns the `Forbidden` errors for the kinds that the user may
-/// not list. Fails if every kind is forbidden, or on any other error of a list request.
+/// Calls `found` for each cluster. If the user may list only some kinds of cluster, succeeds and
+/// returns the `Forbidden` errors for the others. Fails if every kind is forbidden, or if a list
+/// request fails for another reason.
 pub(crate) async fn each_cluster(
     client: &Client,
     filter: &ClusterFilter<'_>,

@@ -10,10 +10,11 @@ use crate::model::{cluster::Cluster, names::ClusterRef, platform::ApiGroup};
 pub(super) const CONTAINER: &str = "openbao";
 /// The label selector of the operator's own pods.
 pub(super) const OPERATOR_LABEL: &str = "app.kubernetes.io/name=openbao-operator";
-/// The annotation that lets authorized users write an object that the operator manages, which its
-/// admission policy otherwise denies.
+/// The annotation that lets authorized users write an object that the operator manages. Without it,
+/// the operator's admission policy denies the write.
 pub(super) const MAINTENANCE: &str = "openbao.org/maintenance";
-/// Records that baoctl set the maintenance annotation. The two are removed together.
+/// An annotation that records that baoctl set the `MAINTENANCE` annotation. baoctl removes both
+/// together.
 pub(super) const MAINTENANCE_OURS: &str = "baoctl.openbao.org/maintenance";
 /// The UID of the OpenBaoCluster that owns an object. Only the operator may set it.
 pub(super) const OWNER_UID: &str = "openbao.org/owner-uid";

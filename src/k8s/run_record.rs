@@ -182,8 +182,8 @@ fn keep_unknown_fields(record: &RunRecord, stored: &str, value: &mut Value) -> O
     Some(())
 }
 
-/// Copies to `record` the fields that baoctl does not know: those that are in `stored` but not in
-/// its parsed form, `known`.
+/// Copies the fields that this baoctl release does not know from `stored` to `record`. `known` is
+/// `stored` after parsing and serializing it again, so it lacks those fields.
 fn copy_unknown(stored: &Value, known: &Value, record: &mut Value) {
     let (Value::Object(stored), Value::Object(record)) = (stored, record) else {
         return;

@@ -13,13 +13,13 @@ const SCRIPT: &str = include_str!("files.sh");
 /// The label of a helper pod. Its value is the name of the server whose volume the pod mounts.
 pub(super) const LABEL: &str = "baoctl.openbao.org/helper";
 const HELPER: &str = "helper";
-/// The UID of the official image's user, which the image specifies only by name. It is used if the
-/// server has no non-root `runAsUser`.
+/// The helper's UID if the server has no non-root `runAsUser`. This is the UID of the official
+/// image's user, which the image itself specifies only by name.
 const DEFAULT_USER: i64 = 100;
 
-/// The name of a server's helper pod. It is always the same, so a new helper cannot be created
-/// until one left by a killed baoctl process is deleted. The old helper therefore cannot change the
-/// files later.
+/// Returns the name of a server's helper pod. The name is fixed, so if a killed baoctl process left
+/// a helper behind, that helper must be deleted before a new one can be created. This keeps the old
+/// helper from changing the files later.
 pub(super) fn name(server: &PodName) -> String {
     format!("baoctl-{server}")
 }
@@ -82,7 +82,8 @@ pub(super) fn manifest(task: &HelperTask<'_>, server: &PodSpec, template: &PodSp
                 "fsGroup": shared.fs_group,
                 "fsGroupChangePolicy": "OnRootMismatch",
                 "supplementalGroups": shared.supplemental_groups,
-                // Use the server's SELinux labels. Other labels would lock it out of its files.
+                // Use the server's SELinux labels. With other labels, the server would lose access
+                // to its files.
                 "seLinuxOptions": own.se_linux_options.or(shared.se_linux_options),
                 "seccompProfile": { "type": "RuntimeDefault" },
             },

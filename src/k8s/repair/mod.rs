@@ -49,8 +49,8 @@ impl<C: Clock + 'static> Kube<C> {
         LockedObject {
             what: format!("{kind} {name}"),
             path: core_path(&self.reference.namespace, &format!("{kind}s"), &name),
-            // Ignore a maintenance annotation that a killed baoctl process left, so that the next
-            // write sets it again and then removes it.
+            // Treat a maintenance annotation that a killed baoctl process left as absent. The next
+            // write then sets the annotation again and removes it afterwards.
             open: has(MAINTENANCE) && !has(MAINTENANCE_OURS),
             version: object.meta().resource_version.as_deref(),
         }

@@ -63,8 +63,8 @@ impl Envelope {
             RecordWrite::Store(repair) => Some(repair),
             RecordWrite::Finish | RecordWrite::FinishWithRun => None,
         };
-        // The stored repair must be `previous`, or already `next` if an earlier attempt succeeded
-        // but its response was lost.
+        // The stored repair must equal `previous`. It may also equal `next`, if an earlier attempt
+        // at this write succeeded but its response was lost.
         if ![previous, next].contains(&self.repair.as_ref()) {
             let why = "another process changed the record of the repair";
             return Err(PortError::Invalid(why.to_owned()));
