@@ -88,9 +88,9 @@ pub(crate) fn of(cluster: &Cluster, observed: &Observation, assessment: &Assessm
     }
 }
 
-/// Warns about old pods that would restart on the target version because the strategy is
-/// `OnDelete`. A crash can leave that strategy, for example while the operator renders the template
-/// (`docs/facts/operator.md` P45).
+/// Warns about outdated pods that would restart on the target version because the update strategy
+/// is `OnDelete`. The StatefulSet can be left with that strategy if baoctl crashes, for example
+/// while the operator renders the template (`docs/facts/operator.md` P45).
 fn unheld_pods(run: &RunRecord, observed: &Observation) -> Option<String> {
     let voters = observed.voters.known()?;
     let is_exposed = run.kind() == RunKind::Rolling
@@ -203,7 +203,8 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
     )]
     .into_iter();
     match gate.map(|colours| colours.until) {
-        // Also offer `resume`, which waits for green to catch up. That is not checked here.
+        // Also offer `resume`. This code does not check whether green has caught up, and `resume`
+        // waits until it has.
         Some(Until::Ready) => promote.chain(undo).chain([resume]).collect(),
         Some(Until::Cutover) => promote.chain(undo).collect(),
         _ if run.took_over || missing_green(run, beginning).is_some() => {

@@ -127,8 +127,9 @@ fn admission(preflight: &Preflight<'_>) -> Finding {
             ID,
             format!("the dry run was denied{named}: {}", trouble.join("; ")),
         );
-        // This policy guards the OpenBaoCluster, which baoctl always writes as the user. So suggest
-        // a Role for it, because `--as-operator` would not help.
+        // The `validate-openbaocluster` policy guards the OpenBaoCluster, which baoctl always
+        // writes with the user's own identity. `--as-operator` cannot help there, so suggest a Role
+        // instead.
         let is_validation = |policy: &String| policy.contains("validate-openbaocluster");
         if policies.iter().any(is_validation) {
             finding = finding.steps([print_role(preflight)]);

@@ -116,9 +116,10 @@ fn health(preflight: &Preflight<'_>) -> Finding {
     }
 }
 
-/// Checks autopilot's list of permanent non-voters for current voters and for former members.
-/// Neither removing a member nor wiping its volume takes its ID off the list, so the next server
-/// with that ID joins but is never promoted (`docs/facts/openbao.md` O24).
+/// Checks that autopilot's list of permanent non-voters contains no current voter and no former
+/// member. A listed voter is about to lose its vote. A former member's ID stays on the list even
+/// after its volume is wiped, so the next server with that ID joins but is never promoted
+/// (`docs/facts/openbao.md` O24).
 fn non_voter_list(preflight: &Preflight<'_>) -> Finding {
     const ID: &str = check_id::RAFT_NON_VOTER_LIST;
     if let Some(finding) = deferred(preflight, ID) {

@@ -16,8 +16,8 @@ use crate::{
     },
 };
 
-/// The age in hours at which the last backup causes a warning. In practice, a secrets store is
-/// backed up at least daily.
+/// Warn if the last backup is at least this many hours old. The limit is just over a day, because a
+/// secrets store is usually backed up at least daily.
 const OLD_HOURS: i64 = 25;
 
 /// The free space in MiB below which to warn if the snapshot's size is unknown.
@@ -120,8 +120,9 @@ fn snapshot(preflight: &Preflight<'_>) -> Finding {
             });
     let waived = preflight.intent.waives(&Waiver::AllowNoSnapshot)
         || preflight.run.waivers.contains(&Waiver::AllowNoSnapshot);
-    // A run that started with `--snapshot` still needs one. The user who resumes must pass the flag
-    // again, because a path stored in the cluster must not decide where this machine writes.
+    // A run that started with `--snapshot` still needs its snapshot when it is resumed. The user
+    // must pass the flag again, because baoctl does not write a local file to a path that it read
+    // from the cluster.
     let begun_with = preflight.run.snapshot_wanted.is_some();
     let demand = if demanded {
         "spec.upgrade.preUpgradeSnapshot requires a snapshot"

@@ -122,7 +122,8 @@ fn unreachable_servers(preflight: &Preflight<'_>, findings: &[Finding]) -> Optio
         return Some(check_id::BAO_TLS);
     }
     nodes::silent(preflight)?;
-    // If another server is sealed, `bao.unsealed` reports only that, so use `bao.tls` as the cause.
+    // `bao.unsealed` normally reports the unreachable servers. If another server is sealed, it
+    // reports only the sealed one, so use `bao.tls` as the cause instead.
     let reports_it =
         |it: &Finding| it.id == check_id::BAO_UNSEALED && it.verdict == Verdict::Unknown;
     Some(if findings.iter().any(reports_it) {
@@ -136,7 +137,8 @@ fn needs_login(id: &str) -> bool {
     NEED_LOGIN.contains(&id) || check_id::OF_TOKEN.contains(&id)
 }
 
-/// Links the unevaluated findings that need `cause` to it, or to whatever blocks `cause`.
+/// Sets `blocked_by` on the unevaluated findings that depend on the failed check `cause`. If
+/// `cause` is itself blocked, they link to the check that blocks it.
 fn link_to(
     preflight: &Preflight<'_>,
     findings: &mut [Finding],

@@ -1,5 +1,5 @@
-//! The checks of every run, and the platforms to which each applies. Blue/green and Helm chart
-//! runs add those of `blue_green` and `chart`.
+//! Lists the checks that all kinds of run share, and the platforms to which each applies. The
+//! `blue_green` and `chart` modules list the additional checks for blue/green and Helm chart runs.
 
 use crate::model::{check_id, run_kind::RunKind};
 

@@ -74,8 +74,9 @@ fn owner(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Finding {
     }
 }
 
-/// Fails if `--set-image` would bypass the tool that manages the template. Tools that would revert
-/// the image during the run were already refused when the run was chosen.
+/// Fails if `--set-image` would bypass the tool that manages the template. A tool that would revert
+/// the image during the run never reaches this check, because baoctl refuses `--set-image` for it
+/// before preflight.
 fn not_overruled(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Finding {
     const ID: &str = check_id::CHART_OWNER;
     let Some(owner) = owner else {
@@ -93,9 +94,9 @@ fn not_overruled(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Fi
     ))
 }
 
-/// Counts the outdated pods, and warns if some already run the new template before the run starts.
-/// Once the template changes, any deleted pod is recreated from it, and may already be the leader
-/// (`docs/facts/chart.md` H2).
+/// Counts the outdated pods, and warns if some pods already run the new template before the run
+/// starts. That happens if a pod was deleted after the template changed. Such a pod may even be the
+/// leader (`docs/facts/chart.md` H2).
 fn behind(preflight: &Preflight<'_>, set: &Workload) -> Finding {
     const ID: &str = check_id::CHART_BEHIND;
     if preflight.run.template_image == Some(TemplateImage::Pending) {

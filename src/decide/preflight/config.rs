@@ -50,9 +50,13 @@ pub(super) fn judge_replaced(
 /// The result of a check that needs an unknown part of the configuration. The verdict is normally
 /// `Unknown`, which stops the run.
 ///
-/// It is only a warning if the run needs no downtime, and either baoctl lacks access to the
-/// configuration or the run is a rollback. A wrong setting then affects only one standby, because
-/// the run halts at the first new pod.
+/// The verdict is only a warning if both of these hold:
+///
+/// - baoctl lacks access to the configuration, or the run is a rollback.
+/// - The run needs no downtime.
+///
+/// Without downtime, a wrong setting affects only one standby, because the run halts at the first
+/// new pod.
 pub(super) fn unverified(preflight: &Preflight<'_>, id: &str, what: &str, gap: &Gap) -> Finding {
     let message = format!("cannot verify {what}: {gap}");
     let is_tolerated = matches!(gap, Gap::Inaccessible(_)) || preflight.run.abandoned.is_some();

@@ -153,9 +153,9 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
     findings
 }
 
-/// Whether the upgrade is irreversible and has not passed its point of no return. This also
-/// considers the observed leader, because the record does not cover an upgrade that the operator
-/// started.
+/// Whether the upgrade is irreversible and has not passed its point of no return. This checks the
+/// current leader's version as well as the run record, because the record does not show which
+/// versions led during an upgrade that the operator started.
 fn is_before_point_of_no_return(preflight: &Preflight<'_>) -> bool {
     irreversible::is_ahead(preflight.run, &preflight.survey.observed)
 }
@@ -168,9 +168,10 @@ pub fn only_unknown(findings: &[Finding]) -> bool {
     stopping().next().is_some() && stopping().all(|finding| finding.verdict == Verdict::Unknown)
 }
 
-/// Whether an unfinished run waits for this condition before each step anyway. During an upgrade, a
-/// server may well be down or sealed, or there may be no leader, and refusing to continue would
-/// leave the cluster in that state.
+/// Whether this finding is only a warning when an unfinished upgrade is continued, because the run
+/// waits for the condition to clear before each step anyway. In the middle of an upgrade, it is
+/// normal for a server to be down or sealed, or for the leader to be missing. Refusing to continue
+/// would leave the cluster in that state.
 fn is_waited_for(finding: &Finding) -> bool {
     let waits = |ids: &[&str]| ids.contains(&finding.id.as_str());
     match finding.verdict {

@@ -70,8 +70,9 @@ fn of_server(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
         shown(listed.or(now)),
         shown(next),
     );
-    // Only warn if a run with several servers is resumed and the ID that Raft lists is unavailable.
-    // The running ID may be the wrong one, which the user is now reverting.
+    // When a run with several servers is resumed and the ID that Raft lists is unavailable, only
+    // warn. The change may be a fix: the running pod may have a wrong ID, and the user may be
+    // restoring the original one.
     if preflight.resuming && listed.is_none() && preflight.run.target.replicas > 1 {
         return Some(Finding::warn(ID, message));
     }

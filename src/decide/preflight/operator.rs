@@ -89,8 +89,8 @@ fn template(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     Finding::pass(CHECK, message)
 }
 
-/// Returns a passing finding, or `None` if baoctl itself would write a new image to a cluster that
-/// verifies images.
+/// The passing finding that both image checks share. Returns `None` if the checks have to look
+/// further, because the cluster verifies images and baoctl itself would write a new image.
 fn without_unverified_write(
     id: &str,
     preflight: &Preflight<'_>,
@@ -160,9 +160,9 @@ fn pinned(preflight: &Preflight<'_>, cluster: &Cluster, policy: ImageFailurePoli
             "{image} has no digest. The operator would pin one after the run, which changes the \
              pod template again"
         );
-        // With `failurePolicy: Warn`, the digest is optional, unless pinning it later would start a
-        // rollout that the user has not accepted. Green's StatefulSet has `OnDelete`, so it never
-        // rolls out.
+        // With `failurePolicy: Warn`, a missing digest is only a warning if it is harmless for the
+        // operator to pin one later. That holds if the user has accepted the resulting rollout, or
+        // in a blue/green run, where green's `OnDelete` strategy prevents a rollout.
         let is_harmless = preflight.run.kind() == RunKind::BlueGreen || is_waived(preflight);
         let verdict = if policy == ImageFailurePolicy::Warn && is_harmless {
             Verdict::Warn

@@ -53,8 +53,8 @@ fn claim(cluster: &Cluster) -> Finding {
     }
 }
 
-/// The operator starts no upgrade while one of its OpenBao policies is out of sync. This is only a
-/// warning, because baoctl's permissions are in a separate policy.
+/// Warns if one of the operator's OpenBao policies is out of sync. That keeps the operator from
+/// starting an upgrade, but not baoctl, whose permissions are in a separate policy.
 fn policies(cluster: &Cluster) -> Finding {
     const ID: &str = check_id::CLUSTER_POLICIES;
     const CONDITION: &str = "PolicyReconciliationReady";

@@ -114,8 +114,9 @@ fn affected(
         })
     };
     let mounts = backends.mounted.iter().filter(|mount| {
-        // A mount keeps working if it already uses an external plugin, or if the catalog has an
-        // unversioned entry, which a mount without a pinned version loads.
+        // A mount keeps working if it already uses an external plugin. It also keeps working if the
+        // plugin catalog has an unversioned entry, because a mount with no pinned version loads
+        // that entry.
         let is_served = mount.external || registered(mount).contains(&"");
         removed.contains(&(&mount.plugin.kind, &mount.plugin.name))
             && (!is_served || is_dropped(mount))

@@ -21,8 +21,8 @@ use crate::{
     },
 };
 
-/// How many entries a standby may lag behind the leader. The indexes are read within the same
-/// second, so this allows for one write per millisecond.
+/// How many entries a standby may lag behind the leader. Its index and the leader's are read up to
+/// a second apart, so this tolerates 1,000 writes per second.
 const LAG: u64 = 1000;
 
 pub(super) fn check(

@@ -1,5 +1,6 @@
-//! The refusal of a run that needs a pod template which the operator will not render
-//! (`docs/facts/operator.md` P47), and the commands that reach the target without it.
+//! Builds the preflight failure for a run that needs the operator to render a pod template, when
+//! this operator release refuses to do so (`docs/facts/operator.md` P47). The finding lists other
+//! commands that reach the target version.
 
 use super::Preflight;
 use crate::{
@@ -14,8 +15,9 @@ use crate::{
     },
 };
 
-/// The version to upgrade to first: the earliest 2.6 release that works under an older leader. It
-/// needs no new listener configuration, and the operator accepts an upgrade from it.
+/// The version to upgrade to first: the earliest 2.6 release whose servers work while an older
+/// version is the leader. It needs no new listener configuration, and the operator accepts a
+/// further upgrade from it.
 const INTERMEDIATE: Version = Version::new(2, 6, 3);
 
 pub(super) fn finding(preflight: &Preflight<'_>, cluster: &Cluster, reason: Reason) -> Finding {

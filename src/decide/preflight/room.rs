@@ -1,7 +1,8 @@
 //! Checks that the namespace's resource quotas allow green's pods.
 //!
-//! A quota would prevent a pod's creation, and only the StatefulSet's events would show why. Node
-//! capacity is left to the scheduler: an unschedulable green pod is reported and does no harm.
+//! If a quota prevented a pod's creation, only the StatefulSet's events would show why. Node
+//! capacity is not checked, because a green pod that cannot be scheduled does no harm, and the run
+//! reports it.
 
 use crate::model::{
     check_id,

@@ -115,8 +115,8 @@ fn change(server: &Server) -> Option<(&str, &str)> {
         .filter(|config| config.gap.is_none());
     let configured = configured.map(|config| config.seal.as_deref().unwrap_or(SHAMIR));
     let from = server.reported_seal().or(configured)?;
-    // A KMS plugin under another name is not a change: the user names a plugin freely, but the
-    // server reports the plugin's own type.
+    // The names may differ without a change of seal if the seal is a KMS plugin. The configuration
+    // has a name that the user chose freely, while the server reports the plugin's own type.
     let is_renamed = from != SHAMIR && server.next.declares("kms", to);
     (from != to && !is_renamed).then_some((from, to))
 }

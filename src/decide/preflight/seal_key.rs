@@ -57,8 +57,9 @@ fn static_keys(running: &ConfigDetails, next: &ConfigDetails) -> Option<Finding>
                 let message = format!("{change}, so the new pods would not unseal");
                 return Some(Finding::fail(ID, message).remedy(keep(id)));
             }
-            // The previous key is being dropped. Without a recovery key, the leader never
-            // re-encrypts the root key, so that key is still needed (`docs/facts/openbao.md` O34).
+            // The new configuration drops the previous key. A self-initialized cluster still needs
+            // that key: it has no recovery keys, so its leader never re-encrypts the root key with
+            // the current one (`docs/facts/openbao.md` O34).
             (None, _) if running.initializes_itself || next.initializes_itself => {
                 let message = format!(
                     "{change}, but a cluster that initialized itself has no recovery keys, so it still needs key {id}"

@@ -22,7 +22,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
 }
 
 /// Whether the run can do without this permission, because it is used only to verify the Services.
-/// The Roles that older baoctl releases printed lack it.
+/// It is optional so that Roles printed by older baoctl releases, which lack it, keep working.
 pub(super) fn is_optional(preflight: &Preflight<'_>, permission: &Permission) -> bool {
     is_used(permission)
         && (permission.resource == "services" || preflight.run.kind().replaces_pods())
@@ -49,9 +49,10 @@ fn selectors(preflight: &Preflight<'_>) -> Finding {
         missing_label(tracked, service, server?)
     });
     if let Some(message) = doubt {
-        // Only warn, because something other than the template may add the label, and the run
-        // checks the first new pod. With one or two servers, fail instead, because that pod can
-        // become the leader before it is checked.
+        // The new pods may lack a label that the Service selects. That is normally only a warning,
+        // because something other than the template may add the label, and the run checks the first
+        // new pod. With one or two servers it is a failure, because that pod can become the leader
+        // before it is checked.
         let finding = if downtime::is_unavoidable(preflight.run) {
             Finding::fail(CHECK, message)
         } else {

@@ -60,8 +60,8 @@ fn data_loss(server: &Server) -> Option<Finding> {
         .running
         .as_ref()
         .and_then(ServerConfig::data_location);
-    // Compare with the storage type that the server reports. It is not Raft if the server uses Raft
-    // only as `ha_storage`.
+    // Compare the new storage type with the one that the server reports, instead of assuming Raft.
+    // A server that uses Raft only as `ha_storage` reports another type.
     let storage = server
         .reported
         .as_ref()

@@ -146,14 +146,15 @@ fn is_needed(preflight: &Preflight<'_>, login: &Login, need: &PathNeed) -> bool 
         STEP_DOWN => {
             preflight.run.target.replicas > 1 && preflight.intent.step_down != StepDownVia::Job
         }
-        // The autopilot state is needed only if the token cannot read the Raft configuration,
-        // because both list the voters.
+        // The autopilot state and the Raft configuration both list the voters, so the autopilot
+        // state is required only if the token cannot read the Raft configuration.
         AUTOPILOT => !PATHS
             .iter()
             .any(|it| it.path == CONFIGURATION && grants(login, it) == Some(true)),
         SNAPSHOT => preflight.intent.snapshot.is_some(),
-        // Only blue/green needs the other paths. On a cluster that the operator initialized with
-        // the RollingUpdate strategy, the policy does not grant them.
+        // Require the other paths only for a blue/green run. A rolling upgrade does not use them,
+        // and the operator's policy does not grant them if the cluster was initialized with the
+        // RollingUpdate strategy.
         _ => preflight.run.kind().changes_membership(),
     }
 }

@@ -217,10 +217,12 @@ fn image_tag(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
     }
 }
 
-/// Handles an upgrade that is irreversible only according to the `--version-data` file. A run
-/// tracks the point of no return only for the built-in data, and a `resume` without the file would
-/// not know about this one. So the check refuses to start such an upgrade, and to roll it back once
-/// the new version has led. If the new version has led, finishing the upgrade gives only a warning.
+/// Handles an upgrade that is irreversible according to the `--version-data` file, but not
+/// according to the built-in data. A run tracks a point of no return only from the built-in data,
+/// and a `resume` without the file would not know about this one.
+///
+/// The check therefore refuses to start such an upgrade. If the new version has already led, it
+/// refuses a rollback, and only warns about finishing the upgrade.
 fn added_irreversible_step(preflight: &Preflight<'_>, data: &VersionData) -> Option<Finding> {
     const ID: &str = check_id::VERSION_ONE_WAY_PAIR;
     let run = preflight.run;

@@ -362,7 +362,8 @@ fn volumes(preflight: &Preflight<'_>) -> Finding {
 }
 
 /// Whether this is the permission to list PersistentVolumeClaims, and the run is safe without it.
-/// The Role that baoctl release 001a41e printed lacks it.
+/// It is optional so that the Role printed by baoctl release 001a41e, which lacks it, keeps
+/// working.
 pub(super) fn is_optional(preflight: &Preflight<'_>, permission: &Permission) -> bool {
     lists_claims(permission) && why_claims_are_required(preflight).is_none()
 }
@@ -371,9 +372,10 @@ fn lists_claims(permission: &Permission) -> bool {
     permission.verb == "list" && permission.resource == "persistentvolumeclaims"
 }
 
-/// Why the run must be able to list the claims. Returns `None` if skipping that check cannot lose
-/// data: either the only server is already replaced, or other voters have a copy and a server that
-/// restarts empty must catch up before the next pod is replaced.
+/// Why the run must be able to list the claims. Returns `None` if skipping the check of the claims
+/// cannot lose data. That holds if the cluster's only server has already been replaced. It also
+/// holds with several voters: the others have a copy, and a server that restarts empty must catch
+/// up before the next pod is replaced.
 fn why_claims_are_required(preflight: &Preflight<'_>) -> Option<&'static str> {
     if preflight.run.kind().changes_membership() {
         return Some("a blue/green upgrade must not start servers on leftover volumes");

@@ -9,9 +9,9 @@ use crate::{
     },
 };
 
-/// Plans the cancellation of `stored`. The plan puts the old data back, unless the cluster may have
-/// continued without it. It deletes running pods only if a restore has already reached the step
-/// that replaces them.
+/// Plans the cancellation of the repair `stored`. The plan puts the old data back, unless the
+/// cluster may have continued without that data. The plan deletes running pods only if it cancels a
+/// restore that had already begun to replace the pods.
 pub(super) fn cancellation(stored: &Repair, view: &View) -> Result<Plan, Refusal> {
     let reached = |is_it: fn(&Step) -> bool| stored.reached().any(is_it);
     let blocked = stored.reached().filter_map(|step| match step {

@@ -191,7 +191,7 @@ pub(super) fn keeps_image(pod: &PodName, reference: &Pod, set: &Workload) -> Res
 }
 
 /// Like [`keeps_image`], but also allows an image that belongs to an unfinished upgrade. If that
-/// upgrade requested a snapshot, it must have been taken.
+/// upgrade requested a snapshot, the exception applies only once the snapshot has been taken.
 pub(super) fn rejoins(
     pod: &PodName,
     reference: &Pod,

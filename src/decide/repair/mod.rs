@@ -71,7 +71,8 @@ impl View {
     }
 
     /// The last index in a server's Raft log (`docs/facts/openbao.md` O14). Quorum recovery applies
-    /// the whole log, and a follower can hold an acknowledged write that it has not applied.
+    /// the whole log, so the applied index alone would understate the server's data: a follower can
+    /// hold an acknowledged write that it has not applied yet.
     fn last_index(&self, pod: &PodName) -> Option<u64> {
         let reported = self.observed.node(pod)?.leader.known()?;
         reported.committed_index.max(reported.applied_index)

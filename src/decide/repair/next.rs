@@ -22,7 +22,8 @@ use crate::{
 
 /// How long to wait for an accepted request to take effect, before repeating it or failing.
 const SETTLE: Duration = Duration::from_secs(60);
-/// The limit on attempts to initialize an empty server. Each leaves its files on the volume.
+/// The maximum number of attempts to initialize an empty server. Each failed attempt leaves its
+/// files on the volume.
 const BOOTSTRAPS: usize = 8;
 
 /// An action for the engine to perform before it observes the cluster again.
@@ -261,8 +262,9 @@ impl<'a> Pass<'a> {
         }
     }
 
-    /// The pods that the current step has yet to replace. The first call returns `Err` with the
-    /// decision to record the current pods, so that later polls can tell them from new ones.
+    /// The pods that the current step has yet to replace. On the first call, this instead returns
+    /// `Err` with a decision that stores the current pods in the repair record. Later calls use
+    /// that list to tell the old pods from their replacements.
     fn old_pods(self, names: &[PodName]) -> Result<Vec<&'a Pod>, Decision> {
         let pods = names.iter().filter_map(|name| self.view.observed.pod(name));
         if let Some(old) = &self.repair.replacing {
@@ -295,8 +297,8 @@ impl<'a> Pass<'a> {
                 Decision::Wait(format!("{} is terminating", pod.pod.name))
             }
             (_, None) => Decision::Done,
-            // Check again that the server may be stopped: it keeps using its open files after they
-            // are moved aside, so it still counts towards quorum.
+            // Check again that the server may be stopped. Although its Raft files were moved aside,
+            // it still has them open and keeps running, so it counts towards quorum.
             (_, Some(pod)) => {
                 let obstacle = self.may_disturb(&pod.name).filter(|_| !is_recovered);
                 obstacle.unwrap_or(Decision::Act(Act::Delete(running)))
@@ -316,8 +318,8 @@ impl<'a> Pass<'a> {
             Some(name) => name == pod,
             None => Some(&peer.id) == id && !self.is_another_pod(&peer.id, pod),
         });
-        // Do not remove a server that has already rejoined. If its volume was new, nothing blocked
-        // it from starting and joining automatically.
+        // Do not remove a server that has already rejoined. That can happen if its volume was new,
+        // because the repair then did not block it from starting and joining.
         let has_rejoined = self.view.is_unsealed(pod) && self.view.peer(pod).is_some();
         match peer.filter(|_| !has_rejoined) {
             Some(peer) => self.request(
@@ -432,9 +434,9 @@ impl<'a> Pass<'a> {
         };
         if is_voter && !peer.voter {
             let waiting = format!("autopilot has not promoted {pod} yet");
-            // Autopilot never promotes an ID on its list of permanent non-voters, and the ID stays
-            // there when its server is removed (`docs/facts/openbao.md` O24). Promote it
-            // explicitly.
+            // Promote the server explicitly if its ID is on autopilot's list of permanent
+            // non-voters, because autopilot never promotes those. An ID stays on that list even
+            // after its server is removed (`docs/facts/openbao.md` O24).
             let is_held = list
                 .autopilot
                 .as_ref()
@@ -525,8 +527,8 @@ impl<'a> Pass<'a> {
             plan::may_upload(self.view),
         ) {
             (Decision::Act(_), Err(why)) => Decision::Wait(why),
-            // Save the data again before the upload: an earlier process made the last backup, and
-            // the cluster has accepted writes since.
+            // Take a fresh backup before the upload if this process has not taken one. The cluster
+            // may have accepted writes since an earlier process took the last one.
             (Decision::Act(_), _) if !self.memory.has_saved => store(Repair {
                 marker: None,
                 ..self.repair.preceded_by([Step::Save])
@@ -635,9 +637,9 @@ impl<'a> Pass<'a> {
             .last
             .as_ref()
             .is_some_and(|it| it.act == initialize && !it.has_succeeded);
-        // An earlier process may have restored the snapshot, and clients may already use it. So do
-        // not discard the data until the marker shows whether it did. Do not wait for that if the
-        // server needs unseal keys.
+        // An earlier process may already have restored the snapshot, and clients may be using the
+        // restored data. So keep the data until the marker shows whether the restore happened. The
+        // exception is a server that is waiting for unseal keys, whose marker cannot be checked.
         let may_be_restored =
             self.repair.marker.is_some() && self.has_marker(pod).is_none() && health.keys.is_none();
         match memory.temporary {
