@@ -203,7 +203,8 @@ pub fn wait_for<T>(future: impl Future<Output = Result<T, Error>>) -> Result<T, 
     result
 }
 
-/// Returns `code` after a result was written. A broken pipe does not change the exit code.
+/// Converts the outcome of writing a command's output into the command's result. Returns `code` if
+/// the write succeeded or failed only with a broken pipe.
 ///
 /// # Errors
 /// Returns an error if the write failed for any other reason.
@@ -215,8 +216,9 @@ pub fn shown(written: io::Result<()>, code: ExitCode) -> Result<ExitCode, Error>
     }
 }
 
-/// Reports the error that ended a command: on stderr, in the requested report files, and for
-/// machine-readable formats as a document of the command's usual kind.
+/// Reports the error that ended a command, on stderr and in the requested report files. If the
+/// output format is machine-readable, also prints the error in the kind of document that the
+/// command normally prints.
 fn fail(
     (flags, kind): (&CarriedFlags, Kind),
     screen: Screen,

@@ -16,13 +16,14 @@ pub(crate) struct Conventions {
     pub(crate) kind: ClusterKind,
     /// The API groups that a Role for the cluster covers.
     pub(crate) api_groups: fn(&Cluster) -> Vec<ApiGroup>,
-    /// The version in the cluster's spec, which a support bundle checks if `--to` is omitted.
-    /// `None` for a chart cluster, whose pod template defines the target.
+    /// Returns the version in the cluster's spec. A support bundle uses it as the target version if
+    /// `--to` is omitted. Returns `None` for a chart cluster, whose pod template defines the
+    /// target.
     pub(crate) declared_version: fn(&Cluster) -> Option<Version>,
     /// Whether an admission policy may deny writes to the cluster's pods.
     pub(crate) has_admission_lock: bool,
-    /// Whether the user configures the listeners, so that their port and scheme must be read from
-    /// the server configuration.
+    /// Whether the user configures the listeners. If so, baoctl must read their port and scheme
+    /// from the server configuration.
     pub(crate) has_own_listeners: bool,
     pub(crate) ca: CaLookup,
     pub(crate) login: LoginDefaults,

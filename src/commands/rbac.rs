@@ -138,8 +138,9 @@ pub(super) struct Account {
     pub(super) recovery: Option<RecoveryPurpose>,
 }
 
-/// Builds the Roles for a cluster that was read from Kubernetes. They include any permissions that
-/// the operator requires on the objects that the cluster's spec refers to.
+/// Builds the Roles for a cluster that was read from Kubernetes. Some operator versions also
+/// require permissions on the objects that the cluster's spec refers to, and the Roles include
+/// those.
 pub(super) fn for_cluster(
     cluster: &Cluster,
     purpose: Purpose,

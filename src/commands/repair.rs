@@ -127,8 +127,8 @@ pub(super) async fn run(
     drop(invocation);
     drop(progress);
     result.cluster = Some(session.cluster.reference.clone());
-    // Report the restored snapshot only on success. A failure report would wrongly describe it as a
-    // snapshot that was saved.
+    // Report the restored snapshot only on success. A failure report would present this field as a
+    // snapshot that baoctl had saved.
     result.snapshot = request
         .snapshot
         .map(|it| it.record)
@@ -308,8 +308,8 @@ impl Invocation<'_> {
         let file = self
             .request
             .backup_file(&self.session.cluster.reference, repair);
-        // A resumed repair may overwrite its own backup file, because the interrupted run may have
-        // saved it without recording that.
+        // A resumed repair may overwrite its own backup file. The earlier attempt may have been
+        // interrupted after it saved the file but before it recorded the step.
         let is_ours = is_resumed
             && (self.request.options.backup.is_none()
                 || repair.backup_name == self.request.options.backup);

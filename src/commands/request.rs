@@ -30,12 +30,13 @@ pub(super) struct Request {
     pub(super) versions: VersionData,
 }
 
-/// Which pauses a run may end, of those that the same user requested with `baoctl pause`.
+/// Which of the user's own pauses (from `baoctl pause`) a run is allowed to end.
 pub(super) enum EndsPause {
     /// Any of them, because the user has just started this command.
     Any,
-    /// Only the pause that existed when the user approved the run, which can be hours earlier.
-    /// `None` means that there was no pause then.
+    /// Only the pause that existed when the user approved the run. The approval can be hours old,
+    /// so a different pause may have been requested since. `None` means that there was no pause
+    /// then.
     Approved(Option<PauseRequest>),
 }
 

@@ -142,8 +142,8 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
             format!("{name} does not report a Raft index"),
         ));
     };
-    // Only warn: a stuck operator upgrade stays in progress indefinitely, and that is when a
-    // snapshot is needed most.
+    // Warn instead of refusing. A stuck operator upgrade stays in progress indefinitely, and a
+    // snapshot is needed most in that situation.
     if session.cluster.operator_upgrade().is_some() {
         tracing::warn!(
             "the operator is upgrading the cluster; if it moves the leader now, writes stop until the download ends"
@@ -169,8 +169,10 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
     Ok(result)
 }
 
-/// Returns the baoctl process that holds the cluster's Lease, if any. A snapshot download delays an
-/// upgrade's step-down, and every write is blocked during that delay (`docs/facts/openbao.md` O10).
+/// Returns the baoctl process that holds the cluster's Lease, if any.
+///
+/// A snapshot must not be downloaded while such a process runs. The download would delay its
+/// step-down, and every write is blocked during that delay (`docs/facts/openbao.md` O10).
 async fn upgrader<T, C: Clock + Clone + 'static>(session: &Session<T, C>) -> Fact<Option<String>> {
     let kube = session.kubernetes.with_deadlines();
     driver(kube.lease().await.into(), session.kubernetes.clock.wall()).0

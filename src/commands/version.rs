@@ -41,7 +41,7 @@ pub(super) fn run(screen: Screen) -> Result<ExitCode, Error> {
 pub(super) fn this() -> VersionInfo {
     let owned = |versions: &[&str]| versions.iter().map(|one| (*one).to_owned()).collect();
     VersionInfo {
-        // `build.rs` leaves it empty if the commit is unknown.
+        // `build.rs` sets `BAOCTL_COMMIT` to an empty string if the commit is unknown.
         commit: option_env!("BAOCTL_COMMIT")
             .filter(|commit| !commit.is_empty())
             .map(str::to_owned),
