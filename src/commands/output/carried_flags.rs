@@ -77,8 +77,8 @@ pub(crate) struct CarriedFlags {
     namespace: Option<String>,
     /// What manages the cluster, once that is known.
     platform: Option<Platform>,
-    /// The command that invoked baoctl, if it runs as a kubectl plugin. It replaces `baoctl` in
-    /// printed commands.
+    /// The kubectl command that invoked baoctl, if baoctl runs as a kubectl plugin. Suggested
+    /// commands start with this command instead of `baoctl`.
     plugin: Option<String>,
 }
 
@@ -185,9 +185,11 @@ impl CarriedFlags {
         self
     }
 
-    /// Inserts the flags that the command's program and subcommand accept.
+    /// Adds the user's flags to a suggested command. Only the flags that its program and subcommand
+    /// accept are added.
     pub(crate) fn command(&self, mut command: Command) -> Command {
-        // Add the API group to `openbaocluster`, which is ambiguous if both groups are served.
+        // Add the API group to `openbaocluster`. The bare name is ambiguous if the API server
+        // serves both of the operator's API groups.
         if let (Command::KUBECTL, Some(Platform::Operator(profile))) =
             (command.program.as_str(), self.platform)
             && let Some(kind) = command.args.iter_mut().find(|it| *it == "openbaocluster")
@@ -329,8 +331,8 @@ impl CarriedFlags {
         halt.advise(self.steps(&steps));
     }
 
-    /// Adds the flags to unseal commands. Without them, the user could enter an unseal key in
-    /// another cluster's pod and expose it there.
+    /// Adds the flags to unseal commands. Without the flags, a command could reach a pod of another
+    /// cluster, and the user would expose an unseal key to that pod.
     fn blockers(&self, blockers: &mut [Blocker]) {
         for blocker in blockers {
             if let (

@@ -1,5 +1,5 @@
-//! Builds the document for a command that fails without a result. It has the same kind as the
-//! command's normal result.
+//! Builds the error document for a command that fails before it has a result. The document is of
+//! the same kind as the one that the command prints on success.
 
 use std::ffi::OsString;
 

@@ -9,8 +9,8 @@ use crate::{engine::Stop, ports::Clock};
 /// How long to keep waiting for blocked output, such as a full pipe, after a signal or `--timeout`.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Waits for the output thread and returns its result. Returns `None` if the output is still
-/// blocked `PATIENCE` after a stop request.
+/// Waits for the output thread and returns its result. After a stop request, waits at most
+/// `PATIENCE`, and returns `None` if the output is still blocked.
 pub(crate) async fn read_out<C: Clock>(
     shown: Receiver<io::Result<()>>,
     stop: &Stop,

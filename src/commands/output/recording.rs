@@ -26,7 +26,8 @@ const PATIENCE: Duration = Duration::from_secs(2);
 pub(crate) struct Recording {
     /// The path given with `--record`, if any.
     file: Option<PathBuf>,
-    /// Events that arrived before the run's ID, which names the default file, was known.
+    /// Events that arrived before the run's ID was known. They are buffered because the default
+    /// file is named after that ID.
     early: Vec<Event>,
     disk: Option<Disk>,
 }
@@ -45,7 +46,8 @@ enum Line {
 }
 
 impl Recording {
-    /// If `file` is `None`, the recording goes to the default directory, and only if a run starts.
+    /// Creates a recording in `file`. If `file` is `None`, the recording goes to the default
+    /// directory, and is written only if a run starts.
     pub(crate) const fn new(file: Option<PathBuf>) -> Self {
         Self {
             file,

@@ -126,8 +126,8 @@ impl Renderer for Reported {
     fn close(&mut self, result: &Document) -> io::Result<()> {
         let shown = self.screen.close(result);
         self.recording.close(result);
-        // Skip the report files if printing failed with anything but a broken pipe. That failure
-        // ends the command, whose error handler then writes the files.
+        // If printing failed with an error other than a broken pipe, do not write the report files
+        // here. The command then fails, and its error handler writes them.
         if !matches!(&shown, Err(error) if error.kind() != io::ErrorKind::BrokenPipe) {
             write(&self.files, &self.report, result, self.look);
         }
@@ -167,8 +167,8 @@ fn begun(part: &Path) -> io::Result<File> {
     Ok(file)
 }
 
-/// Returns an unguessable temporary path in the same directory, so that it can be renamed to
-/// `file`.
+/// Returns an unguessable temporary path next to `file`. Using the same directory lets the
+/// temporary file be renamed to `file`.
 fn part(file: &Path) -> PathBuf {
     let mut name = OsString::from(".");
     name.push(file.file_name().unwrap_or_default());
