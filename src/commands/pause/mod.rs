@@ -68,8 +68,8 @@ pub(super) async fn run(
             is_own_pause = request.by == by;
             break cluster;
         }
-        // Refuse to pause during a repair: it ignores pause requests, and has already paused the
-        // operator.
+        // Refuse to pause during a repair. A repair ignores pause requests, and has already paused
+        // the operator.
         if cluster.has_unfinished_repair() {
             let status = Command::baoctl("status", &cluster.reference);
             return Err(Error::new(ExitCode::Locked, Repair::UNFINISHED)
@@ -79,7 +79,8 @@ pub(super) async fn run(
             by: by.clone(),
             at: kubernetes.clock.wall(),
             reason: arguments.reason.clone(),
-            // A run sets spec.paused itself, so take the original value from its record.
+            // The value of `spec.paused` to restore when the pause ends. A run changes that field
+            // itself, so during a run, take the original value from the run's record.
             paused_before: match &cluster.run {
                 Fact::Known(Some(run)) => run.paused_before,
                 _ => cluster.spec.paused,
@@ -113,7 +114,8 @@ pub(super) async fn run(
         let (rest, asked) = (pin!(wait::at_rest(&kubernetes)), pin!(stop.asked()));
         let waited = match select(rest, asked).await {
             Either::Left((Ok(seen), _)) => seen.to_owned(),
-            // The pause was written, so do not return an error that implies that nothing changed.
+            // The pause is already recorded. Report the failure in the result, because a plain
+            // error would suggest that nothing was changed.
             Either::Left((Err(error), _)) => {
                 code = ExitCode::Unexpected;
                 let why = error.body().message;
@@ -150,9 +152,11 @@ const fn paused(cluster: &Cluster) -> &'static str {
     }
 }
 
-/// Handles `baoctl resume` on a paused cluster that has no upgrade to resume, by ending the pause.
-/// Returns `None` in every other case. It contacts no OpenBao server, because a user who may only
-/// pause lacks the permissions for that.
+/// Handles `baoctl resume` on a paused cluster that has no upgrade to resume: ends the pause.
+/// Returns `None` in every other case.
+///
+/// This function does not contact OpenBao, because a user who is only allowed to pause lacks the
+/// permissions to do so.
 pub(super) async fn end_lone_pause(
     kubernetes: &KubeSession<SystemClock>,
     request: &Request,
