@@ -33,7 +33,7 @@ pub(crate) struct Checks<'a, T, C> {
     pub(crate) versions: &'a VersionData,
 }
 
-/// The result of the checks, and what they are based on.
+/// The findings of the checks, and the survey of the cluster that they are based on.
 pub(crate) struct Evaluation {
     pub(crate) survey: Survey,
     pub(crate) findings: Vec<Finding>,
@@ -43,8 +43,10 @@ pub(crate) struct Evaluation {
 
 impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
     /// Evaluates the checks. For a new run, also fills in the record's pod order and the Services
-    /// to track. Retries for up to `patience` if no check has failed, but some could not be
-    /// evaluated for a reason that may be temporary.
+    /// to track.
+    ///
+    /// If no check failed but some could not be evaluated, retries for up to `patience`, because
+    /// the cause may be temporary.
     pub(crate) async fn evaluate(
         &self,
         mut observed: Observation,
@@ -87,8 +89,8 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
         }
     }
 
-    /// Evaluates the checks again after confirmation, when baoctl may create the ServiceAccount
-    /// that it needs to log in.
+    /// Evaluates the checks again after the user has confirmed. Only then is baoctl allowed to
+    /// create the ServiceAccount that it needs to log in.
     pub(crate) async fn after_login(
         &self,
         record: &RunRecord,
@@ -110,8 +112,8 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
         let preflight = Preflight {
             intent: self.intent,
             run,
-            // An upgrade that is taken over from the operator is checked like one that baoctl left
-            // unfinished.
+            // If baoctl takes over an upgrade from the operator, apply the same checks as for a
+            // resumed run.
             resuming: self.resumed || run.took_over,
             survey,
             as_operator: session.as_operator(),
@@ -133,9 +135,10 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
     }
 }
 
-/// Loads the supplement (the extra data stored with the run record). For a blue/green run, also
-/// adds to it the PVCs that have the green pods' claim names but predate the upgrade, unless it
-/// already lists them.
+/// Loads the supplement, which is the extra data stored with the run record.
+///
+/// For a blue/green run, also fills in `earlier_claims` if it is not set. That field lists the PVCs
+/// that have the names of green's PVCs but may be left over from before the upgrade.
 async fn complete_supplement<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     run: &RunRecord,

@@ -31,8 +31,10 @@ pub(crate) struct FirstObservation {
 
 impl FirstObservation {
     /// Observes the cluster, and retries for up to `PATIENCE` until the revision of the pod
-    /// template is known. `helm upgrade` returns before the StatefulSet controller has seen its
-    /// change, and until then every pod appears up to date.
+    /// template is known.
+    ///
+    /// `helm upgrade` returns before the StatefulSet controller has processed the new template.
+    /// Until the controller does so, every pod wrongly appears up to date.
     pub(crate) async fn take<T: Transport, C: Clock + Clone + 'static>(
         session: &Session<T, C>,
         nonce: &str,

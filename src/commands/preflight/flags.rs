@@ -28,11 +28,12 @@ pub(crate) fn with_flags(
         run.waivers.retain(|it| *it != Waiver::AllowNoSnapshot);
     }
     if let Some(taken) = &run.snapshot {
-        // The run already has a snapshot. Keep it even if `--snapshot` now names another file (for
-        // example, one with a timestamp), unless it is over an hour old, a rollback is starting or
-        // a replacement is already pending. A replacement includes the writes made since, and goes
-        // to a new file even with `--force`. None is taken once a newer version has led and no
-        // irreversible step remains.
+        // The run already has a snapshot. Take a new one, which includes the later writes, only if
+        // the old one is over an hour old, a rollback is starting, or a new one is already pending.
+        // A different `--snapshot` name (for example, with a timestamp) is not enough.
+        //
+        // The new snapshot goes to a new file, even with `--force`. It is skipped if it would come
+        // too late: in an upgrade, once a newer version has led and no irreversible step remains.
         let is_old = now.duration_since(taken.at) > SignedDuration::from_hours(1);
         let is_due = is_old || starts_rollback || run.pending_snapshot().is_some();
         let file = intent.snapshot.as_ref().filter(|_| is_due);
@@ -45,9 +46,9 @@ pub(crate) fn with_flags(
         return;
     }
     match &intent.snapshot {
-        // A run that was killed after it wrote the file but before it recorded the snapshot leaves
-        // an unverified file. A resumed run keeps that file and uses another name, unless `--force`
-        // was passed.
+        // The file may already exist, unverified, if the run was killed between writing the
+        // snapshot and recording it. A resumed run keeps that file and uses another name, unless
+        // `--force` was passed.
         Some(file) => {
             // Unless the run is known to be reversible, never overwrite an existing file: it may be
             // the only snapshot from before the point of no return.
@@ -68,8 +69,8 @@ pub(crate) fn with_flags(
     }
 }
 
-/// Returns the first of `file`, `file.2`, `file.3`, ... that does not exist. It also skips the
-/// `recorded` name, whose file may be on another machine.
+/// Returns the first of `file`, `file.2`, `file.3`, ... that does not exist and is not the
+/// `recorded` name. The recorded snapshot may exist on another machine.
 fn unused(file: &Path, recorded: Option<&str>) -> PathBuf {
     let numbered = |number: u32| {
         let mut name = file.as_os_str().to_owned();

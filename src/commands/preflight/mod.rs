@@ -169,8 +169,8 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     Ok(document(findings, Some(run.from), Some(run.target.version)))
 }
 
-/// Returns the upgrade to check. It is rolling or blue/green as `--strategy` specifies, or else as
-/// the cluster's unfinished run or spec does.
+/// Returns the upgrade to check. `--strategy` selects rolling or blue/green. Without that flag, the
+/// strategy comes from the cluster's unfinished run or spec.
 pub(super) fn goal(arguments: &PreflightArgs, cluster: &Cluster) -> Goal {
     let image = arguments.image.clone();
     let version = arguments.to.clone();

@@ -1,6 +1,6 @@
 //! Finds chart pods that run an older configuration than their ConfigMap holds.
 //!
-//! By default the chart's template has no checksum of the configuration, so such pods look
+//! By default, the chart's pod template has no checksum of the configuration, so such pods appear
 //! up to date (`docs/facts/chart.md` H15).
 
 use std::collections::BTreeSet;
@@ -23,8 +23,8 @@ pub(crate) struct OutdatedConfig {
 }
 
 impl OutdatedConfig {
-    /// Finds the pods with an outdated configuration. Returns `None` if there are none, if a pod is
-    /// behind its template, or if the configuration cannot be read.
+    /// Finds the pods with an outdated configuration. Returns `None` if there are none, if any pod
+    /// does not match the current pod template, or if the configuration cannot be read.
     pub(crate) async fn find<C: Clock + Clone + 'static>(
         kubernetes: &KubeSession<C>,
         observed: &Observation,

@@ -28,7 +28,8 @@ pub(crate) fn refusal_with(findings: &[Finding], last: Vec<NextStep>) -> Option<
     Some(with_causes(error, others, last))
 }
 
-/// Adds the other failed checks to the error about a missing CA.
+/// Extends `error`, which reports that the servers' CA is missing, with the other checks that
+/// failed.
 pub(crate) fn without_trust(error: Error, findings: &[Finding], last: Vec<NextStep>) -> Error {
     let mut others = causes(findings);
     others

@@ -13,8 +13,8 @@ use crate::{
 };
 
 /// Stop retrying after this many consecutive evaluations in which a refused OpenBao login is the
-/// only problem. An API server that has just started can cause a refused login, but that is not the
-/// cause if it keeps serving all other requests.
+/// only problem. A Kubernetes API server that has just started can make a login fail briefly. If
+/// the API server keeps serving all other requests, the refusal has another cause.
 const REFUSED_LOGINS: u32 = 3;
 
 pub(super) struct Retry<'a, C> {
@@ -45,8 +45,8 @@ impl<'a, C: Clock> Retry<'a, C> {
         } else {
             self.refused_logins = 0;
         }
-        // Give up on permanently unreachable servers only if a check on them stops the run. In a
-        // resumed run, or with a waived check, they are only a warning.
+        // Permanently unreachable servers end the retries only if the seal or TLS check stops the
+        // run. In a resumed run, or if the check is waived, such servers cause only a warning.
         let needs_servers =
             causes(findings).any(|id| [check_id::BAO_UNSEALED, check_id::BAO_TLS].contains(&id));
         let cannot_clear = self.refused_logins >= REFUSED_LOGINS
@@ -62,15 +62,15 @@ impl<'a, C: Clock> Retry<'a, C> {
     }
 }
 
-/// Returns the ID of each check that stops the run. A check that is blocked by another yields the
-/// ID of that other check.
+/// Returns the ID of each check that stops the run. If a check is blocked by another check, returns
+/// the ID of the blocking check instead.
 fn causes(findings: &[Finding]) -> impl Iterator<Item = &str> {
     let stopping = findings.iter().filter(|it| it.verdict.stops());
     stopping.map(|it| it.blocked_by.as_deref().unwrap_or(&it.id))
 }
 
-/// Whether the login check ended with a `Forbidden` error. This detects a token that baoctl refused
-/// to send, for which no login failure is recorded.
+/// Whether the login check ended with a `Forbidden` error. This covers the case in which baoctl
+/// itself refused to send a token, which is not recorded as a login failure.
 fn is_login_forbidden(survey: &Survey) -> bool {
     let prefix = PortError::Forbidden(String::new()).to_string();
     let why = survey.login.unknown();
