@@ -6,7 +6,7 @@ use jiff::Timestamp;
 
 use crate::ports::Clock;
 
-/// The process's clock. Copies count from the same moment.
+/// The process's clock. All copies of a clock share the same start time.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct SystemClock {
     start: Duration,
@@ -44,7 +44,7 @@ fn running() -> Duration {
     )
 }
 
-/// Time since the first call, as far as the system's monotonic clock counts it.
+/// Time since the first call, measured by the system's monotonic clock.
 #[cfg(not(any(target_os = "linux", target_os = "android")))]
 fn running() -> Duration {
     use std::{sync::OnceLock, time::Instant};

@@ -2,8 +2,8 @@
 
 use rustix::process::{Resource, Rlimit, setrlimit};
 
-/// Disables core dumps, and on Linux tracing by other processes of the same user. A failure is only
-/// logged, because refusing to start during an incident would be worse.
+/// Disables core dumps. On Linux, also prevents other processes of the same user from tracing this
+/// one. A failure is only logged, because refusing to start during an incident would be worse.
 pub(crate) fn keep_private() {
     let none = Rlimit {
         current: Some(0),

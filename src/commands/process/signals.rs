@@ -81,8 +81,8 @@ fn on(kind: SignalKind, reason: StopReason, stopper: &Arc<Stopper>) -> std::io::
     Ok(())
 }
 
-/// Whether the parent process set this signal to be ignored, which installing a handler would undo.
-/// Returns false if `/proc` does not report it.
+/// Whether the parent process set this signal to be ignored, as `nohup` does. Installing a handler
+/// would override that setting. Returns false if `/proc` is not available.
 fn ignored(kind: SignalKind) -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status
