@@ -30,8 +30,8 @@ enum LineError {
     Invalid(String),
     #[error("written by a newer baoctl: the format is {found}, and this version reads {known}")]
     NewerFormat { found: Value, known: &'static str },
-    /// Valid JSON that is not a known event or result. This version reads those of every earlier
-    /// release, so the file is newer or was edited.
+    /// Valid JSON that is not a known event or result. This version can read the recordings of
+    /// every earlier release, so the file was either written by a newer release or edited.
     #[error("written by a newer baoctl, or edited: {0}")]
     UnknownContent(#[from] serde_json::Error),
 }
@@ -146,7 +146,7 @@ fn check_format(found: &Value, known: &'static str) -> Result<(), LineError> {
     }
 }
 
-/// Adds the values that release 001a41e did not write.
+/// Converts a line that release 001a41e wrote to the current format, by adding the missing fields.
 fn migrated(line: &Value, recording: &[(usize, &[u8])]) -> Value {
     let (event, result) = (&line["event"], &line["result"]);
     let mut migrated = line.clone();
