@@ -26,9 +26,10 @@ pub(super) fn command_line(scenario: &Scenario, purpose: Purpose) -> Vec<String>
     with_waivers(scenario, purpose, &waivers(scenario))
 }
 
-/// The command that runs this upgrade on a real cluster, with every flag that it requires.
-/// A rehearsal may skip the snapshot of an irreversible upgrade; this command takes one
-/// unless the user waived it.
+/// Returns the command that runs this upgrade on a real cluster, with every required flag.
+///
+/// A rehearsal of an irreversible upgrade can skip the snapshot. The real command includes
+/// `--snapshot` unless the user explicitly waived it.
 pub(super) fn in_life(scenario: &Scenario) -> Command {
     let mut real = scenario.clone();
     let mut given = scenario.waivers.iter().flatten();

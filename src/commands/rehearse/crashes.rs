@@ -120,9 +120,10 @@ fn with_crash(scenario: &Scenario, write: u64, side: Side) -> Scenario {
     crashing
 }
 
-/// Describes how a rehearsal differs from the one without a crash, in its exit code or the
-/// cluster's final state, or reports that baoctl was never killed. For a rollback, the final state
-/// is not compared, because it depends on how far the upgrade got.
+/// Compares a rehearsal with the crash-free one. Returns a message if baoctl was never killed, or
+/// if the exit code or the cluster's final state differs.
+///
+/// For a rollback, the final state is not compared, because it depends on how far the upgrade got.
 fn wrong(undisturbed: &Rehearsed, rehearsed: &Rehearsed, back: bool) -> Option<String> {
     if rehearsed.killed == 0 {
         return Some("baoctl was not killed".to_owned());

@@ -149,7 +149,7 @@ impl Renderer for EventTap {
     }
 }
 
-/// An event's name in the stream, and the pod it is about.
+/// Returns an event's `type` in the JSON stream, and the pod that the event is about, if any.
 fn name_and_pod(event: &Event) -> Option<(String, Option<String>)> {
     let value = serde_json::to_value(&event.event).ok()?;
     let text = |key: &str| {

@@ -1,8 +1,8 @@
 //! `baoctl rehearse fleet`: rehearses a fleet upgrade on simulated clusters.
 //!
-//! It runs the commands of `fleet upgrade` on a simulation of each cluster. Each upgrade runs on
-//! its own thread and sends one event at a time. The main thread advances the fleet's clock to the
-//! time of each event before it receives the next.
+//! It runs the same code as `fleet upgrade`, on a simulation of each cluster. Each upgrade runs on
+//! its own thread and sends its events to the main thread one at a time. The main thread advances
+//! the fleet's clock to the time of an event before it accepts the next event.
 
 use std::{
     cell::RefCell,
@@ -51,13 +51,13 @@ const STACK: usize = 8 << 20;
 struct Simulated<'a> {
     arguments: &'a RehearseFleetArgs,
     shared: Shared,
-    /// The namespace of the simulated clusters that a selector without a namespace matches.
+    /// The namespace in which to simulate a selector's matches if the selector has no namespace.
     namespace: &'a str,
     clock: &'a FleetClock,
     upgraded: RefCell<BTreeMap<ClusterId, Upgraded>>,
     /// The values of `--fail`, by NAMESPACE/NAME.
     failures: BTreeMap<&'a str, Failure>,
-    /// The names in `--fail` that no cluster with a planned upgrade has matched yet.
+    /// The cluster names in `--fail` that have not yet matched a cluster that needs an upgrade.
     unmatched: RefCell<Vec<&'a str>>,
 }
 

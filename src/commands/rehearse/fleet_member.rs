@@ -52,8 +52,8 @@ use crate::{
     ui::{Renderer, document::Document},
 };
 
-/// How much of the time between two health checks is simulated. It is enough for a pod to restart.
-/// The rest is skipped, because a soak can last for days.
+/// The maximum time that is simulated between two health checks. It is long enough for a pod to
+/// restart. The rest of the interval is skipped, because a soak can last for days.
 const SIMULATED_WAIT: Duration = Duration::from_secs(30);
 /// How long the `outage` fault lasts. It is longer than the time simulated during any wave's health
 /// checks.
@@ -64,7 +64,7 @@ const OUTAGE: Duration = Duration::from_secs(3600);
 pub(super) enum Failure {
     /// The target image cannot be pulled.
     Image,
-    /// The user pauses the cluster after the plan.
+    /// The user pauses the cluster after the plan is made and before the upgrade starts.
     Pause,
     /// After the upgrade, a pod restarts before every health check.
     Restarts,
@@ -257,8 +257,8 @@ impl Simulation {
         self.moments.push(Moment { simulated, fleet });
     }
 
-    /// Converts a simulated time to fleet time, counting back from the first recorded moment at or
-    /// after it.
+    /// Converts a simulated time to fleet time. Uses the offset between the two clocks at the first
+    /// entry of `moments` that is not earlier than `time`.
     fn on_fleet_clock(&self, time: Timestamp) -> Option<Timestamp> {
         let moment = self.moments.iter().find(|it| it.simulated >= time)?;
         let before = moment.simulated.duration_since(time);
@@ -273,7 +273,7 @@ impl Simulation {
         }
     }
 
-    /// Connects with the simulation's own credentials, whatever `access` the fleet file specifies.
+    /// Connects with the simulation's own credentials, and ignores `access` in the fleet file.
     async fn open_session(&self) -> Result<Session<WorldTransport, VirtualClock>, Error> {
         let words = command_line(&self.scenario, Purpose::Upgrade);
         let words: Vec<OsString> = words.into_iter().map(OsString::from).collect();

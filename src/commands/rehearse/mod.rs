@@ -171,8 +171,7 @@ fn scenario(target: &TargetArgs, arguments: &RehearseArgs) -> Result<Scenario, E
     Ok(scenario)
 }
 
-/// Rejects a `--faults` number, such as the 3 in `F3`, if the random generator cannot inject that
-/// fault.
+/// Rejects a fault in `--faults`, such as `F3`, if the random generator cannot inject it.
 fn drawn(faults: &Chance) -> Result<(), Error> {
     let Chance::Of(numbers) = faults else {
         return Ok(());
@@ -226,5 +225,6 @@ fn pace(speed: Option<Speed>, screen: Screen) -> Pace {
 /// unpaused operator reconciles within this time.
 const AFTERMATH: Duration = Duration::from_secs(30);
 
-/// Replaces `AFTERMATH` if the operator finishes the upgrade. It needs 10 to 20 s for each pod.
+/// Used instead of `AFTERMATH` if the upgrade is handed over to the operator, which needs 10 to 20
+/// s for each pod.
 const HANDED_OVER: Duration = Duration::from_secs(180);

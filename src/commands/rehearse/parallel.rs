@@ -105,7 +105,7 @@ pub(super) fn perform(billing: Billing, screen: Screen) -> Result<Played, Error>
 }
 
 /// Runs the list, calls `take` to add each result to the report, and prints the report. After a
-/// stop request, only the running rehearsals finish.
+/// stop request, the running rehearsals finish, but no new ones start.
 pub(super) fn perform_all(
     list: List<impl Iterator<Item = Billing> + Send>,
     mut report: RehearsalReport,
@@ -143,8 +143,8 @@ pub(super) fn perform_all(
     shown(screen.present(&document), code)
 }
 
-/// How many rehearsals may have started without being reported yet. This limits the finished
-/// results that wait in memory for an earlier rehearsal.
+/// The maximum number of rehearsals that have started but are not yet reported. Results are
+/// reported in order, so this limits how many are held in memory while an earlier rehearsal runs.
 const AHEAD: usize = 256;
 
 /// The stack size of a worker. It equals that of the main thread, which also runs whole rehearsals.
@@ -187,7 +187,8 @@ fn each(
             early.insert(number, played);
             while let Some(played) = early.remove(&next) {
                 next += 1;
-                // Let another rehearsal start. The workers may already have exited.
+                // Let another rehearsal start. Ignore the result, because the workers may already
+                // have exited.
                 let _ = allow.send(());
                 match played {
                     Ok(played) if go_on(&played) => {}

@@ -37,11 +37,12 @@ use super::{
     variation::Variation,
 };
 
-/// The most restarts after a kill in one rehearsal. A run that needs more is not making progress.
+/// The maximum number of times that a killed process is restarted in one rehearsal. A run that
+/// needs more restarts is not making progress.
 const MOST: u32 = 100;
 
-/// The delay before a killed process is restarted, as by a shell loop or by a Job without its first
-/// back-off.
+/// The delay before a killed process is restarted. It models a shell loop, or a Job that restarts
+/// without its first back-off delay.
 const RESTART: Duration = Duration::from_secs(1);
 
 /// The delay before the simulated user runs the next command.
@@ -306,7 +307,7 @@ fn play_processes(
     drop(snapshot);
     let ended_at = world.lock().now().wall();
     let strikes = world.lock().untold_strikes();
-    // If the output has failed, printing the result also fails and reports that.
+    // Ignore a failed write. Printing the result will fail in the same way, and report the error.
     let _ = told.borrow_mut().show_strikes(&strikes);
     let faults = faults(&world.lock());
     let ending = match code {

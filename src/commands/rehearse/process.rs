@@ -74,7 +74,7 @@ pub(super) async fn process(
     variation.apply(&mut words, purpose, scenario);
     if number > 1 || variation != Variation::default() {
         let now = world.lock().now().wall();
-        // If the output has failed, the run notices at its next event.
+        // Ignore a failed write. The run detects the closed output at its next event.
         let _ = told
             .borrow_mut()
             .show_typed(now, printed(&words).to_string());

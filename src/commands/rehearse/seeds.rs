@@ -65,8 +65,8 @@ fn with_random_faults(name: &str) -> String {
     format!("{name} with random faults")
 }
 
-/// Returns the scenario for a seed, and its extra flags and starting state. They depend on the seed
-/// only with `--any-cluster`.
+/// Returns the scenario and the variation (extra flags and starting state) for a seed. Without
+/// `--any-cluster`, both are the same for every seed.
 pub(super) fn clusters(
     scenario: &Scenario,
     seed: u64,
@@ -83,7 +83,8 @@ pub(super) fn clusters(
 /// Returns the scenario with this seed's random faults added.
 pub(super) fn with_chance(scenario: &Scenario, amount: &Amount, seed: u64) -> Scenario {
     let mut drawn = scenario.clone();
-    // Use a random stream separate from the simulation's, so that the faults do not depend on it.
+    // Use a separate random number generator, so that the choice of faults does not depend on the
+    // simulation's own random numbers.
     let mut rng = SimRng::seeded(seed ^ 0x5eed);
     drawn.faults.extend(draw(scenario, amount, &mut rng));
     if scenario.faults.is_empty() && !drawn.faults.is_empty() {

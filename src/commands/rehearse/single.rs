@@ -34,7 +34,7 @@ pub(super) fn run(
     screen: Screen,
     carried_flags: &CarriedFlags,
 ) -> Result<ExitCode, Error> {
-    // If stderr is closed, the rehearsal notices at its next event.
+    // Ignore a failed write. If stderr is closed, the rehearsal detects that at its next event.
     let _ = screen.announce(
         "rehearsal: this upgrade runs on a simulated cluster in virtual time; no real cluster is changed",
     );

@@ -4,8 +4,9 @@ use std::{env, fs, io, os::unix::fs::DirBuilderExt as _, path::PathBuf};
 
 use crate::sim::scenario::Scenario;
 
-/// Deletes the snapshot when dropped, so that it cannot be mistaken for one of a real cluster. A
-/// file that already existed is kept, and halts the run as it would a real one.
+/// Deletes a rehearsal's snapshot file when dropped, so that the file cannot be mistaken for a real
+/// snapshot. If the file existed before the rehearsal, it is kept, and the simulated run halts just
+/// as a real run would.
 pub(super) struct SnapshotFile(Option<PathBuf>);
 
 impl SnapshotFile {
@@ -47,8 +48,8 @@ impl Drop for SnapshotFile {
 pub(super) struct SnapshotDirectory(PathBuf);
 
 impl SnapshotDirectory {
-    /// Creates the directory. Its name appears in the output, so for reproducibility it depends
-    /// only on the seed, with a counter that increases if the name is taken.
+    /// Creates the directory. Its name appears in the output, which must be reproducible, so the
+    /// name is built from the seed. A counter is incremented if that name is taken.
     pub(super) fn create(seed: u64) -> io::Result<Self> {
         let mut attempt = 1;
         loop {

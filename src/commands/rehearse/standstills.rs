@@ -41,11 +41,12 @@ impl Still {
 
     /// How long a run may last after the hang begins.
     ///
-    /// Without the API server, the run ends once the Lease has not been renewed for 300 s. If the
-    /// cluster hangs, the run ends once no pod has appeared for 300 s, with two exceptions: a
-    /// blue/green run may wait for a hung server until the start timeout, and a snapshot download
-    /// waits until the timeout for its first byte. `OF_DEADLINES` is added to each limit for the
-    /// requests before and after the wait.
+    /// If the API server is unreachable, the run ends once the Lease has not been renewed for 300
+    /// s. If the cluster hangs, the run normally ends after waiting 300 s for a pod to appear. A
+    /// blue/green run may instead wait until the start timeout, and a snapshot download until the
+    /// timeout for its first byte.
+    ///
+    /// Each limit also includes `OF_DEADLINES`, for the requests before and after the wait.
     fn longest(self, played: &Played) -> Duration {
         let scenario = &played.billing.scenario;
         match self {
@@ -77,8 +78,8 @@ impl Still {
     }
 }
 
-/// The servers to hang: all of them or, for blue/green, whose pod names are not known in advance,
-/// the leader and one standby (two of three voters).
+/// Returns the servers to hang, which is normally all of them. For blue/green, the pod names are
+/// not known in advance, so it returns the leader and one standby (two of three voters).
 fn hung(scenario: &Scenario) -> Vec<FaultTarget> {
     let shape = &scenario.cluster;
     if shape.is_blue_green() {

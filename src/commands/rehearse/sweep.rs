@@ -31,9 +31,9 @@ pub(super) struct Sweep {
 }
 
 impl Sweep {
-    /// Runs the sweep. `points` lists the injection points for a number of writes, and `at` builds
-    /// the scenario for one point. `judge` receives each result after it is added to the report,
-    /// with the number of failures that the report had before.
+    /// Runs the sweep. `points` takes the number of writes and lists the injection points. `at`
+    /// builds the scenario for one point. `judge` is called after each result is added to the
+    /// report, and receives the report's previous failure count.
     pub(super) fn play<P: Copy + Send + Sync>(
         self,
         (scenario, arguments): (&Scenario, &RehearseArgs),

@@ -14,8 +14,9 @@ use crate::{
     },
 };
 
-/// A hash multiplier that selects the half of the seeds that get a variation. With this value, the
-/// seeds in the regression tests get none, so they still reproduce the runs that once failed.
+/// The hash multiplier that decides which seeds get a variation, which about half of them do. With
+/// this value, the seeds in the regression tests get no variation, so they still reproduce the runs
+/// that once failed.
 const SELECTOR: u64 = 0x1cee_df5b_351e_2db9;
 
 /// The extra flags and the starting state of one rehearsal. The default leaves the scenario
@@ -27,7 +28,7 @@ pub(super) struct Variation {
     pub(super) snapshot: bool,
     /// Passes `--verify` to each command.
     verify: bool,
-    /// A rollback uses `upgrade rollback` where `upgrade rolling --to` would also work.
+    /// Rolls back with `upgrade rollback` instead of the equivalent `upgrade rolling --to`.
     rollback_command: bool,
     start: Start,
 }
@@ -133,7 +134,7 @@ impl Variation {
     }
 }
 
-/// What runs in place of any `--verify` command.
+/// Returns the simulated verifier, which runs instead of any `--verify` command.
 pub(super) fn simulated_verifier(world: &Shared, timeout: Duration) -> Verifier {
     Verifier::new(Box::new(SmokeTest(world.clone())), timeout)
 }
