@@ -55,8 +55,8 @@ use crate::{
     },
 };
 
-/// How many times to observe the cluster if no server responds. Each attempt then lasts 2 s, which
-/// in total is enough for a link with a round trip of 800 ms.
+/// How many times to observe the cluster if no server responds. Each such attempt lasts 2 s.
+/// Together, the attempts allow enough time to connect over a link with a round trip of 800 ms.
 const ATTEMPTS: u32 = 3;
 
 /// If no server responds and the observation takes less than this, the connections are assumed to
@@ -95,8 +95,8 @@ pub(super) async fn run(
         // If the OpenBaoCluster or its CRD was deleted, the servers may still be running, so look
         // for their StatefulSet by name.
         Err(error) => match kubernetes.by_name().await {
-            // `--wait` needs the OpenBaoCluster, which alone records whether an upgrade is
-            // unfinished.
+            // `--wait` cannot use this fallback, because only the OpenBaoCluster records whether an
+            // upgrade is unfinished.
             Some(cluster) if !arguments.wait && has_resource => {
                 (cluster, Some(error.body().message))
             }
@@ -141,7 +141,8 @@ pub(super) async fn run(
             let code = match (has_problem && assessment.is_at_risk(), has_problem) {
                 (true, _) => ExitCode::HaltedAtRisk,
                 (false, true) => ExitCode::Halted,
-                // Fail the check if anything could not be read, because it may hide a problem.
+                // Fail the check if anything could not be read, because the missing data may hide a
+                // problem.
                 (false, false) if !status.unknown.is_empty() => ExitCode::Unreachable,
                 (false, false) if !is_complete => {
                     let why = "--check needs a token that can read the Raft configuration, and a response to a read from every server";
@@ -186,8 +187,9 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     let mut status = UpgradeStatus::of(&observed, &holder, assessment.health.clone());
     status.correct_pods(&assessment);
     status.silent_driver = silent_driver;
-    // If no responding voter runs the recorded current version, report the oldest version that they
-    // do run. Skip this during an upgrade, when the field names the version being upgraded from.
+    // If no responding voter runs the recorded `current_version`, report the oldest version that a
+    // voter does run. Skip this during an upgrade, because `current_version` is then the version
+    // that the upgrade started from.
     let named = status.current_version.as_deref().unwrap_or_default();
     let mut reported = image_version::of_responding_voters(&observed);
     if let Some(running) = reported.clone().min()
@@ -224,8 +226,8 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
                 command.args.push("--as-operator".to_owned());
             }
         }
-        // During an API group migration, show only its advice, because the other suggested commands
-        // would be refused.
+        // If an API group migration is in the way, show only the advice about that migration. The
+        // other suggested commands would be refused.
         let (problems, next) = migration::obstacle(cluster)
             .map_or((problems, next), |(why, steps)| (vec![why], steps));
         status.problems = problems;
@@ -252,8 +254,8 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
         template.downgrades_from = image_version::downgraded_from(&observed);
         if let Some(outdated) = OutdatedConfig::find(&session.kubernetes, &observed).await {
             template.outdated_config = outdated.pods;
-            // Suggest the restart only for a healthy cluster, because it can make an unhealthy one
-            // worse.
+            // Suggest the restart only for a healthy cluster. A restart can make an unhealthy
+            // cluster worse.
             if assessment.problems.is_empty() {
                 status.advise(vec![outdated.restart]);
             }
@@ -344,8 +346,8 @@ fn runs_upgrade(command: &Command) -> bool {
         )
 }
 
-/// Adds to the status why the login failed or, if it did not fail, why the Raft configuration could
-/// not be read.
+/// Adds the reason for a failed login to the status. If the login did not fail, adds the reason why
+/// the Raft configuration could not be read, if any.
 fn report_login<T: Transport, C: Clock + 'static>(
     status: &mut UpgradeStatus,
     session: &Session<T, C>,
@@ -380,8 +382,9 @@ fn report_login<T: Transport, C: Clock + 'static>(
     }
 }
 
-/// Observes, and retries if no server responded in time. On a slow link, an observation ends
-/// before any connection is established, and the next one reuses those connections.
+/// Observes the cluster, and retries if no server responded in time. On a slow link, the first
+/// observation can time out while its connections are still being established. The next observation
+/// reuses those connections.
 pub(super) async fn observed<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
 ) -> Observation {

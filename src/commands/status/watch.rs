@@ -1,5 +1,5 @@
-//! `baoctl status --watch` and `--wait`: poll the cluster until stopped, or for `--wait` until no
-//! upgrade is running.
+//! `baoctl status --watch` and `--wait`, which poll the cluster. `--watch` continues until it is
+//! stopped, and `--wait` until no upgrade is running.
 
 use std::{future::Future, pin::pin, time::Duration};
 
@@ -89,8 +89,8 @@ where
     shown(watched.close_supplemented(&result), code)
 }
 
-/// Returns the exit code of `--wait`, or `None` to keep waiting, which includes a cluster that
-/// could not be read. `idle` means that no baoctl process can still be running.
+/// Returns the exit code for `--wait`, or `None` to keep waiting. Also returns `None` if the
+/// cluster could not be read. `idle` means that no baoctl process can still be running.
 fn ended(status: &UpgradeStatus, idle: bool) -> Option<ExitCode> {
     status.cluster.as_ref()?;
     let ours = status.run.is_some() || status.run_unreadable.is_some();
