@@ -93,7 +93,8 @@ pub(super) async fn run(
 }
 
 /// Collects the contents of the bundle. `unread` is the error from reading the cluster's Kubernetes
-/// object, if that failed. It is returned only if no StatefulSet or pod was found either.
+/// object, if that read failed. This function fails with that error only if it also finds no
+/// StatefulSet or pod.
 async fn collect<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     arguments: &SupportBundleArgs,
@@ -257,7 +258,8 @@ async fn add_raft_views<T: Transport, C: Clock + Clone + 'static>(
 }
 
 /// Returns the newest recording on this machine that contains the cluster's UID or the ID of its
-/// unfinished run. The name alone could match a cluster in another Kubernetes cluster.
+/// unfinished run. The cluster's name is not used, because it may also exist in another Kubernetes
+/// cluster.
 fn last_recording(cluster: &Cluster) -> Result<String, &'static str> {
     let mut marks = vec![format!("\"clusterUid\":{}", json!(cluster.uid))];
     if let Fact::Known(Some(run)) = &cluster.run {
