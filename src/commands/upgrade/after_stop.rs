@@ -51,7 +51,8 @@ pub(super) fn next_of(why: StopReason, run: &RunRecord, cluster: &ClusterRef) ->
     next
 }
 
-/// Returns fallback next steps for a halt that has none because the cluster could not be read.
+/// Returns default next steps for a halt that has none. That happens if the cluster could not be
+/// read.
 pub(super) fn unadvised(halt: &Halt, run: &RunRecord, cluster: &ClusterRef) -> Vec<NextStep> {
     if !halt.next.is_empty() || halt.reason == HaltReason::ClusterGone {
         return Vec::new();

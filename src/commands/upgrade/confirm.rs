@@ -128,8 +128,8 @@ fn question(
     } else {
         format!(" at {server}")
     };
-    // Call it a restart only if the version stays the same. The template may have changed since the
-    // restart began.
+    // Use the word "restart" only if the version stays the same. A run that began as a restart can
+    // change the version if the pod template has been edited since.
     if run.is_restart() && run.from == *to {
         return format!("{verb} the restart of {cluster}{at} on {to}, one pod at a time?");
     }

@@ -61,7 +61,7 @@ pub(super) async fn run(request: Request) -> Result<ExitCode, Error> {
     }
 }
 
-/// Connects to the cluster of a request, for a caller that owns the screen and the signals.
+/// Connects to the request's cluster. The caller handles output and signals itself.
 pub(super) async fn connect(request: &Request) -> Result<Session<Tls, SystemClock>, Error> {
     open_session(request, open(request).await?).await
 }
@@ -105,7 +105,7 @@ pub(super) struct Invocation {
     pub(super) show: Show,
     /// The part of the Lease's holder identity that is unique to this process.
     pub(super) nonce: String,
-    /// Stop requests, which apply from the start of preflight.
+    /// Receives stop requests. They take effect from the start of preflight.
     pub(super) stop: Stop,
     /// Notified when the run starts, so that preflight and the prompt do not count towards
     /// `--timeout`.
@@ -256,7 +256,7 @@ fn ended<T: Transport, C: Clock + 'static>(
         let pending = rendering::pending_rollout(&outcome.run, &session.cluster, policy);
         show.result.warnings.extend(pending);
     }
-    // If this invocation took no snapshot, report the one from the run record, which an earlier
+    // If this invocation took no snapshot, report the snapshot in the run record, which an earlier
     // invocation took.
     show.result.snapshot = show.result.snapshot.take().or(outcome.run.snapshot);
     show.result.leader_moves = outcome.leader_moves;

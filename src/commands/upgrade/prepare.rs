@@ -71,7 +71,7 @@ pub(super) struct Ready {
     /// The run record that the cluster had when this run was chosen.
     pub(super) record_before: Fact<Option<RunRecord>>,
     pub(super) resumed: bool,
-    /// The pause request that starting this run ends.
+    /// The pause, if any, that ends when this run starts.
     pub(super) answers: Option<PauseRequest>,
 }
 
@@ -186,8 +186,8 @@ fn invoker<'a>(request: &Request, user: &'a str) -> Invoker<'a> {
     Invoker { user, asked }
 }
 
-/// Returns this user's pause request if it was made after the run was approved, so the run may not
-/// end it. Preflight refuses the pauses of other users.
+/// Returns this user's pause request if it was made after the run was approved. The run must not
+/// end such a pause. Pauses by other users are handled by preflight, which refuses the run.
 fn unapproved_pause<'a>(
     request: &Request,
     cluster: &'a Cluster,
@@ -221,16 +221,17 @@ async fn warn<T, C: Clock>(
     }
 }
 
-/// The warnings of checks that did not warn when preflight was shown.
+/// Returns the warnings in `findings` for the checks that did not already warn in `shown`.
 fn new_warnings(shown: &[Finding], mut findings: Vec<Finding>) -> Vec<Finding> {
     let warns = |finding: &Finding| finding.verdict == Verdict::Warn;
     findings.retain(|new| warns(new) && !shown.iter().any(|it| it.id == new.id && warns(it)));
     findings
 }
 
-/// Decides whether to start a run, resume one or do nothing. If the servers' CA is missing, returns
-/// that error, unless there is a run to check. In that case the error is reported after preflight,
-/// together with the other failed checks.
+/// Decides whether to start a run, resume one or do nothing.
+///
+/// If the servers' CA is missing and there is no run to check, fails with the CA error. If there is
+/// a run, that error is reported after preflight instead, together with the other failed checks.
 fn choice<T, C>(
     request: &Request,
     session: &Session<T, C>,
