@@ -1,4 +1,4 @@
-//! The end of a command's output, bounded and safe to display.
+//! Keeps the end of the `--verify` command's output, limited in size and safe to display.
 
 use std::collections::VecDeque;
 

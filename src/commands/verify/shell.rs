@@ -22,8 +22,8 @@ use crate::{
     ports::{Execution, VerifyCommand},
 };
 
-/// How long to wait for the rest of the output. A process that left the group can keep the
-/// pipe open indefinitely.
+/// How long to wait for the rest of the output. A limit is needed because a child that left the
+/// process group survives the kill, and can keep the pipe open indefinitely.
 const DRAIN: Duration = Duration::from_secs(1);
 
 /// The user's command for one cluster.
