@@ -82,8 +82,8 @@ pub(crate) fn without(observed: &Observation, foreign: &[PodName]) -> Observatio
     for pod in foreign {
         own.nodes
             .insert(pod.clone(), NodeView::unknown("another cluster"));
-        // Also mark the pod as not Ready. A Ready pod that does not respond would suggest that only
-        // the connection is broken.
+        // Also mark the pod as not Ready. Otherwise it would look like a healthy server that baoctl
+        // merely cannot connect to.
         let pods = own.workloads_mut().flat_map(|set| &mut set.pods);
         pods.filter(|it| it.pod.name == *pod)
             .for_each(|it| it.ready = false);
@@ -91,9 +91,9 @@ pub(crate) fn without(observed: &Observation, foreign: &[PodName]) -> Observatio
     own
 }
 
-/// Whether the member lists in the logs show that pods have moved from cluster `id` to each of the
-/// others, and none the other way. That makes `id` the original, because a server changes its
-/// cluster only by losing its data.
+/// Whether the member lists in the logs show that cluster `id` is the original. That is the case if
+/// pods have moved from `id` to each other cluster, and none have moved to `id`. A server changes
+/// its cluster only when it loses its data.
 fn lost_members_to_the_others(id: &str, groups: &Groups<'_>, evidence: &Evidence) -> bool {
     let lists = |loggers: &[&PodName], members: &[&PodName]| {
         let logs = loggers

@@ -103,8 +103,8 @@ fn role(pod: &PodName, observed: &Observation) -> Role {
     }
 }
 
-/// Updates `health` with the voters that respond but are unusable: they belong to another cluster,
-/// do not replicate, or cannot become leader.
+/// Updates `health` to account for voters that respond but are unusable. Such a voter belongs to
+/// another cluster, does not replicate, or cannot become leader.
 fn correct(health: &mut ClusterHealth, servers: &[Server], observed: &Observation) {
     for server in servers {
         let pod = &server.pod;

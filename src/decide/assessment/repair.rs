@@ -12,11 +12,11 @@ use crate::{
     },
 };
 
-/// Adds a `baoctl repair` command to each problem that it can solve. If replacing a damaged or
-/// disconnected server's data may be unsafe, adds a warning to keep the volume instead.
+/// Adds a `baoctl repair` command to each problem that a repair can solve. If it may be unsafe to
+/// replace the data of a damaged or disconnected server, adds a warning to keep the volume instead.
 pub(super) fn add_steps(assessment: &mut Assessment, observed: &Observation) {
-    // Suggest no command during a blue/green upgrade, which creates and removes its own servers, or
-    // if the run record is unreadable and so may describe such an upgrade.
+    // Suggest no command during a blue/green upgrade, which creates and removes its own servers. Do
+    // the same if the run record is unreadable, because such an upgrade could then be in progress.
     let cluster = observed.cluster.known();
     let cluster = cluster.filter(|it| it.run.known().is_some() && !members::are_changing(observed));
     let (whole, cluster) = (assessment.clone(), cluster.map(|it| &it.reference));
@@ -68,9 +68,9 @@ pub(super) fn add_steps(assessment: &mut Assessment, observed: &Observation) {
     }
 }
 
-/// Whether the data of `pod` may be replaced with the leader's. That is so if the leader lists the
-/// pod as a member, the pod is empty or belongs to another cluster, or its applied index is not
-/// ahead of the leader's.
+/// Whether the data of `pod` may be replaced with the leader's. Any one of these is enough: the
+/// leader lists the pod as a member, the pod is empty, it belongs to another cluster, or its
+/// applied index is not ahead of the leader's.
 pub(crate) fn has_data_of(
     leader: &PodName,
     pod: &PodName,
@@ -78,8 +78,9 @@ pub(crate) fn has_data_of(
     observed: &Observation,
 ) -> bool {
     let index = |pod| observed.node(pod)?.applied_index();
-    // Accept a server that the leader lists as a member. One that cannot start reports no cluster
-    // ID, so without this check the leader could belong to a new cluster that never had its data.
+    // A server that cannot start reports no cluster ID, so use the leader's member list to confirm
+    // that both are in the same cluster. Otherwise the leader could belong to a new cluster that
+    // never had this server's data.
     let list = observed.membership.known().filter(|list| !list.assumed);
     list.is_some_and(|list| list.peer(pod).is_some())
         || matches!(

@@ -111,8 +111,8 @@ impl<'a> Context<'a> {
         self.evidence.logs.get(name).map_or(&[], Vec::as_slice)
     }
 
-    /// The log lines to show as evidence: the one that names the cause, or else the most likely
-    /// ones.
+    /// Returns the log lines to show as evidence. If the cause is known, that is the line that
+    /// names it. Otherwise, returns the lines most likely to explain the problem.
     fn quoted(self, name: &PodName, cause: Option<Cause<'_>>) -> Vec<String> {
         let lines = server_log::quotable(self.log(name), cause);
         lines
@@ -150,8 +150,9 @@ impl<'a> Context<'a> {
             let cluster = self.observed.cluster.known();
             let command = unseal::command(name, cluster.map(|it| it.reference.namespace.as_str()));
             if members::is_removed(name, self.observed) && !members::are_changing(self.observed) {
-                // The message allows for both cases, because a joining Shamir server is also
-                // missing from the Raft configuration until it is unsealed.
+                // The server may have been removed or may still be joining, so the message names
+                // both cases. A joining Shamir server is missing from the Raft configuration until
+                // it is unsealed.
                 let message =
                     format!("{message}; it was removed from Raft, unless it is still joining");
                 let unseal = "To let it join, or to compare its data with the leader's, run this once for each key";
