@@ -48,13 +48,15 @@ pub(super) fn soaked(world: &World<'_>, colours: &Colours<'_>) -> Option<Decisio
 /// incoming revision as blue in the status.
 pub(super) fn next(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) -> Decision {
     if colours.back {
-        // Restore the old version only now that blue leads and green has no voters: an operator
-        // that sees the old version deletes green at once (`docs/facts/operator.md` P33).
+        // Restore the old version in the spec. This is safe only now that blue leads and green has
+        // no voters, because an operator that sees the old version immediately deletes green
+        // (`docs/facts/operator.md` P33).
         if let Some(decision) = super::declared(world, cluster) {
             return decision;
         }
         // Set the status to idle before removing green. In any other phase, an unpaused operator
-        // would send clients to green meanwhile, regardless of who holds the lock (P32).
+        // would send clients to green while it is being removed, regardless of who holds the lock
+        // (P32).
         if !colours.status.is_idle() {
             return at_rest(world, colours);
         }
@@ -132,14 +134,15 @@ fn stopping(set: &Workload) -> Decision {
 /// version, delete the remaining outgoing resources, and return control to the operator.
 pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) -> Decision {
     // Rewrite the server configuration before waiting for any pod. Green's initial configuration
-    // joins blue's pods, so a server that has lost its data could not rejoin.
+    // tells a server to join blue's pods, which are now gone. A server that has lost its data could
+    // not rejoin with that configuration.
     if let Some(action) = voter_config(cluster, colours) {
         return Decision::Act(action);
     }
     let version = world.run.target.version.to_string();
     if !at_rest_with(cluster, &version) {
-        // Complete the run only if this one observation shows every incoming pod healthy, and no
-        // unexpected Raft member (S8).
+        // Complete the run only if the same observation shows both that every incoming pod is
+        // healthy and that Raft has no unexpected member (S8).
         let mut blockers = sound(world, colours);
         blockers.extend(quorum::stranger(world));
         if !blockers.is_empty() {
@@ -166,13 +169,13 @@ pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) 
         return retention::before_deletion(colours, set)
             .unwrap_or_else(|| delete(ColourPart::StatefulSet));
     }
-    // Keep the ConfigMap if the outgoing StatefulSet has no revision suffix in its name: the
-    // operator uses that ConfigMap for every revision.
+    // Delete the outgoing ConfigMap, unless its StatefulSet has no revision suffix. The operator
+    // uses the ConfigMap of that StatefulSet for every revision.
     if colours.config(falling).is_some() && falling.revision.controller_revision().is_none() {
         return delete(ColourPart::ConfigMap);
     }
-    // Delete the outgoing claims unless they must be kept. After a rollback, green's claims would
-    // block the next upgrade (`docs/facts/openbao.md` O26).
+    // Delete the outgoing claims unless they must be kept. If green's claims remained after a
+    // rollback, they would block the next upgrade (`docs/facts/openbao.md` O26).
     let mut volumes = colours.volumes(falling).iter();
     if volumes.any(|volume| !volume.terminating && !retention::is_kept(colours, volume)) {
         return delete(ColourPart::Volumes);
@@ -180,9 +183,12 @@ pub(super) fn last(world: &World<'_>, cluster: &Cluster, colours: &Colours<'_>) 
     hook::cleared(world).unwrap_or(Decision::Act(Action::Relinquish))
 }
 
-/// Rewrites the incoming side's configuration for a voter, if it still joins blue's pods as a
-/// non-voter. The operator would correct that, but it may stay paused or absent. This restarts no
-/// pod: servers read the file only at startup, and the pod template does not change.
+/// Rewrites the incoming side's configuration as a voter's, if it still tells the servers to join
+/// blue's pods as non-voters. The operator would make the same change, but it may stay paused or
+/// not be running.
+///
+/// No pod restarts, because servers read the file only at startup and the pod template does not
+/// change.
 fn voter_config(cluster: &Cluster, colours: &Colours<'_>) -> Option<Action> {
     let file = colours.config(&colours.rising)?;
     green::voter_config(&file.text, &cluster.reference.name).map(|_| Action::WriteVoterConfig {

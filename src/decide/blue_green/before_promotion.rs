@@ -8,25 +8,27 @@ use crate::{
     model::{blocker::Blocker, blue_green::BlueGreenPhase, blue_green_run::Until, names::Pool},
 };
 
-/// The reasons why the incoming servers (green, or blue in a rollback) are not all healthy, on the
-/// target version, Raft members and caught up. A missing leader is also reported.
+/// Returns the blockers for the incoming servers (green, or blue in a rollback). Each server must
+/// be healthy, run the target version, be a Raft member and be caught up. The cluster must also
+/// have a leader.
 ///
-/// Readiness and health are not enough: a server that has initialized its own cluster passes both,
-/// and so does one on an old volume (`docs/facts/openbao.md` O25, O26).
+/// Readiness and health checks alone are not enough. A server passes both even if it has
+/// initialized its own cluster or started on an old volume (`docs/facts/openbao.md` O25, O26).
 pub(super) fn trouble(world: &World<'_>, colours: &Colours<'_>) -> Vec<Blocker> {
     let side = &colours.rising;
     let mut found = Vec::new();
     for name in &side.names {
         let Some(pod) = side.pods().iter().find(|pod| pod.pod.name == *name) else {
-            // With `OrderedReady`, a pod is created only after all earlier pods are Ready, so
-            // report it as missing only if none of those has a problem.
+            // With `OrderedReady`, a pod is created only after all earlier pods are Ready. Report
+            // this pod as missing only if no earlier pod has a problem.
             let is_next = side.set.is_none_or(|set| !set.ordered_ready) || found.is_empty();
             if is_next {
                 found.push(gates::missing(name, side.set));
             }
             continue;
         };
-        // Use the checks for a read replica, which need not vote: promotion is a separate step.
+        // Apply the checks for a read replica, which do not require a vote. Promotion is a separate
+        // step.
         let mut own = gates::trouble(
             Pool::ReadReplicas,
             pod,
@@ -81,9 +83,11 @@ fn is_opened(colours: &Colours<'_>) -> bool {
     phase.is_some_and(|phase| phase.rank() > BlueGreenPhase::Syncing.rank())
 }
 
-/// Whether the promotion gate still applies, even if a green server already votes. This run cannot
-/// have promoted that server, so blue keeps its votes and neither the hook nor the sync time is
-/// skipped.
+/// Whether the promotion gate still applies: this is an upgrade, its stored phase has not passed
+/// the gate, and blue still has voters.
+///
+/// If a green server already votes at this point, this run did not promote it. That vote is no
+/// reason to demote blue, or to skip the hook or the sync time.
 pub(super) fn is_held(colours: &Colours<'_>) -> bool {
     !colours.back && !is_opened(colours) && colours.votes(&colours.falling)
 }

@@ -21,8 +21,8 @@ pub(super) fn restored(world: &World<'_>, colours: &Colours<'_>) -> Option<Decis
         gates::version_trouble(pod, run, observed).is_some()
             || pod_failure::new_template_may_fix(pod) && !run.target.is_image(pod.image.as_deref())
     };
-    // Accept the template's image if a Ready pod on the old version runs it, even if the image
-    // reference differs from the one in the run record.
+    // The template's image reference may differ from the one in the run record. Accept it if a
+    // Ready pod uses that image and runs the old version.
     let mut working = blue.pods.iter().filter(|pod| pod.ready && !is_wrong(pod));
     let is_proven = working.any(|pod| pod.image == blue.image);
     if !run.target.is_image(blue.image.as_deref()) && !is_proven {
@@ -43,7 +43,8 @@ pub(super) fn restored(world: &World<'_>, colours: &Colours<'_>) -> Option<Decis
     Some(next_pod::choose(world, blue, Pool::Voters, &wrong))
 }
 
-/// During a rollback, writes an idle status with the old image if `blueImage` names another one.
+/// During a rollback, writes an idle status with the old image if `blueImage` holds a different
+/// image.
 pub(super) fn published(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
     let image = &world.run.target.image;
     let stored = colours.status.blue_image.as_ref();

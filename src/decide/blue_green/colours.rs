@@ -38,14 +38,16 @@ pub(super) struct Colours<'a> {
     pub parts: &'a ColourParts,
     /// The Raft configuration, as the leader reports it.
     pub members: &'a Membership,
-    /// UIDs of the volume claims with green's names that existed before the upgrade. A rollback
-    /// must not delete them.
+    /// The UIDs of the volume claims that have green's names but existed before the upgrade. A
+    /// rollback must not delete these claims.
     pub kept_claims: &'a [String],
-    /// The IDs of the servers that autopilot never promotes, and demotes if they vote.
+    /// The IDs of the servers that autopilot keeps as non-voters. It demotes any of them that is
+    /// currently a voter.
     non_voters: &'a [String],
 }
 
-/// Whether the leader has a pending step-down. Its Raft configuration is not read meanwhile.
+/// Whether the leader has a pending step-down. baoctl does not read the Raft configuration during a
+/// step-down.
 fn steps_down(world: &World<'_>, leader: &Pod) -> bool {
     let pending = world.history.pending_step_down();
     pending.is_some_and(|asked| asked.node == leader.pod)
@@ -85,7 +87,8 @@ impl<'a> Colours<'a> {
             }
             Fact::Unknown(why) => return Err(Decision::unseen("the blue/green resources", why)),
         };
-        // Only the leader's Raft configuration counts. If there is no leader, report that instead.
+        // Only the leader's Raft configuration is used. If it is unknown because there is no
+        // leader, report the missing leader as the blocker.
         let members = match &observed.membership {
             Fact::Known(members) => members,
             Fact::Unknown(why) => {

@@ -23,8 +23,9 @@ use crate::{
     },
 };
 
-/// The next step of the cutover. Returns `None` once all incoming servers are voters, one of them
-/// leads, the Service's endpoints are their pods, and the outgoing side has no voters.
+/// Returns the next step of the cutover, or `None` once it is complete. At that point, all incoming
+/// servers are voters, one of them is the leader, the Service routes to their pods, and the
+/// outgoing side has no voters.
 pub(super) fn next(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
     let (rising, falling) = (&colours.rising, &colours.falling);
     let leader = leadership::leader(world.observed);
@@ -69,8 +70,9 @@ pub(super) fn next(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision>
         .filter(|name| **name != leader.pod.pod.name)
         .cloned()
         .collect();
-    // Demote the outgoing standbys first. Otherwise one could win the election, which was measured
-    // to leave the cluster without a leader for 9 s (`docs/facts/operator.md` P40).
+    // Demote the outgoing standbys before the step-down, so that none of them can win the election.
+    // In a measurement, such a win left the cluster without a leader for 9 s
+    // (`docs/facts/operator.md` P40).
     if let Some(decision) = member::changed(world, colours, &standbys, MemberChange::Demote) {
         return Some(decision);
     }

@@ -34,12 +34,13 @@ pub(super) fn made(
         return is_scaled_down.then_some(Decision::Act(Action::ScaleUp { revision, replicas }));
     }
     let volumes = colours.volumes(green);
-    // Keep the volumes if any green server is a Raft member: only its StatefulSet was deleted, and
-    // the servers can restart with their data.
+    // Existing volumes are leftovers only if no green server is a Raft member. Otherwise, only
+    // green's StatefulSet was deleted, and the servers can restart with their data.
     let is_left_over = colours.members_of(green).next().is_none();
     if !volumes.is_empty() && is_left_over {
-        // Never reuse leftover volumes: a server on one looks healthy but is not a Raft member
-        // (O26). Delete them if this upgrade created them or the user allowed it; otherwise halt.
+        // Never reuse leftover volumes. A server that starts on one looks healthy but is not a Raft
+        // member (O26). Delete the volumes if this upgrade created them or the user allowed it, and
+        // otherwise halt.
         let is_kept = |volume: &Volume| colours.kept_claims.contains(&volume.uid);
         let is_own = colours.status.has_deployed(&revision) && !volumes.iter().any(is_kept);
         if !colours.run.delete_leftover_volumes && !is_own {

@@ -37,8 +37,9 @@ pub(super) fn passed(world: &World<'_>, colours: &Colours<'_>) -> Option<Decisio
         }));
     }
     let is_ours = job.is_of(&world.run.id);
-    // After a takeover, delete the operator's finished Job so that the hook runs again. The
-    // operator reuses a finished Job of this name, so its result may be for an earlier green.
+    // After a takeover, delete the operator's finished Job so that the hook runs again. The Job may
+    // have tested an earlier green StatefulSet, because the operator reuses any finished Job with
+    // this name.
     if !is_ours && world.run.took_over && job.state != HookState::Running {
         return Some(deletion(job));
     }

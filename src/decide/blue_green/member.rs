@@ -2,9 +2,9 @@
 //! in an upgrade and blue in a rollback; the other side is outgoing (`falling`).
 //!
 //! A requested promotion or demotion takes effect in autopilot's next round
-//! (`docs/facts/openbao.md` O23). To fit several changes into one round, the next may be requested
-//! before the previous one is observed, provided that every intermediate membership can still lose
-//! one server without losing quorum.
+//! (`docs/facts/openbao.md` O23). To fit several changes into one round, baoctl may request a
+//! change before the previous one has taken effect. It does so only if, after each change, the
+//! cluster can still lose one server without losing quorum.
 
 use std::time::Duration;
 
@@ -26,13 +26,14 @@ use crate::{
     },
 };
 
-/// How long to wait for a change before requesting it again: one and a half autopilot rounds. In
-/// one test, a real leader acknowledged three promotions sent within 0.3 s and dropped one.
+/// How long to wait for a change before requesting it again: one and a half autopilot rounds.
+/// Requests can be lost. In one test, a real leader acknowledged three promotions sent within 0.3
+/// s, but applied only two.
 pub(super) const ASK_AGAIN: Duration = Duration::from_secs(15);
 
-/// How long to keep requesting the same change from one leader before the run halts. Under load,
-/// autopilot alternates between reporting members healthy and unhealthy (`docs/facts/openbao.md`
-/// O18).
+/// How long to keep requesting the same change from one leader before the run halts. The limit is
+/// generous because, under load, autopilot alternates between reporting members healthy and
+/// unhealthy (`docs/facts/openbao.md` O18).
 const UNHEARD: Duration = Duration::from_secs(5 * 60);
 
 /// Requests `change` for the next of `pods`, or waits for the requests to take effect. Returns
@@ -67,8 +68,8 @@ pub(super) fn changed(
     if !wanted && may_lose_others(world, colours) {
         return Some(Decision::Wait { blockers: pending });
     }
-    // Include all earlier requests in the quorum check, however old: none takes effect while there
-    // is no leader, so they may still be pending.
+    // Include all earlier requests in the quorum check, however old they are. No request takes
+    // effect while there is no leader, so even an old one may still be pending.
     let was_asked = |pod: &PodName| {
         let asked = world.history.members_asked.get(pod);
         asked.is_some_and(|asked| asked.change == change)
@@ -92,7 +93,7 @@ pub(super) fn changed(
     Some(unheard(world, pod, change).unwrap_or_else(|| ask(world, colours, pod, change)))
 }
 
-/// Halts if one leader has not applied a change despite repeated requests.
+/// Halts if the same leader has not applied a change within `UNHEARD`, despite repeated requests.
 fn unheard(world: &World<'_>, pod: &PodName, change: MemberChange) -> Option<Decision> {
     let asked = world.history.members_asked.get(pod)?;
     let since_first = asked.unheard_for(change, world.now);
@@ -142,7 +143,8 @@ fn ask(
     if blockers.is_empty() {
         blockers = before_promotion::out_of_step(world, colours);
     }
-    // While the outgoing side leads, every incoming voter must be able to take over (S2).
+    // Before an outgoing server is demoted, every incoming voter must be able to take over as
+    // leader (S2).
     if blockers.is_empty() && change == MemberChange::Demote {
         let unproven = |pod| leader_candidates::unproven(world, pod);
         blockers = colours.rising.pods().iter().filter_map(unproven).collect();
@@ -152,8 +154,9 @@ fn ask(
             node: pending.node.name.clone(),
         });
     }
-    // Do not wait until the leader has been active for a minimum time. A new leader can handle the
-    // request, and the old leader should be demoted before it can stand for election again.
+    // Send the request without waiting for the leader to have been active for a minimum time. A new
+    // leader can already handle it, and the old leader should be demoted before it can stand for
+    // election again.
     match leadership::leader(world.observed) {
         Ok(leader) if blockers.is_empty() => Decision::Act(Action::ChangeMember {
             leader: leader.pod.pod.clone(),
@@ -174,10 +177,12 @@ fn is_asked(world: &World<'_>, pod: &PodName, change: MemberChange) -> bool {
     })
 }
 
-/// Whether to delay this process's first demotion, because demotions that an earlier process
-/// requested may still be pending. Together, they could leave too few voters: in a rollback, for
-/// example, demoting green while blue's demotions are pending would leave a single voter. Pending
-/// demotions take effect within `ASK_AGAIN` under the same leader.
+/// Whether to delay this process's first demotion, because an earlier process may have requested
+/// demotions that are still pending.
+///
+/// Both sets of demotions together could leave too few voters. For example, a rollback that demotes
+/// green while blue's demotions are pending would leave a single voter. Pending demotions take
+/// effect within `ASK_AGAIN` if the leader does not change.
 fn may_lose_others(world: &World<'_>, colours: &Colours<'_>) -> bool {
     let history = world.history;
     let mut asked = history.members_asked.values();
@@ -189,8 +194,9 @@ fn may_lose_others(world: &World<'_>, colours: &Colours<'_>) -> bool {
     seen_leading(world) < ASK_AGAIN && (colours.back || is_one_down)
 }
 
-/// How long this process has observed the current leader. Changes that other processes requested
-/// from it have taken effect after [`ASK_AGAIN`].
+/// Returns how long this process has observed the current leader. Once this duration reaches
+/// [`ASK_AGAIN`], any membership change that an earlier process requested from that leader has
+/// taken effect.
 pub(super) fn seen_leading(world: &World<'_>) -> Duration {
     let leader_since = world.history.leader.as_ref();
     leader_since.map_or(Duration::ZERO, |leader_since| {
@@ -205,8 +211,8 @@ fn is_alive(world: &World<'_>, pod: &PodName) -> bool {
 
 /// Whether the cluster can lose one more server after each of the next `changes` changes.
 ///
-/// In a rollback, it is enough that a promotion does not lower the failure tolerance. Rollbacks are
-/// needed most when green is unhealthy, and the tolerance may then be 0 already.
+/// In a rollback, a promotion is also allowed if it does not lower the failure tolerance. A
+/// rollback is needed most when green is unhealthy, and the tolerance may then be 0 already.
 fn keeps_margin(
     world: &World<'_>,
     colours: &Colours<'_>,
@@ -232,8 +238,8 @@ fn keeps_margin(
     })
 }
 
-/// Whether quorum survives the failure of one live voter. That is impossible with one or two
-/// voters, so in that case all of them must be alive.
+/// Whether quorum survives the failure of one live voter. A cluster of one or two voters can never
+/// survive that, so for such a cluster, returns true if all voters are alive.
 fn bears_a_loss(voters: usize, alive: usize) -> bool {
     if voters <= 2 {
         return voters > 0 && alive >= voters;

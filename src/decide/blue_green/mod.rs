@@ -1,9 +1,11 @@
 //! Decides the next step of a blue/green upgrade or its rollback.
 //!
 //! One side is incoming (`rising`) and the other outgoing (`falling`). In an upgrade, green is
-//! incoming. In a rollback (`RunRecord::abandoned`), blue is, and the same steps undo as much as is
-//! needed. The current step is not stored: it follows from the Raft members, the leader, the
-//! Service and the StatefulSets.
+//! incoming. In a rollback (`RunRecord::abandoned`), blue is incoming, and the same steps undo
+//! whatever the upgrade has done so far.
+//!
+//! The current step is not stored. It is derived from the Raft members, the leader, the Service and
+//! the StatefulSets.
 
 mod after_cutover;
 mod before_promotion;
@@ -112,10 +114,12 @@ pub(super) fn next(
     after_cutover::next(world, cluster, &colours)
 }
 
-/// Moves the public Service while the Raft configuration cannot be read, as is usual during a
-/// change of leader. The Service moves to the side of a new leader even if the other servers do not
-/// report it yet, or to the incoming side as soon as the old leader has accepted a step-down.
-/// Writes fail until the Service moves.
+/// Moves the public Service even though the Raft configuration cannot be read, which is usual
+/// during a change of leader. Writes fail until the Service moves.
+///
+/// If one server claims to be the leader, the Service moves to its side, even if the other servers
+/// do not report that leader yet. If the old leader has accepted a step-down and no server leads,
+/// the Service moves to the incoming side.
 fn led_unlisted(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let observed = world.observed;
     // Both StatefulSets must be visible to be sure that only one server claims to lead.

@@ -13,8 +13,8 @@ use crate::decide::{Decision, world::World};
 /// Writes the upgrade's current phase to the status, before the first action of that phase. Returns
 /// `None` if the status already has it.
 ///
-/// `Cleanup` is not written until blue is due for removal, because an operator that sees it removes
-/// blue at once.
+/// `Cleanup` is not written until blue is due for removal, because an operator that sees that phase
+/// removes blue immediately.
 pub(super) fn entered(world: &World<'_>, colours: &Colours<'_>) -> Option<Decision> {
     let phase = present(world, colours);
     if colours.status.phase.as_ref() == Some(&phase)
@@ -44,8 +44,8 @@ pub(super) fn write(world: &World<'_>, colours: &Colours<'_>, phase: BlueGreenPh
     })
 }
 
-/// The phase that the observation implies, but never one before the stored phase: a problem during
-/// a phase is reported and does not move the phase back.
+/// Returns the phase that the observation implies, or the stored phase if that is further along. A
+/// problem during a phase is reported, but does not move the phase back.
 fn present(world: &World<'_>, colours: &Colours<'_>) -> BlueGreenPhase {
     let seen = seen(world, colours);
     match &colours.status.phase {
@@ -94,11 +94,11 @@ pub(super) fn is_at_rest(colours: &Colours<'_>) -> bool {
         && colours.members_of(&colours.falling).next().is_none()
 }
 
-/// Whether the StatefulSet was scaled to 0 and has no pod left that Kubernetes would remove.
+/// Whether the StatefulSet was scaled to 0, and Kubernetes will not remove any more of its pods.
 ///
-/// With `OrderedReady`, an unready pod is deleted only if all lower pods are Ready
-/// (`docs/facts/kubernetes.md` K30). Two unready pods therefore remain until their StatefulSet is
-/// deleted, which baoctl does only after the status is idle again.
+/// Some pods can remain. With `OrderedReady`, Kubernetes deletes an unready pod only if all pods
+/// with a lower ordinal are Ready (`docs/facts/kubernetes.md` K30). Two unready pods therefore stay
+/// until their StatefulSet is deleted, which baoctl does only after the status is idle again.
 pub(super) fn has_stopped(set: &Workload) -> bool {
     let Some(highest) = set.pods.iter().max_by_key(|pod| pod.ordinal) else {
         return set.replicas == 0;

@@ -15,19 +15,20 @@ use crate::{
 /// Keeps the Service on the leader's side.
 ///
 /// If the Service selects the other side, clients reach standbys that have lost their connection to
-/// the leader (`docs/facts/operator.md` P39), and writes fail. So the Service moves as soon as
-/// exactly one server claims to lead, without waiting for the others to agree. In 6 of 11
-/// step-downs on real servers, they agreed 14-370 ms later, and the Raft configuration is not read
-/// until they do.
+/// the leader (`docs/facts/operator.md` P39), and writes fail.
+///
+/// The Service therefore moves as soon as exactly one server claims to lead. Waiting for the other
+/// servers to agree, which baoctl does before it reads the Raft configuration, would prolong the
+/// outage. In 6 of 11 step-downs on real servers, that agreement came 14-370 ms later.
 pub(super) fn led(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let (rising, falling) = world.run.rising_and_falling()?;
     let rising = Side::of(world, cluster, rising);
     let falling = Side::of(world, cluster, falling);
     match leadership::sole_claimant(world.observed) {
         Some(leader) if rising.owns(&leader.pod.name) => moved(world, &rising),
-        // The outgoing side still leads, so move the Service back if it has already moved. If that
-        // is not possible now, for example because a pod does not respond, do not wait: the
-        // incoming standbys forward requests to this leader.
+        // The outgoing side still leads, so move the Service back to it if the Service has already
+        // moved. If that is not possible now, for example because a pod does not respond, continue
+        // without waiting. The incoming standbys forward requests to this leader.
         Some(leader) if falling.owns(&leader.pod.name) => {
             let open = world.history.pending_step_down().is_some();
             let back = || moved(world, &falling).filter(|next| matches!(next, Decision::Act(_)));
@@ -46,10 +47,12 @@ pub(super) fn led(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     }
 }
 
-/// Whether the outgoing leader has accepted a step-down and no server leads yet. It serves no
-/// requests from then on, however long the step-down takes (`docs/facts/openbao.md` O10), and only
-/// the incoming side can succeed it. Moving the Service now shortens the write outage by the 45-65
-/// ms that the endpoints take to change.
+/// Whether the outgoing leader has accepted a step-down and no server leads yet.
+///
+/// The Service can move at this point. The old leader serves no more requests, however long the
+/// step-down takes (`docs/facts/openbao.md` O10), and only an incoming server can become the next
+/// leader. Moving early shortens the write outage by the 45-65 ms that the endpoints take to
+/// change.
 fn has_let_go(world: &World<'_>, falling: &Side<'_>) -> bool {
     let nobody = leadership::claimants(world.observed).next().is_none();
     let pending = world.history.pending_step_down();
