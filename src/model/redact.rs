@@ -8,6 +8,8 @@ use std::{borrow::Cow, ops::Range, sync::OnceLock};
 
 use regex::Regex;
 
+use super::sanitize::{between_escapes, without_escapes};
+
 pub(crate) const REDACTED: &str = "REDACTED";
 
 /// Name endings for credentials that a person chooses. The value can be several words.
@@ -141,9 +143,15 @@ pub(crate) fn redacted(text: &str) -> Cow<'_, str> {
 
 /// Replaces each credential with `mark`.
 pub(crate) fn redacted_as<'t>(text: &'t str, mark: &str) -> Cow<'t, str> {
-    let mut found = named_values(text);
-    found.extend(flag_values(text));
-    found.extend(known_forms(text));
+    let mut found = credentials(text);
+    if text.contains('\u{1b}') {
+        // A color code can separate a credential from its name or split it, so also search the
+        // text without the codes. `offsets` maps each byte of that text to its original position.
+        let offsets: Vec<usize> = between_escapes(text).into_iter().flatten().collect();
+        let plain = credentials(&without_escapes(text)).into_iter();
+        let plain = plain.filter(|range| !range.is_empty());
+        found.extend(plain.map(|range| offsets[range.start]..offsets[range.end - 1] + 1));
+    }
     if found.is_empty() {
         return Cow::Borrowed(text);
     }
@@ -159,10 +167,18 @@ pub(crate) fn redacted_as<'t>(text: &'t str, mark: &str) -> Cow<'t, str> {
     Cow::Owned(out + &text[done..])
 }
 
+fn credentials(text: &str) -> Vec<Range<usize>> {
+    let mut found = named_values(text);
+    found.extend(flag_values(text));
+    found.extend(known_forms(text));
+    found
+}
+
 /// Removes the entries of an audit device from a container's log, because they describe client
 /// requests.
 pub(crate) fn without_audit_entries(log: &str) -> String {
     let is_entry = |line: &str| {
+        let line = without_escapes(line);
         let mut types = line.split("\"type\":").skip(1).map(str::trim_start);
         types.any(|it| it.starts_with("\"request\"") || it.starts_with("\"response\""))
     };
@@ -579,6 +595,21 @@ mod tests {
             let expected = parts.collect::<Vec<_>>().join(REDACTED);
             assert_eq!(redacted(&case.replace('§', "")), expected);
             assert_eq!(redacted(&expected), expected);
+        }
+    }
+
+    #[test]
+    fn a_color_code_does_not_hide_a_credential_or_an_audit_entry() {
+        for text in [
+            "\u{1b}[1mToken:\u{1b}[0m PLANTEDsecret99",
+            "\u{1b}[1mUnseal Key 1:\u{1b}[0m PLANTEDsecret99",
+            "\u{1b}[36msecret_id=\u{1b}[0m\"PLANTEDsecret99\"",
+            "\u{1b}[36msecret_id\u{1b}[0m=\u{1b}[32m\"PLÄNTED PLANTED\"",
+            "é hvs.CAESIAb3dEf6hIj9lMn2pQr\u{1b}[01;31m\u{1b}[K5\u{1b}[m\u{1b}[KPLANTED",
+            "{\u{1b}[34m\"type\"\u{1b}[0m:\"request\",\"path\":\"PLANTED\"}",
+        ] {
+            let shown = redacted(&without_audit_entries(text)).into_owned();
+            assert!(!shown.contains("PLANTED"), "{shown:?}");
         }
     }
 

@@ -26,23 +26,34 @@ pub fn sanitized(text: &str, longest: usize) -> String {
 
 /// Removes the escape sequences that color a program's output or move its cursor.
 ///
-/// Redact credentials both before and after this call. Before, because a sequence may be all that
-/// separates a credential from the preceding text. After, because a sequence inside a credential
-/// can keep it from being recognized.
+/// Redact credentials first, because a sequence may be all that separates a credential from the
+/// preceding text.
 pub(crate) fn without_escapes(text: &str) -> String {
-    // `tput sgr0` also selects the default character set.
-    let text = text.replace("\u{1b}(B", "");
-    let mut parts = text.split("\u{1b}[");
-    let mut out = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        let rest =
-            part.trim_start_matches(|c: char| c.is_ascii_digit() || matches!(c, ';' | ':' | '?'));
-        out.push_str(
-            rest.strip_prefix(|c: char| c.is_ascii_alphabetic())
-                .unwrap_or(rest),
-        );
+    let parts = between_escapes(text).into_iter();
+    parts.map(|part| &text[part]).collect()
+}
+
+/// Returns the byte ranges of `text` that are not part of an escape sequence.
+pub(crate) fn between_escapes(text: &str) -> Vec<std::ops::Range<usize>> {
+    let (mut parts, mut start) = (Vec::new(), 0);
+    for (at, _) in text.match_indices('\u{1b}') {
+        let after = &text[at + 1..];
+        let rest = if let Some(code) = after.strip_prefix('[') {
+            let last = code
+                .trim_start_matches(|c: char| c.is_ascii_digit() || matches!(c, ';' | ':' | '?'));
+            last.strip_prefix(|c: char| c.is_ascii_alphabetic())
+                .unwrap_or(last)
+        } else if let Some(rest) = after.strip_prefix("(B") {
+            // `tput sgr0` also selects the default character set.
+            rest
+        } else {
+            continue;
+        };
+        parts.push(start..at);
+        start = text.len() - rest.len();
     }
-    out
+    parts.push(start..text.len());
+    parts
 }
 
 #[cfg(test)]

@@ -32,12 +32,13 @@ impl Tail {
         let text = String::from_utf8_lossy(self.bytes.make_contiguous());
         // Drop a partial word at the start: a truncated token would escape redaction.
         let is_cut = |c: char| self.is_truncated && is_token_char(c);
-        let mut text = text.trim_start_matches(is_cut).replace('\t', " ");
-        for secret in secrets.iter().filter(|secret| !secret.is_empty()) {
-            text = text.replace(secret, REDACTED);
-        }
-        let plain = without_escapes(&redacted_as(&text, REDACTED));
-        let text = redacted_as(&plain, REDACTED);
+        let without_secrets = |text: String| {
+            let secrets = secrets.iter().filter(|secret| !secret.is_empty());
+            secrets.fold(text, |text, secret| text.replace(secret, REDACTED))
+        };
+        let text = without_secrets(text.trim_start_matches(is_cut).replace('\t', " "));
+        // Search for the secrets again, because a color code may have split one.
+        let text = without_secrets(without_escapes(&redacted_as(&text, REDACTED)));
         let lines = text
             .split(['\n', '\r'])
             .filter(|line| !line.trim().is_empty());

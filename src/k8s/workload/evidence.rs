@@ -107,9 +107,8 @@ impl<C: Clock + 'static> Kube<C> {
         size: (i64, i64),
     ) -> Vec<String> {
         let log = self.read_log(pod, container, previous, size);
-        let log = without_escapes(&redacted(&without_audit_entries(&log.await)));
         // Redact before splitting, because a private key spans several lines.
-        let log = redacted(&log);
+        let log = without_escapes(&redacted(&without_audit_entries(&log.await)));
         let lines = log.lines().map(|line| one_line(line, WIDTH));
         // Drop empty lines, and the message that the kubelet returns in place of a removed log.
         lines
