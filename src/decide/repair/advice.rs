@@ -32,7 +32,7 @@ pub(crate) fn report(repair: Option<&Repair>, before: &View) -> Report {
             (condition, _) => condition.map_or("healthy", ProblemId::name),
         },
         cluster_id: server.cluster_id.clone(),
-        index: before.last_index(&server.pod),
+        index: before.index(&server.pod),
     });
     let servers = servers.collect();
     let Some(repair) = repair else {

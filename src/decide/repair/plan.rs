@@ -201,7 +201,7 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
             .zip(version)
             .and_then(|(run, it)| irreversible::shut_by(it, run, observed));
         (
-            view.last_index(pod),
+            (view.index(pod), view.last_index(pod)),
             newer.is_none(),
             std::cmp::Reverse(version),
         )
@@ -577,11 +577,24 @@ impl<'a> Draft<'a> {
                 None,
             )?;
         }
-        let index = view.last_index(survivor);
+        // Applied entries are committed, so they count first. A longer log alone can hold either
+        // acknowledged writes or the uncommitted entries of a former leader.
+        let (applied, log_end) = (view.index(survivor), view.last_index(survivor));
         for pod in lost {
-            if let Some(ahead) = view.last_index(pod).filter(|it| Some(*it) > index) {
+            let longer = view.last_index(pod).filter(|it| Some(*it) > log_end);
+            let ahead = match view.index(pod) {
+                other if other > applied => other,
+                other => longer.filter(|_| other == applied),
+            };
+            if let Some(ahead) = ahead {
                 let why = format!("{pod} is at Raft index {ahead}, ahead of {survivor}");
                 self.risk(why, Some(format!("Name {pod} as the survivor")))?;
+            } else if longer.is_some() {
+                let why = format!(
+                    "{pod} has applied less than {survivor} but has a longer log, so their logs \
+                     may have diverged"
+                );
+                self.risk(why, None)?;
             } else if view.is_sealed(pod) {
                 let why = format!("{pod} is sealed, so it may be ahead of {survivor}");
                 self.risk(

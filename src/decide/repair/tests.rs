@@ -444,6 +444,16 @@ fn quorum_is_recovered_only_from_the_best_survivor() {
                 it.raft(1).applied_index = it.raft(2).applied_index;
                 it.raft(1).committed_index = Some(9000);
             }),
+            ("ahead of prod-2", |it| {
+                it.returns(1);
+                it.raft(1).applied_index = Some(9000);
+                it.raft(2).committed_index = Some(9500);
+            }),
+            ("may have diverged", |it| {
+                it.returns(1);
+                it.raft(1).applied_index = Some(1);
+                it.raft(1).committed_index = Some(9000);
+            }),
             ("prod-1 is sealed", |it| {
                 it.returns(1);
                 it.seal(1);

@@ -53,8 +53,7 @@ pub(crate) struct ServerRow {
     /// The cluster ID that the server reports, or null if it reports none, as a sealed or empty
     /// server does.
     pub(crate) cluster_id: Option<String>,
-    /// The last index in the server's Raft log, or null if the server reports none. That entry may
-    /// be uncommitted.
+    /// The last Raft index that the server has applied, or null if the server reports none.
     pub(crate) index: Option<u64>,
 }
 
