@@ -266,6 +266,20 @@ impl Draft<'_> {
             || is_set_back && runs_the_target(run, pod)
     }
 
+    /// The condition under which a pod is replaced, or an empty string if it is certain. In a
+    /// rollback, a server that still runs the old version may match the template once that is
+    /// restored, which cannot be known in advance.
+    fn condition(&self, pod: &PodName, workload: &Workload) -> &'static str {
+        let run = self.run;
+        let health = self.observed.node(pod).and_then(|it| it.health.known());
+        let is_old = health.and_then(|it| it.version.as_ref()) == Some(&run.target.version);
+        if run.abandoned.is_some() && is_old && !run.target.is_image(workload.image.as_deref()) {
+            " if it differs from the restored template"
+        } else {
+            ""
+        }
+    }
+
     fn pool(&mut self, kind: Pool, workload: &Workload) {
         let run = self.run;
         let statefulset = format!("statefulset/{}", workload.name);
@@ -323,8 +337,9 @@ impl Draft<'_> {
                     "; delete the pod, because PodDisruptionBudget {name} never allows an eviction"
                 )
             });
+            let condition = self.condition(&pod, workload);
             self.steps.push(PlanStep {
-                text: format!("replace {pod}{downtime}{how}"),
+                text: format!("replace {pod}{condition}{downtime}{how}"),
                 writes: Some(if is_deleted {
                     format!("pod/{pod} deletion")
                 } else if run.kind().only_evicts() {
