@@ -98,6 +98,7 @@ impl Look {
         };
         let options = Options::new(columns - indent)
             .word_separator(WordSeparator::AsciiSpace)
+            .break_words(false)
             // Do not break pod and image names at their hyphens.
             .word_splitter(WordSplitter::NoHyphenation);
         for piece in textwrap::wrap(&printable(text), options) {

@@ -180,7 +180,7 @@ impl FleetView {
     }
 
     fn rows(&self) -> Vec<String> {
-        let names: Vec<String> = self.running.keys().map(ToString::to_string).collect();
+        let names: Vec<String> = self.running.keys().map(row_name).collect();
         let width = names
             .iter()
             .map(|name| name.chars().count())
@@ -195,6 +195,17 @@ impl FleetView {
             ),
         };
         names.iter().zip(self.running.values()).map(row).collect()
+    }
+}
+
+/// A cluster's name in the live view. A long name loses its start, which for an EKS context is the
+/// same for every cluster, so that the row has room for the progress.
+fn row_name(cluster: &ClusterId) -> String {
+    const LONGEST: usize = 36;
+    let name = cluster.to_string();
+    match name.chars().count().checked_sub(LONGEST) {
+        None | Some(0) => name,
+        Some(surplus) => format!("...{}", name.chars().skip(surplus + 3).collect::<String>()),
     }
 }
 
