@@ -124,6 +124,7 @@ impl LiveView {
             EventKind::PodDone { pod, timings, .. } => {
                 self.done.retain(|(done, _)| done != pod);
                 self.done.push((pod.clone(), timings.total_ms()));
+                self.waits = Waits::default();
                 if self.released.as_ref().is_some_and(|(name, _)| name == pod) {
                     self.released = None;
                 }
