@@ -159,9 +159,13 @@ fn dispatch(
             arguments,
             supplement.recovery_purpose,
         )),
-        Command::Preflight(arguments) => {
-            wait_for(preflight::run(target, screen, arguments, versions))
-        }
+        Command::Preflight(arguments) => wait_for(preflight::run(
+            target,
+            screen,
+            cli.output.quiet,
+            arguments,
+            versions,
+        )),
         Command::Status(arguments) => wait_for(status::run(
             target,
             screen,

@@ -21,8 +21,10 @@ use super::{
 /// # Errors
 /// When the output cannot be written to.
 pub fn write(out: &mut dyn Write, look: Look, report: &PreflightReport) -> io::Result<()> {
-    // A terminal shows the checks that passed or were skipped only with `-v`.
-    let is_brief = look.terminal && !look.is_verbose();
+    // A terminal shows the checks that passed or were skipped only with `-v`. If none passed, as
+    // can happen with `--only`, the reasons for skipping are the whole result.
+    let has_passed = report.findings.iter().any(|it| it.verdict == Verdict::Pass);
+    let is_brief = look.terminal && !look.is_verbose() && has_passed;
     let mut title = "Preflight".to_owned();
     if let Some(cluster) = &report.cluster {
         title = format!("{title} of {cluster}");
@@ -58,7 +60,12 @@ pub fn write(out: &mut dyn Write, look: Look, report: &PreflightReport) -> io::R
         (summary, true) => (Tone::Good, summary),
         (summary, false) => (Tone::Bad, format!("{summary}; see {}", causes.join(", "))),
     };
-    writeln!(out, "\n{}", look.line("", tone, &text))
+    writeln!(out)?;
+    if is_brief {
+        let hint = "To see the checks that passed, and why others were skipped, pass -v.";
+        writeln!(out, "{}", look.line("", Tone::Normal, hint))?;
+    }
+    writeln!(out, "{}", look.line("", tone, &text))
 }
 
 /// Writes only the findings that need attention, omitting passed and skipped checks.

@@ -63,6 +63,7 @@ const PATIENCE: Duration = Duration::from_secs(6);
 pub(super) async fn run(
     target: &TargetArgs,
     screen: Screen,
+    is_quiet: bool,
     arguments: &PreflightArgs,
     versions: &VersionData,
 ) -> Result<ExitCode, Error> {
@@ -95,7 +96,7 @@ pub(super) async fn run(
         let document = flags.on(session.cluster.platform()).document(report);
         // With `--quiet`, print the short form of the report, as on a terminal.
         let mut quiet = screen.quiet();
-        quiet.out.terminal |= screen == quiet;
+        quiet.out.terminal |= is_quiet;
         let mut shows = reports::beside(quiet, &arguments.reports);
         shown(shows.close(&document), document.exit_code())
     });
