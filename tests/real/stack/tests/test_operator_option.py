@@ -13,7 +13,13 @@ from unittest import mock
 from stack import images, main, operator, scenarios_run
 from stack.errors import NotAvailable, StackError
 
-SCENARIOS = {"operator-rolling-stuck", "operator-bluegreen-stuck", "operator-bluegreen-promoted", "operator-declared"}
+SCENARIOS = {
+    "operator-rolling-stuck",
+    "operator-bluegreen-stuck",
+    "operator-bluegreen-promoted",
+    "operator-declared",
+    "operator-restore",
+}
 
 
 class OperatorOptionTest(unittest.TestCase):
