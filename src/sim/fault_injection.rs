@@ -8,7 +8,7 @@ use super::{
     fault::Fault,
     fault_end::FaultEnd,
     fault_target::FaultTarget,
-    kubernetes::{Injected, Kind, WriteFault},
+    kubernetes::{Injected, Kind, WriteFault, pinned},
     processes::Processes as _,
     sim_time::SimTime,
     somebody::SOMEBODY,
@@ -145,19 +145,16 @@ impl World {
 
     /// What is wrong with the target's image.
     fn strike_image(&mut self, fault: &Fault) {
-        let image = self.target_image.clone();
+        // An admission policy may add the digest to the reference, which is still the same image.
+        let references = [self.target_image.clone(), pinned(&self.target_image)];
         let faults = self.kubernetes.faults();
         match fault {
-            Fault::ImageMissing {} => {
-                faults.missing_images.insert(image);
-            }
+            Fault::ImageMissing {} => faults.missing_images.extend(references),
             Fault::CrashLoop { log } => {
-                faults.crashing.insert(image, 1);
+                faults.crashing.extend(references.map(|it| (it, 1)));
                 faults.last_line.clone_from(log);
             }
-            Fault::SlowStart { by } => {
-                faults.slow_pulls.insert(image, by.0);
-            }
+            Fault::SlowStart { by } => faults.slow_pulls.extend(references.map(|it| (it, by.0))),
             _ => {}
         }
     }

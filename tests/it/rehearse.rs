@@ -234,6 +234,25 @@ fn what_cannot_be_rehearsed_exits_with_2_and_says_where() {
 }
 
 #[test]
+fn an_image_fault_also_affects_the_image_when_it_is_pinned() {
+    let scratch = crate::bao_world::Scratch::new("pinned-fault");
+    let file = scratch.0.join("scenario.yaml");
+    for (pins, fault, reason) in [
+        ("pods", "imageMissing", "ImagePullFailed"),
+        ("templates", "crashLoop", "CrashLoop"),
+    ] {
+        let scenario = format!(
+            "name: pinned\nto: 2.7.2\ncluster: {{ pinsImages: {pins} }}\n\
+             faults: [{{ when: {{ after: 0s }}, what: {{ {fault}: {{}} }} }}]\n"
+        );
+        fs::write(&file, scenario).expect("a file");
+        let output = rehearse(&format!("--scenario {} -o json", file.display()));
+        let text = String::from_utf8_lossy(&output.stdout);
+        assert!(text.contains(reason), "{text}");
+    }
+}
+
+#[test]
 fn a_bad_scenario_is_refused_with_line_and_field() {
     let file = std::env::temp_dir().join(format!("baoctl-bad-{}.yaml", std::process::id()));
     let good =
