@@ -306,8 +306,9 @@ impl Draft<'_> {
             if done {
                 continue;
             }
+            let condition = self.condition(&pod, workload);
             if last == Some(ordinal) {
-                self.last_voter(&pod, alone);
+                self.last_voter(&pod, alone, condition);
             }
             let is_pair = kind == Pool::Voters && workload.replicas == 2;
             if is_pair && !is_led_by_the_new && is_one_way(&run.from, &run.target.version) {
@@ -337,7 +338,6 @@ impl Draft<'_> {
                     "; delete the pod, because PodDisruptionBudget {name} never allows an eviction"
                 )
             });
-            let condition = self.condition(&pod, workload);
             self.steps.push(PlanStep {
                 text: format!("replace {pod}{condition}{downtime}{how}"),
                 writes: Some(if is_deleted {
@@ -390,7 +390,7 @@ impl Draft<'_> {
 
     /// Marks the point of no return of an irreversible upgrade, and adds the step that moves
     /// leadership off the last old voter. A single server has no such step.
-    fn last_voter(&mut self, pod: &PodName, alone: bool) {
+    fn last_voter(&mut self, pod: &PodName, alone: bool, condition: &str) {
         let one_way = is_one_way(&self.run.from, &self.run.target.version);
         if one_way {
             self.point_of_no_return.get_or_insert(self.steps.len());
@@ -405,7 +405,9 @@ impl Draft<'_> {
             self.say(if members.is_some_and(|members| members.assumed) {
                 format!("wait for another server to become leader when {pod} terminates{forward}")
             } else {
-                format!("step down {pod}, wait for a new leader, then wait 12 s{forward}")
+                format!(
+                    "step down {pod}{condition}, wait for a new leader, then wait 12 s{forward}"
+                )
             });
         }
     }

@@ -284,3 +284,22 @@ fn a_rollback_lists_only_the_pods_that_were_upgraded() {
     let steps: Vec<&str> = texts(&plan).into_iter().filter(disruptive).collect();
     assert_eq!((steps, plan.leader_moves), (vec!["replace prod-2"], 0));
 }
+
+#[test]
+fn a_rollback_marks_the_steps_that_depend_on_the_restored_template() {
+    let mut world = Example::under_way("2.6.2", Order::LeaderLast);
+    world.replace(2);
+    world.run.abandoned = Some(world.run.target.version.clone());
+    world.run.target.version = world.run.from.clone();
+    world.run.target.image = "mirror.example/openbao:2.6.2".to_owned();
+    let plan = plan(&world);
+    let steps = texts(&plan);
+    let condition = "if it differs from the restored template";
+    for step in [
+        "replace prod-2".to_owned(),
+        format!("step down prod-1 {condition}, wait for a new leader, then wait 12 s"),
+        format!("replace prod-1 {condition}"),
+    ] {
+        assert!(steps.contains(&step.as_str()), "{step}: {steps:#?}");
+    }
+}
