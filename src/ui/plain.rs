@@ -36,7 +36,7 @@ pub struct Plain<W> {
     shown: Vec<Blocker>,
     /// The pod problems that were already printed during the current wait.
     troubles: BTreeSet<String>,
-    /// The start time of the current wait, and the line that reports it. The line is printed only
+    /// The start time of the current wait, and the text that reports it. The text is printed only
     /// once the wait has lasted for `SHORT`.
     wait: Option<(Timestamp, String)>,
     /// Filters out routine events. `None` with `-v`.
@@ -111,7 +111,8 @@ impl<W: Write> Plain<W> {
                 let long =
                     |(since, _): &mut (Timestamp, String)| event.at.duration_since(*since) >= SHORT;
                 if let Some((_, text)) = self.wait.take_if(long) {
-                    writeln!(lines, "{text}")?;
+                    let line = look.line(&self.stamp(event.at), Tone::Faint, &text);
+                    writeln!(lines, "{line}")?;
                 }
             }
             _ => {}
@@ -142,16 +143,13 @@ impl<W: Write> Plain<W> {
                 if another || trouble {
                     self.wait = None;
                 }
-                let text = format!("waiting: {}", wording::blockers(blockers));
+                let text = format!("waiting: {}", self.view.describe(blockers));
                 if trouble {
                     let line = look.line(&self.stamp(event.at), Tone::Notice, &text);
                     writeln!(lines, "{line}")?;
                     write_remedies(&mut lines, look, blockers)?;
                 } else if another && !self.live && !blockers.is_empty() {
-                    // This line is printed only after `SHORT`. Stamp it with that later time, so
-                    // that the timestamps stay in order.
-                    let told_at = self.stamp(event.at + SHORT);
-                    self.wait = Some((event.at, look.line(&told_at, Tone::Faint, &text)));
+                    self.wait = Some((event.at, text));
                 }
                 self.shown.clone_from(blockers);
             }
@@ -163,7 +161,7 @@ impl<W: Write> Plain<W> {
                 let text = format!(
                     "still waiting after {waiting_s} s{}: {}",
                     left_s.map_or_else(String::new, |left| format!(", timeout in {left} s")),
-                    wording::blockers(blockers)
+                    self.view.describe(blockers)
                 );
                 let line = look.line(&self.stamp(event.at), Tone::Faint, &text);
                 writeln!(lines, "{line}")?;
@@ -188,9 +186,9 @@ fn write_remedies(out: &mut dyn Write, look: Look, blockers: &[Blocker]) -> io::
 
 impl<W: Write> Renderer for Plain<W> {
     fn event(&mut self, event: &Event) -> io::Result<()> {
+        self.view.take(event);
         let lines = self.lines(event)?;
         if self.live {
-            self.view.take(event);
             let text = wording::status(&event.event);
             if self.view.is_under_way() || text.is_some() {
                 let look = self.look;
@@ -284,6 +282,22 @@ mod tests {
         assert!(lines[2].starts_with(
             "1970-01-01 12:30:08Z still waiting after 30 s, timeout in 570 s: the disruption"
         ));
+    }
+
+    #[test]
+    fn a_pod_that_is_done_is_rechecked_instead_of_catching_up() {
+        let waiting = |applied| EventKind::Waiting {
+            blockers: vec![lagging(applied)],
+        };
+        let done = EventKind::PodDone {
+            pod: PodName("prod-2".into()),
+            done: 1,
+            of: 3,
+            timings: crate::event::PodTimings::default(),
+        };
+        let text = shown(vec![done, waiting(1), waiting(2)]);
+        assert!(text.contains("waiting: rechecking prod-2 before"), "{text}");
+        assert!(!text.contains("catching up"), "{text}");
     }
 
     #[test]

@@ -245,11 +245,24 @@ fn going_on(waiting_s: u64, left_s: Option<u64>, waits: &[Blocker]) -> String {
 /// Joins the reasons for a wait into one line.
 #[must_use]
 pub fn blockers(blockers: &[Blocker]) -> String {
-    blockers
-        .iter()
-        .map(ToString::to_string)
-        .collect::<Vec<_>>()
-        .join("; ")
+    blockers_after(blockers, |_| false)
+}
+
+/// Like [`blockers`], but describes the wait for a pod that is already done as a repeated check.
+/// The gates check every voter again before each disruptive step.
+pub(super) fn blockers_after(blockers: &[Blocker], is_done: impl Fn(&PodName) -> bool) -> String {
+    let describe = |blocker: &Blocker| match blocker {
+        Blocker::NotCaughtUp {
+            pod,
+            applied,
+            wanted,
+            ..
+        } if is_done(pod) => format!(
+            "rechecking {pod} before the next step: applied {applied}, leader committed {wanted}"
+        ),
+        other => other.to_string(),
+    };
+    blockers.iter().map(describe).collect::<Vec<_>>().join("; ")
 }
 
 /// Formats the time that a pod took, with a breakdown that omits the phases that took no time.

@@ -143,6 +143,15 @@ impl LiveView {
         self.began.is_some()
     }
 
+    /// Describes the reasons for waiting, given the pods that are done.
+    pub(super) fn describe(&self, blockers: &[Blocker]) -> String {
+        let is_done = |pod: &PodName| {
+            let is_released = self.released.as_ref().is_some_and(|(it, _)| it == pod);
+            !is_released && self.done.iter().any(|(it, _)| it == pod)
+        };
+        super::wording::blockers_after(blockers, is_done)
+    }
+
     fn health_changed(&mut self, health: &ClusterHealth) {
         // In a blue/green run, drop the pods that were removed: blue, or green after a rollback.
         let is_known = |pod: &PodName| health.versions.iter().any(|(known, _)| known == pod);
@@ -175,7 +184,7 @@ impl LiveView {
             .iter()
             .filter_map(|blocker| Some((blocker.pod()?.clone(), of_pod(blocker)?)));
         self.waits = Waits {
-            what: super::wording::blockers(blockers),
+            what: self.describe(blockers),
             pods: of_pods.collect(),
             for_s,
             left_s,
