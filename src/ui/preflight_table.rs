@@ -49,13 +49,15 @@ pub fn write(out: &mut dyn Write, look: Look, report: &PreflightReport) -> io::R
         }
         row(out, look, finding, blocked, width)?;
     }
-    let causes = reported(&report.findings)
-        .into_iter()
-        .map(|(finding, _)| finding);
-    let causes: Vec<&str> = causes
-        .filter(|it| it.verdict.stops())
-        .map(|it| it.id.as_str())
-        .collect();
+    let ids = |wanted: fn(Verdict) -> bool| {
+        let findings = reported(&report.findings).into_iter();
+        let findings = findings.filter(|(it, _)| wanted(it.verdict));
+        findings.map(|(it, _)| it.id.as_str()).collect::<Vec<_>>()
+    };
+    let causes = match report.exit_code {
+        ExitCode::PreflightWarned => ids(|it| it == Verdict::Warn),
+        _ => ids(Verdict::stops),
+    };
     let (tone, text) = match (summary(&report.findings), causes.is_empty()) {
         (summary, true) => (Tone::Good, summary),
         (summary, false) => (Tone::Bad, format!("{summary}; see {}", causes.join(", "))),
@@ -224,6 +226,20 @@ mod tests {
         assert!(error.message.contains("auth.login"), "{error:?}");
         assert!(!error.message.contains("root token"), "{error:?}");
         assert!(error.hint.is_none() && error.next_steps.is_empty());
+    }
+
+    #[test]
+    fn the_last_line_names_warnings_only_if_they_fail_the_command() {
+        for (code, end) in [
+            (ExitCode::Ok, "1 warning\n"),
+            (ExitCode::PreflightWarned, "1 warning; see version.known\n"),
+        ] {
+            let report = PreflightReport::new(code, vec![Finding::warn("version.known", "new")]);
+            let mut out = Vec::new();
+            write(&mut out, Look::default(), &report).expect("written");
+            let text = String::from_utf8(out).expect("UTF-8");
+            assert!(text.ends_with(end), "{text}");
+        }
     }
 
     #[test]
