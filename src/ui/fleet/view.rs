@@ -78,7 +78,7 @@ impl FleetView {
         if !is_live {
             return print();
         }
-        let rows = self.rows();
+        let rows = self.rows(&event.kind);
         let soak = match &event.kind {
             FleetEventKind::Soaking { wave, seconds } => {
                 Some((wave, Duration::from_secs(*seconds)))
@@ -179,7 +179,18 @@ impl FleetView {
         (is_notable || !self.screen.is_live()).then_some((tone, text))
     }
 
-    fn rows(&self) -> Vec<String> {
+    /// The status lines after `event`: a row for each running cluster, or what happens between
+    /// waves.
+    fn rows(&self, event: &FleetEventKind) -> Vec<String> {
+        if self.running.is_empty() {
+            return vec![match event {
+                FleetEventKind::AwaitingWave { wave } => {
+                    format!("wave {wave}: waiting for its Job")
+                }
+                FleetEventKind::WaveStarted { wave, .. } => format!("wave {wave}: starting"),
+                _ => "checking the health of the clusters".to_owned(),
+            }];
+        }
         let names: Vec<String> = self.running.keys().map(row_name).collect();
         let width = names
             .iter()
