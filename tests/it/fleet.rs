@@ -97,6 +97,16 @@ fn rehearse(name: &str, waves: &str, flags: &str) -> (Option<i32>, Value) {
 }
 
 #[test]
+fn a_fault_with_a_context_affects_only_that_context() {
+    let waves = "\
+- { name: first, clusters: [{ context: near, namespace: a, name: one }] }
+- { name: second, clusters: [{ context: far, namespace: a, name: one }] }
+";
+    let (_, report) = rehearse("fleet-context-fault", waves, "--fail far:a/one");
+    assert_eq!(states(&report), ["upgraded", "failed"]);
+}
+
+#[test]
 fn a_canary_that_keeps_restarting_fails_its_soak() {
     let (code, report) = rehearse("fleet-restarts", TWO_WAVES, "--fail a/one=restarts");
     assert_eq!(states(&report), ["unhealthy", "pending", "pending"]);

@@ -55,7 +55,7 @@ struct Simulated<'a> {
     namespace: &'a str,
     clock: &'a FleetClock,
     upgraded: RefCell<BTreeMap<ClusterId, Upgraded>>,
-    /// The values of `--fail`, by NAMESPACE/NAME.
+    /// The values of `--fail`, by cluster name.
     failures: BTreeMap<&'a str, Failure>,
     /// The cluster names in `--fail` that have not yet matched a cluster that needs an upgrade.
     unmatched: RefCell<Vec<&'a str>>,
@@ -140,6 +140,11 @@ pub(in crate::commands) fn run(
     clock.run(run.execute(&clusters, &scope, Extent::Upgrade, &stop, begin))
 }
 
+/// The names by which `--fail` selects a cluster, the more specific one first.
+fn names(member: &Member) -> [String; 2] {
+    [member.id.to_string(), member.id.cluster.to_string()]
+}
+
 impl Simulated<'_> {
     /// A simulation of one of the fleet's clusters before its upgrade.
     fn simulate(&self, member: &Member) -> Result<Simulation, Error> {
@@ -158,8 +163,14 @@ impl Simulated<'_> {
         scenario.waivers = Some(member.waivers().to_vec());
         scenario.exact_waivers = true;
         scenario.check().map_err(|error| unusable(&error))?;
-        let failure = self.failures.get(reference.to_string().as_str()).copied();
-        Ok(Simulation::new(scenario, member, &self.shared, failure))
+        let names = names(member);
+        let failure = names.iter().find_map(|it| self.failures.get(it.as_str()));
+        Ok(Simulation::new(
+            scenario,
+            member,
+            &self.shared,
+            failure.copied(),
+        ))
     }
 
     async fn follow(
@@ -254,8 +265,10 @@ impl Clusters for Simulated<'_> {
     async fn check(&self, member: &Member) -> Result<Checked, Error> {
         let (checked, elapsed) = self.simulate(member)?.check()?;
         if checked.has_plan() {
-            let name = member.id.cluster.to_string();
-            self.unmatched.borrow_mut().retain(|it| *it != name);
+            let names = names(member);
+            self.unmatched
+                .borrow_mut()
+                .retain(|it| !names.iter().any(|name| name == it));
         }
         self.clock.sleep(elapsed).await;
         Ok(checked)

@@ -73,7 +73,7 @@ pub(super) enum Failure {
 }
 
 impl Failure {
-    /// Splits `NAMESPACE/NAME[=FAULT]`.
+    /// Splits `[CONTEXT:]NAMESPACE/NAME[=FAULT]`.
     pub(super) fn parse(text: &str) -> Result<(&str, Self), Error> {
         let (name, fault) = text.split_once('=').unwrap_or((text, "image"));
         let failure = match fault {
