@@ -126,7 +126,7 @@ pub enum Action {
     EmptySelfInit,
     /// Create the green ConfigMap.
     CreateConfig {
-        /// Green's revision.
+        /// The revision of the new (green) servers, which is part of their object names.
         revision: Revision,
     },
     /// Replace the configuration with which the green servers joined as non-voters with a regular
@@ -137,7 +137,7 @@ pub enum Action {
     },
     /// Create the green StatefulSet.
     CreateStatefulSet {
-        /// Green's revision.
+        /// The revision of the new (green) servers, which is part of their object names.
         revision: Revision,
         /// The image of the green servers.
         image: String,
@@ -180,7 +180,7 @@ pub enum Action {
     },
     /// Scale green's StatefulSet back up after it was scaled down outside the run.
     ScaleUp {
-        /// Green's revision.
+        /// The revision of the new (green) servers, which is part of their object names.
         revision: Revision,
         /// The number of replicas that the run requires.
         replicas: u32,

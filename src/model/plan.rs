@@ -17,7 +17,7 @@ use super::{
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Plan {
-    /// The cluster.
+    /// The namespace and name of the cluster that the plan changes.
     pub cluster: ClusterRef,
     /// The version that the run moves away from. For a rollback, this is the abandoned target.
     pub from: Version,
@@ -33,7 +33,7 @@ pub struct Plan {
     pub leader: Option<PodName>,
     /// How many times leadership is expected to move.
     pub leader_moves: u32,
-    /// The steps.
+    /// The remaining steps of the run, in order.
     pub steps: Vec<PlanStep>,
     /// For an irreversible upgrade, the index in `steps` of the step after which the old version
     /// can no longer lead.

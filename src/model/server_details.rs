@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::names::PodName;
 
-/// The additional details for one `Server`.
+/// The settings of one `Server` that its public type has no fields for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ServerDetails {
     pub(crate) pod: PodName,

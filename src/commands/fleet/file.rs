@@ -150,7 +150,7 @@ pub(super) struct Entry {
     /// The safety checks to waive in addition to those of the wave.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) waivers: Vec<Waiver>,
-    /// Access settings. Each one overrides the same setting of the wave.
+    /// The access settings of this cluster, each of which overrides that of the wave.
     pub(super) access: Access,
 }
 

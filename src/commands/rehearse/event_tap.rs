@@ -29,7 +29,7 @@ pub(super) struct Told {
     /// The plan that a process showed last.
     #[cfg(test)]
     pub(super) plan: Option<crate::model::plan::Plan>,
-    /// Events shown so far, by all processes.
+    /// The sequence number of the last recorded event. It continues across processes.
     shown: u64,
 }
 

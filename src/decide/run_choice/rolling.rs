@@ -73,7 +73,8 @@ fn retarget(
         .values()
         .filter_map(NodeView::version);
     let has_run = run.newest_active.iter().any(|led| *led != run.from);
-    // A pipeline that repeats its command must not undo a rollback.
+    // Refuse the version that the run is rolling back from. Otherwise a CI pipeline that retries
+    // the original upgrade command would undo the rollback.
     let is_abandoned = run.abandoned.as_ref() == Some(version);
     if !has_run
         && !is_abandoned

@@ -20,7 +20,7 @@ pub struct TargetList {
     /// The error, if the command failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ErrorBody>,
-    /// The cluster.
+    /// The namespace and name of the cluster that the targets apply to.
     pub cluster: ClusterRef,
     /// The cluster's current version.
     pub from: Version,
