@@ -297,8 +297,8 @@ fn a_rollback_marks_the_steps_that_depend_on_the_restored_template() {
     let condition = "if it differs from the restored template";
     for step in [
         "replace prod-2".to_owned(),
-        format!("step down prod-1 {condition}, wait for a new leader, then wait 12 s"),
-        format!("replace prod-1 {condition}"),
+        format!("step down prod-0 {condition}, wait for a new leader, then wait 12 s"),
+        format!("replace prod-0 {condition}"),
     ] {
         assert!(steps.contains(&step.as_str()), "{step}: {steps:#?}");
     }
