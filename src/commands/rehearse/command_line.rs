@@ -53,7 +53,10 @@ pub(super) fn with_faults(scenario: &Scenario) -> Command {
         _ if cluster.is_chart() => "rehearse rolling --chart",
         _ => "rehearse rolling",
     };
-    let command = Command::new(Command::BAOCTL, subcommand);
+    let mut command = Command::new(Command::BAOCTL, subcommand);
+    if cluster.version != Scenario::undisturbed(scenario.to.clone()).cluster.version {
+        command = command.flag("--from", &cluster.version);
+    }
     let command = if scenario.restart {
         command.arg("--restart")
     } else {
@@ -218,6 +221,16 @@ mod tests {
         assert_eq!(
             suggested(&scenario),
             format!("{plain} 2.7.2 --accept-one-way --allow-no-snapshot")
+        );
+    }
+
+    #[test]
+    fn the_rehearsal_with_faults_starts_from_the_same_version() {
+        let mut scenario = Scenario::undisturbed(Version::new(2, 6, 2));
+        scenario.cluster.version = Version::new(2, 6, 1);
+        assert_eq!(
+            with_faults(&scenario).to_string(),
+            "baoctl rehearse rolling --from 2.6.1 --to 2.6.2 --faults all --seeds 0..100"
         );
     }
 
