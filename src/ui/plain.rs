@@ -143,7 +143,7 @@ impl<W: Write> Plain<W> {
                 if another || trouble {
                     self.wait = None;
                 }
-                let text = format!("waiting: {}", self.view.describe(blockers));
+                let text = format!("waiting: {}", self.view.describe(blockers, 0));
                 if trouble {
                     let line = look.line(&self.stamp(event.at), Tone::Notice, &text);
                     writeln!(lines, "{line}")?;
@@ -161,7 +161,7 @@ impl<W: Write> Plain<W> {
                 let text = format!(
                     "still waiting after {waiting_s} s{}: {}",
                     left_s.map_or_else(String::new, |left| format!(", timeout in {left} s")),
-                    self.view.describe(blockers)
+                    self.view.describe(blockers, *waiting_s)
                 );
                 let line = look.line(&self.stamp(event.at), Tone::Faint, &text);
                 writeln!(lines, "{line}")?;
@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_that_is_done_is_rechecked_instead_of_catching_up() {
+    fn a_finished_pod_is_rechecked_until_the_wait_is_long() {
         let waiting = |applied| EventKind::Waiting {
             blockers: vec![lagging(applied)],
         };
@@ -295,9 +295,14 @@ mod tests {
             of: 3,
             timings: crate::event::PodTimings::default(),
         };
-        let text = shown(vec![done, waiting(1), waiting(2)]);
+        let long = EventKind::Heartbeat {
+            waiting_s: 30,
+            left_s: None,
+            blockers: vec![lagging(2)],
+        };
+        let text = shown(vec![done, waiting(1), long]);
         assert!(text.contains("waiting: rechecking prod-2 before"), "{text}");
-        assert!(!text.contains("catching up"), "{text}");
+        assert!(text.contains("after 30 s: prod-2 is catching up"), "{text}");
     }
 
     #[test]

@@ -143,13 +143,21 @@ impl LiveView {
         self.began.is_some()
     }
 
-    /// Describes the reasons for waiting, given the pods that are done.
-    pub(super) fn describe(&self, blockers: &[Blocker]) -> String {
-        let is_done = |pod: &PodName| {
-            let is_released = self.released.as_ref().is_some_and(|(it, _)| it == pod);
-            !is_released && self.done.iter().any(|(it, _)| it == pod)
-        };
-        super::wording::blockers_after(blockers, is_done)
+    /// Describes a wait that has lasted `for_s` seconds. A brief wait for a finished pod is a
+    /// routine recheck. A longer one means that the pod has fallen behind.
+    pub(super) fn describe(&self, blockers: &[Blocker], for_s: u64) -> String {
+        const ROUTINE_S: u64 = 10;
+        super::wording::blockers_after(blockers, |pod| for_s < ROUTINE_S && self.is_finished(pod))
+    }
+
+    /// Whether a pod is done, and has not been released again or returned on another version.
+    fn is_finished(&self, pod: &PodName) -> bool {
+        let target = self.way.as_ref().map(|(_, to)| to.to_string());
+        let mut versions = self.health.iter().flat_map(|health| &health.versions);
+        let has_reverted =
+            versions.any(|(it, version)| it == pod && version.is_some() && *version != target);
+        let is_released = self.released.as_ref().is_some_and(|(it, _)| it == pod);
+        !has_reverted && !is_released && self.done.iter().any(|(it, _)| it == pod)
     }
 
     fn health_changed(&mut self, health: &ClusterHealth) {
@@ -184,7 +192,7 @@ impl LiveView {
             .iter()
             .filter_map(|blocker| Some((blocker.pod()?.clone(), of_pod(blocker)?)));
         self.waits = Waits {
-            what: self.describe(blockers),
+            what: self.describe(blockers, for_s),
             pods: of_pods.collect(),
             for_s,
             left_s,
