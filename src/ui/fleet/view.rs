@@ -188,6 +188,9 @@ impl FleetView {
                     format!("wave {wave}: waiting for its Job")
                 }
                 FleetEventKind::WaveStarted { wave, .. } => format!("wave {wave}: starting"),
+                FleetEventKind::ClusterFinished { result } if finished(result).0 != Tone::Good => {
+                    "stopping".to_owned()
+                }
                 _ => "checking the health of the clusters".to_owned(),
             }];
         }
