@@ -134,8 +134,8 @@ pub struct RehearseFleetArgs {
     ///
     /// FAULT is image (the default: the target image is missing), pause (you pause the cluster
     /// after the plan), restarts (a pod keeps restarting after the upgrade) or outage (the cluster
-    /// loses its quorum after the upgrade). Prefix the name with CONTEXT: to select one context.
-    #[arg(long, value_name = "NAMESPACE/NAME[=FAULT]")]
+    /// loses its quorum after the upgrade).
+    #[arg(long, value_name = "[CONTEXT:]NAMESPACE/NAME[=FAULT]")]
     pub(crate) fail: Vec<String>,
     /// Simulation speed as a multiple of real time: 1 to 1000, or max. Defaults to 10 on a
     /// terminal, and to max otherwise

@@ -129,7 +129,8 @@ pub(in crate::commands) fn run(
             format!("--fail {name} names no cluster that the fleet upgrades"),
         )
         .hint(
-            "Name a cluster of the file, and pass a --from version that is older than the target",
+            "Name a cluster of the file as [CONTEXT:]NAMESPACE/NAME, and pass a --from version \
+             that is older than the target",
         )),
         None => Ok(()),
     };
