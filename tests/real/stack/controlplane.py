@@ -1,5 +1,7 @@
 """The control plane's programs with their arguments: etcd, API server, controllers, scheduler."""
 
+import subprocess
+
 from . import kubeconfig
 from .component import Component
 from .network import API_SERVER, API_SERVICE_IP, NODE_IP, SERVICE_RANGE
@@ -91,4 +93,9 @@ def scheduler(logs, config):
         "kube-scheduler", f"--kubeconfig={config}", "--leader-elect=false", "--bind-address=127.0.0.1",
         f"--authentication-kubeconfig={config}", f"--authorization-kubeconfig={config}",
     ]
+    # The scheduler can miss the binding of a pod's claim, and by default retries only after five
+    # minutes. The flag is deprecated, so a later version may not have it.
+    retry = "--pod-max-in-unschedulable-pods-duration"
+    if retry in subprocess.run(["kube-scheduler", "--help"], capture_output=True, text=True, check=True).stdout:
+        arguments.append(f"{retry}=5s")
     return Component("kube-scheduler", arguments, logs, restarts=True)
