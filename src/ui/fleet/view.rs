@@ -245,3 +245,58 @@ fn finished(result: &MemberReport) -> (Tone, String) {
         ),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        model::names::ClusterRef,
+        ui::{Progress, style::Look},
+    };
+
+    #[test]
+    fn the_status_line_follows_a_wave() {
+        let mut view = FleetView::new(Screen {
+            format: Format::Human,
+            progress: Progress::None,
+            wordy: false,
+            out: Look::default(),
+            err: Look::default(),
+        });
+        let mut rows_after = |event: FleetEventKind| {
+            view.take(&event);
+            view.rows(&event)
+        };
+        let cluster = ClusterId {
+            context: None,
+            cluster: ClusterRef {
+                namespace: "vault".to_owned(),
+                name: "prod".to_owned(),
+            },
+        };
+        let wave = "one".to_owned();
+        assert_eq!(
+            rows_after(FleetEventKind::AwaitingWave { wave: wave.clone() }),
+            ["wave one: waiting for its Job"]
+        );
+        assert_eq!(
+            rows_after(FleetEventKind::WaveStarted { wave, clusters: 2 }),
+            ["wave one: starting"]
+        );
+        for (state, text) in [
+            (MemberState::Upgraded, "checking the health of the clusters"),
+            (MemberState::Stopped, "stopping"),
+        ] {
+            let started = FleetEventKind::ClusterStarted {
+                cluster: cluster.clone(),
+            };
+            assert_eq!(rows_after(started), ["vault/prod  running preflight"]);
+            let result = Box::new(MemberReport {
+                state,
+                ..MemberReport::pending(cluster.clone(), "one")
+            });
+            let finished = FleetEventKind::ClusterFinished { result };
+            assert_eq!(rows_after(finished), [text]);
+        }
+    }
+}
