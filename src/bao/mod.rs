@@ -36,6 +36,7 @@ pub use client::BaoClient;
 pub use security::{Identity, NoIdentity, Security};
 pub(crate) use snapshot::FIRST_BYTE;
 pub use tls::{ServerNames, TlsTransport};
+pub(crate) use transport::RepairTransport;
 pub use transport::{Chunks, Transport};
 pub(crate) use trust::CaReader;
 pub use trust::{NoTrust, Trust};

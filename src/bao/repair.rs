@@ -15,7 +15,7 @@ use super::{
     auth::Jwt,
     call::{Call, accepted, refusal, whole},
     client::BaoClient,
-    tls::TlsTransport,
+    transport::RepairTransport,
     wire::Errors,
 };
 use crate::{
@@ -24,7 +24,7 @@ use crate::{
         workload::Pod,
     },
     ports::{
-        Clock, Dial, PortError,
+        Clock, PortError,
         repair::{RepairNodes, TemporaryRoot},
     },
 };
@@ -37,7 +37,7 @@ const MARKER_TTL: &str = "24h";
 /// How much of a snapshot is read at once.
 const PIECE: u64 = 256 << 10;
 
-impl<D: Dial + 'static, J: Jwt, C: Clock> RepairNodes for BaoClient<TlsTransport<D, C>, J, C> {
+impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
     async fn join(
         &self,
         pod: &Pod,

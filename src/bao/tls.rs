@@ -28,7 +28,7 @@ use crate::{
         connections::{self, Connection, Connections, Dialling, Outgoing},
         security::{Connector, Security},
         token_scope::{HEALTH_PATH, TokenScope},
-        transport::{Chunks, Transport},
+        transport::{Chunks, PeerRoute, RepairTransport, Transport},
         trust::CaReader,
         wire::clean,
     },
@@ -271,56 +271,6 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         }
     }
 
-    /// Sends a request with a streamed body of `size` bytes, and reads the whole response.
-    pub(super) async fn upload(
-        &self,
-        pod: &Pod,
-        mut request: Request<Bytes>,
-        size: u64,
-        pieces: impl futures::Stream<Item = io::Result<Bytes>>,
-    ) -> Result<Response<Bytes>, PortError> {
-        let scope = self.scope_of(pod, &request).await?;
-        let mut connection = self.any(pod).await?;
-        scope.map_or(Ok(()), |it| it.check_connection(&connection.certificates))?;
-        request.headers_mut().insert(HOST, self.host(pod)?);
-        request.headers_mut().insert(CONTENT_LENGTH, size.into());
-        let (mut sender, receiver) = mpsc::channel(1);
-        let request = request.map(|_| Outgoing::Right(StreamBody::new(receiver)));
-        let feed = async move {
-            let mut pieces = pin!(pieces);
-            while let Some(piece) = pieces.next().await
-                && sender.send(piece.map(Frame::data)).await.is_ok()
-            {}
-        };
-        // Stop sending as soon as a response arrives: a server that refuses the request does not
-        // read the body.
-        let response = match select(pin!(connection.sender.send_request(request)), pin!(feed)).await
-        {
-            Either::Left((response, _)) => response,
-            Either::Right(((), response)) => response.await,
-        };
-        self.read(pod, response.map_err(|error| lost(&error))?, connection)
-            .await
-    }
-
-    /// Returns the address, TLS name and certificate that another server needs to connect to this
-    /// pod.
-    pub(super) async fn route_to(&self, pod: &Pod) -> Result<PeerRoute, PortError> {
-        let connection = self.any(pod).await?;
-        let certificate = connection.certificates.first().cloned();
-        self.connections.put(&pod.pod, connection);
-        let scheme = certificate.as_ref().map_or("http", |_| "https");
-        let shared_name = self
-            .connector
-            .as_ref()
-            .and_then(|it| it.server_name.clone());
-        Ok(PeerRoute {
-            address: format!("{scheme}://{}", self.authority(pod)),
-            server_name: shared_name.unwrap_or_else(|| self.names.of(&pod.pod.name)),
-            certificate,
-        })
-    }
-
     /// Sends a request and returns the response before its body is read. A pooled connection may
     /// have closed unnoticed, so a GET that fails on one is retried on a new connection. Other
     /// methods are not retried, because the server may have acted on them.
@@ -458,12 +408,53 @@ impl<D: Dial + 'static, C: Clock> Transport for TlsTransport<D, C> {
     }
 }
 
-/// The result of [`TlsTransport::route_to`].
-pub(super) struct PeerRoute {
-    pub(super) address: String,
-    pub(super) server_name: String,
-    /// `None` without TLS.
-    pub(super) certificate: Option<CertificateDer<'static>>,
+impl<D: Dial + 'static, C: Clock> RepairTransport for TlsTransport<D, C> {
+    async fn upload(
+        &self,
+        pod: &Pod,
+        mut request: Request<Bytes>,
+        size: u64,
+        pieces: impl futures::Stream<Item = io::Result<Bytes>>,
+    ) -> Result<Response<Bytes>, PortError> {
+        let scope = self.scope_of(pod, &request).await?;
+        let mut connection = self.any(pod).await?;
+        scope.map_or(Ok(()), |it| it.check_connection(&connection.certificates))?;
+        request.headers_mut().insert(HOST, self.host(pod)?);
+        request.headers_mut().insert(CONTENT_LENGTH, size.into());
+        let (mut sender, receiver) = mpsc::channel(1);
+        let request = request.map(|_| Outgoing::Right(StreamBody::new(receiver)));
+        let feed = async move {
+            let mut pieces = pin!(pieces);
+            while let Some(piece) = pieces.next().await
+                && sender.send(piece.map(Frame::data)).await.is_ok()
+            {}
+        };
+        // Stop sending as soon as a response arrives: a server that refuses the request does not
+        // read the body.
+        let response = match select(pin!(connection.sender.send_request(request)), pin!(feed)).await
+        {
+            Either::Left((response, _)) => response,
+            Either::Right(((), response)) => response.await,
+        };
+        self.read(pod, response.map_err(|error| lost(&error))?, connection)
+            .await
+    }
+
+    async fn route_to(&self, pod: &Pod) -> Result<PeerRoute, PortError> {
+        let connection = self.any(pod).await?;
+        let certificate = connection.certificates.first().cloned();
+        self.connections.put(&pod.pod, connection);
+        let scheme = certificate.as_ref().map_or("http", |_| "https");
+        let shared_name = self
+            .connector
+            .as_ref()
+            .and_then(|it| it.server_name.clone());
+        Ok(PeerRoute {
+            address: format!("{scheme}://{}", self.authority(pod)),
+            server_name: shared_name.unwrap_or_else(|| self.names.of(&pod.pod.name)),
+            certificate,
+        })
+    }
 }
 
 /// Holds a pending dial while one caller waits for it. If the caller times out, dropping this guard

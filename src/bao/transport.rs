@@ -1,8 +1,11 @@
 //! The interface between the OpenBao client and the network.
 
-use futures::stream::LocalBoxStream;
+use std::io;
+
+use futures::{Stream, stream::LocalBoxStream};
 use http::{Request, Response};
 use hyper::body::Bytes;
+use rustls_pki_types::CertificateDer;
 
 use crate::{
     model::{certificate::ServerCertificate, names::PodName, workload::Pod},
@@ -39,4 +42,27 @@ pub trait Transport {
         pod: &Pod,
         pods: &[PodName],
     ) -> Result<ServerCertificate, PortError>;
+}
+
+/// The additional operations that a repair needs from a transport.
+pub(crate) trait RepairTransport: Transport {
+    /// Sends a request with a streamed body of `size` bytes, and reads the whole response.
+    async fn upload(
+        &self,
+        pod: &Pod,
+        request: Request<Bytes>,
+        size: u64,
+        pieces: impl Stream<Item = io::Result<Bytes>>,
+    ) -> Result<Response<Bytes>, PortError>;
+
+    /// Returns what another server needs to connect to this pod.
+    async fn route_to(&self, pod: &Pod) -> Result<PeerRoute, PortError>;
+}
+
+/// The address, TLS name and certificate with which one server connects to another.
+pub(crate) struct PeerRoute {
+    pub(crate) address: String,
+    pub(crate) server_name: String,
+    /// `None` without TLS.
+    pub(crate) certificate: Option<CertificateDer<'static>>,
 }

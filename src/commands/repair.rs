@@ -4,16 +4,15 @@ use std::{fs::File, io, path::Path};
 
 use super::{
     connect::{
-        Tls,
         first_reads::FirstReads,
         session::{AccountJwt, KubeSession, Session},
     },
     output::carried_flags::CarriedFlags,
-    process::{clock::SystemClock, run_id, signals},
+    process::{run_id, signals},
     shown, snapshot,
 };
 use crate::{
-    bao::BaoClient,
+    bao::{BaoClient, RepairTransport},
     cli::{
         change::WaiverArgs,
         recovery::{RepairArgs, Wish},
@@ -23,7 +22,10 @@ use crate::{
         repair::{View, after_success, report, survivor_choice, to_continue},
         run_choice::Refusal,
     },
-    engine::repair::{Failure, Prepared, Repairer, Settings},
+    engine::{
+        Stop,
+        repair::{Failure, Prepared, Repairer, Settings},
+    },
     error::Error,
     k8s::Kube,
     model::{
@@ -34,7 +36,7 @@ use crate::{
         next_step::NextStep,
         repair::{Event, Goal, Options, Repair, Report, Request, Snapshot, Step},
     },
-    ports::{Clock as _, PortError},
+    ports::{Clock, PortError},
     ui::{
         self, Screen,
         document::{Document, UpgradeResult},
@@ -43,12 +45,52 @@ use crate::{
 };
 
 type OpenSnapshot = (File, Snapshot);
-type Engine<'a> = Repairer<
-    'a,
-    Kube<SystemClock>,
-    BaoClient<Tls, AccountJwt<SystemClock>, SystemClock>,
-    SystemClock,
->;
+type Engine<'a, T, C> = Repairer<'a, Kube<C>, BaoClient<T, AccountJwt<C>, C>, C>;
+
+/// A `repair` or `restore` command line, with its snapshot opened and verified.
+pub(super) struct Input<'a> {
+    target: &'a TargetArgs,
+    goal: Option<Goal>,
+    opened: Option<OpenSnapshot>,
+    options: Options,
+    arguments: &'a RepairArgs,
+}
+
+impl<'a> Input<'a> {
+    pub(super) fn open(
+        target: &'a TargetArgs,
+        wish: Wish<'_>,
+        options: Options,
+        arguments: &'a RepairArgs,
+    ) -> Result<Self, Error> {
+        let (goal, opened) = goal_of(wish)?;
+        Ok(Self {
+            target,
+            goal,
+            opened,
+            options,
+            arguments,
+        })
+    }
+}
+
+/// What a repair needs from the real or simulated process that runs it.
+#[derive(Clone, Copy)]
+pub(super) struct Process<'a> {
+    pub(super) screen: Screen,
+    /// Identifies this process, and the repair if the process starts one.
+    pub(super) nonce: &'a str,
+    /// Starts listening for stop requests. It is called after the confirmation prompt.
+    pub(super) listen: &'a dyn Fn() -> io::Result<Stop>,
+    pub(super) on_event: &'a dyn Fn(&Event),
+}
+
+/// The result of a command. Its suggested commands include the user's connection flags.
+pub(super) struct Outcome {
+    pub(super) document: Document,
+    pub(super) report: Report,
+    shows_plan: bool,
+}
 
 pub(super) async fn run(
     target: &TargetArgs,
@@ -58,19 +100,10 @@ pub(super) async fn run(
     options: Options,
     arguments: &RepairArgs,
 ) -> Result<ExitCode, Error> {
-    let (goal, opened) = goal_of(wish)?;
-    let (file, snapshot) = opened.unzip();
+    let input = Input::open(target, wish, options, arguments)?;
     let reads = FirstReads::patient(target.request_timeout);
     let kubernetes = KubeSession::open(target, name, Some(&arguments.lock), reads).await?;
     let cluster = kubernetes.cluster_to_change().await?;
-    let request = Request {
-        goal: goal.clone().unwrap_or(Goal::Cancel),
-        id: run_id::nonce(),
-        user: kubernetes.user().await?,
-        at: kubernetes.clock.wall(),
-        snapshot,
-        options,
-    };
     let access = (&arguments.access, Some(&WaiverArgs::default()));
     let session = kubernetes
         .open_session(cluster, access, StepDownVia::Direct)
@@ -78,24 +111,65 @@ pub(super) async fn run(
     if let Some(error) = session
         .no_trust
         .as_ref()
-        .filter(|_| goal != Some(Goal::Cancel))
+        .filter(|_| input.goal != Some(Goal::Cancel))
     {
         return Err(error.repeated());
     }
     session.announce_credentials(screen);
+    let progress = ui::repair::Progress::new(screen);
+    let process = Process {
+        screen,
+        nonce: &run_id::nonce(),
+        listen: &|| signals::listen(None),
+        // Ignore a failed write: a repair continues even if its output is closed.
+        on_event: &|event| drop(progress.show(event)),
+    };
+    let Outcome {
+        document,
+        report,
+        shows_plan,
+    } = Box::pin(execute(input, &session, process)).await?;
+    drop(progress);
+    shown(
+        ui::repair::present(screen, &document, &report, shows_plan),
+        document.exit_code(),
+    )
+}
+
+/// Runs the command on a real or simulated cluster, and returns its result without showing it.
+pub(super) async fn execute<T: RepairTransport, C: Clock + Clone + 'static>(
+    input: Input<'_>,
+    session: &Session<T, C>,
+    process: Process<'_>,
+) -> Result<Outcome, Error> {
+    let Input {
+        target,
+        goal,
+        opened,
+        options,
+        arguments,
+    } = input;
+    let (file, snapshot) = opened.unzip();
+    let kubernetes = &session.kubernetes;
+    let request = Request {
+        goal: goal.clone().unwrap_or(Goal::Cancel),
+        id: process.nonce.to_owned(),
+        user: kubernetes.user().await?,
+        at: kubernetes.clock.wall(),
+        snapshot,
+        options,
+    };
     let flags = CarriedFlags::of(target, Some(&arguments.lock), Some(&arguments.access))
         .running(
             &session.cluster.reference.namespace,
             session.kubernetes.operator.as_ref(),
         )
         .on(session.cluster.platform());
-    let progress = ui::repair::Progress::new(screen);
     let on_event = |mut event: Event| {
         if let Event::Waiting { advice, .. } = &mut event {
             *advice = flags.steps(advice);
         }
-        // Ignore a failed write: a repair continues even if its output is closed.
-        let _ = progress.show(&event);
+        (process.on_event)(&event);
     };
     let settings = Settings {
         request: &request,
@@ -105,7 +179,6 @@ pub(super) async fn run(
         request_timeout: target.request_timeout,
         on_event: &on_event,
     };
-    let kubernetes = &session.kubernetes;
     let invocation = Invocation {
         engine: Repairer::new(
             kubernetes.kube.as_ref(),
@@ -113,10 +186,10 @@ pub(super) async fn run(
             &kubernetes.clock,
             settings,
         ),
-        session: &session,
+        session,
         request: &request,
         arguments,
-        screen,
+        process,
     };
     let work = Box::pin(invocation.execute(goal.is_some()));
     let Ending {
@@ -125,7 +198,6 @@ pub(super) async fn run(
         shows_plan,
     } = session.leaving_no_token(work).await?;
     drop(invocation);
-    drop(progress);
     result.cluster = Some(session.cluster.reference.clone());
     // Report the restored snapshot only on success. A failure report would present this field as a
     // snapshot that baoctl had saved.
@@ -134,12 +206,12 @@ pub(super) async fn run(
         .map(|it| it.record)
         .filter(|_| result.error.is_none());
     result.seconds = kubernetes.clock.monotonic().as_secs();
-    let code = result.exit_code;
     let document = flags.document(Document::UpgradeResult(Box::new(result)));
-    shown(
-        ui::repair::present(screen, &document, &report, shows_plan),
-        code,
-    )
+    Ok(Outcome {
+        document,
+        report,
+        shows_plan,
+    })
 }
 
 /// Returns the goal (`None` if the user has yet to choose the surviving servers) and, for a
@@ -169,12 +241,12 @@ fn goal_of(wish: Wish<'_>) -> Result<(Option<Goal>, Option<OpenSnapshot>), Error
     ))
 }
 
-struct Invocation<'a> {
-    engine: Engine<'a>,
-    session: &'a Session<Tls, SystemClock>,
+struct Invocation<'a, T, C> {
+    engine: Engine<'a, T, C>,
+    session: &'a Session<T, C>,
     request: &'a Request,
     arguments: &'a RepairArgs,
-    screen: Screen,
+    process: Process<'a>,
 }
 
 struct Ending {
@@ -184,7 +256,7 @@ struct Ending {
     shows_plan: bool,
 }
 
-impl Invocation<'_> {
+impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
     async fn execute(&self, has_goal: bool) -> Result<Ending, Error> {
         let cluster = &self.session.cluster.reference;
         let Prepared {
@@ -231,8 +303,9 @@ impl Invocation<'_> {
                 shows_plan: true,
             });
         }
-        if self.screen.shows_progress() || !self.arguments.yes {
-            ui::repair::plan(&mut io::stderr(), self.screen.err, &planned, &warnings)?;
+        let screen = self.process.screen;
+        if screen.shows_progress() || !self.arguments.yes {
+            ui::repair::plan(&mut io::stderr(), screen.err, &planned, &warnings)?;
         }
         let verb = if is_resumed && plan.repair.goal != Goal::Cancel {
             "Continue"
@@ -240,9 +313,7 @@ impl Invocation<'_> {
             "Start"
         };
         let question = format!("{verb} this {} on {cluster}?", plan.repair.goal.noun());
-        if prompt::consent(&question, None, self.arguments.yes, self.screen.err)?
-            == Consent::Declined
-        {
+        if prompt::consent(&question, None, self.arguments.yes, screen.err)? == Consent::Declined {
             return Err(Error::new(
                 ExitCode::Declined,
                 "the plan was declined, and nothing was changed",
@@ -250,11 +321,9 @@ impl Invocation<'_> {
         }
         let holder = format!(
             "baoctl/{}/{}/{}",
-            self.request.user,
-            plan.repair.id,
-            run_id::nonce()
+            self.request.user, plan.repair.id, self.process.nonce
         );
-        let stop = signals::listen(None)?;
+        let stop = (self.process.listen)()?;
         let (mut result, record) =
             match Box::pin(self.engine.run(&plan.repair, holder, &stop)).await {
                 Ok(repair) => {

@@ -86,6 +86,9 @@ pub struct Kube<C> {
     pub(crate) supplement: SharedSupplement,
     pub(super) server_details: RefCell<Vec<ServerDetails>>,
     pub(super) endpoints: OnceCell<Rc<Endpoints>>,
+    /// Whether `exec` avoids WebSockets, which the simulated API server does not support.
+    #[cfg(test)]
+    pub(crate) has_plain_exec: Cell<bool>,
 }
 
 impl<C: Clock + 'static> Kube<C> {
@@ -121,6 +124,8 @@ impl<C: Clock + 'static> Kube<C> {
             supplement: SharedSupplement::default(),
             server_details: RefCell::default(),
             endpoints: OnceCell::new(),
+            #[cfg(test)]
+            has_plain_exec: Cell::new(false),
         })
     }
 

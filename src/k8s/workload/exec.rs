@@ -20,6 +20,10 @@ impl<C: Clock + 'static> Kube<C> {
     /// Returns the standard output of a command that succeeds.
     pub(crate) async fn exec(&self, pod: &str, command: &[&str]) -> Result<String, PortError> {
         let run = async {
+            #[cfg(test)]
+            if self.has_plain_exec.get() {
+                return self.plain_exec(pod, command).await;
+            }
             let params = AttachParams::default().container(CONTAINER).stderr(false);
             let pods = self.api::<Pod>();
             let process = pods.exec(pod, command.to_vec(), &params).await;
@@ -42,5 +46,17 @@ impl<C: Clock + 'static> Kube<C> {
             Err(PortError::Other(format!("{program} did not succeed")))
         };
         within(self.clock.as_ref(), TIMEOUT, run).await
+    }
+
+    /// Sends the command as an ordinary request, whose response is the command's output.
+    #[cfg(test)]
+    async fn plain_exec(&self, pod: &str, command: &[&str]) -> Result<String, PortError> {
+        let namespace = &self.reference.namespace;
+        let request =
+            http::Request::post(format!("/api/v1/namespaces/{namespace}/pods/{pod}/exec"))
+                .body(serde_json::json!(command).to_string().into_bytes())
+                .expect("a valid request");
+        let output = self.own.request_text(request).await;
+        output.map_err(|error| port_error("exec", error))
     }
 }
