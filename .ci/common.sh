@@ -11,7 +11,7 @@ export PYTHONDONTWRITEBYTECODE=1
 unset BLESS BAOCTL
 timings=()
 # The latest release. The library must keep its public API.
-release=a8f8254bd72877361a3349d04d83c93a604ae8db
+release=dbdf47bc0d709ccf8658f437f062000070ded051
 
 # Reserves the cache for this checkout until the script exits.
 open_cache() {
