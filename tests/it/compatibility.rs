@@ -25,9 +25,11 @@ use crate::{
 };
 
 /// The releases whose commands, check ids, exit codes and event schema are recorded.
-const RELEASES: [&str; 2] = ["d775ce9", "a8f8254"];
+const RELEASES: [&str; 3] = ["d775ce9", "a8f8254", "dbdf47b"];
 /// The releases that have fleet commands.
-const FLEET_RELEASES: [&str; 1] = ["a8f8254"];
+const FLEET_RELEASES: [&str; 2] = ["a8f8254", "dbdf47b"];
+/// The releases that have a version data file.
+const VERSION_DATA_RELEASES: [&str; 1] = ["dbdf47b"];
 
 fn path(name: &str) -> PathBuf {
     let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/fixtures/released");
@@ -213,7 +215,8 @@ fn fleet_event_fields_are_kept() {
 fn a_new_record_field_is_safe_to_ignore_or_raises_the_version() {
     // List a new field (as ".name") for each release that can safely ignore it, or if every
     // record that has it is written with a higher `v`.
-    const REVIEWED: [&[&str]; RELEASES.len()] = [&[".services", ".superseded", ".verify"], &[]];
+    const REVIEWED: [&[&str]; RELEASES.len()] =
+        [&[".services", ".superseded", ".verify"], &[], &[]];
     for (release, reviewed) in RELEASES.into_iter().zip(REVIEWED) {
         let [released, now] = schemas(release, "event")
             .map(|schema| promises(&schema, &schema["$defs"]["RunRecord"], ""));
@@ -428,6 +431,17 @@ fn a_fleet_file_from_released_manifests_upgrades_the_same_clusters() {
             clusters(rehearse_fleet(&format!("{release}/fleet/resolved.yaml"))),
             clusters(read(&format!("{release}/fleet/events.ndjson")))
         );
+    }
+}
+
+#[test]
+fn a_released_version_data_file_is_accepted() {
+    for release in VERSION_DATA_RELEASES {
+        let output = command("rehearse fleet -o json --version-data")
+            .arg(path(&format!("{release}/version-data.yaml")))
+            .arg(path(&format!("{release}/fleet/fleet.yaml")))
+            .output();
+        stdout(output.expect("it runs"));
     }
 }
 

@@ -106,6 +106,9 @@ fn each_kind_of_released_record_is_read_whole_and_resumed_to_the_end() {
         ("a8f8254/records/blue-green", ""),
         ("a8f8254/records/chart", ""),
         ("a8f8254/records/rolling", ""),
+        ("dbdf47b/records/blue-green", ""),
+        ("dbdf47b/records/chart", ""),
+        ("dbdf47b/records/rolling", ""),
     ] {
         let case: Interrupted = released(name);
         let record = case.read_whole();
