@@ -10,6 +10,7 @@ use crate::{
     decide::{
         assessment::{lagging, shows_symptom},
         facts::{cluster_ids, leadership},
+        observed::voters_from_logs::NAMES_MEMBER,
     },
     model::{assessment::Evidence, node::NodeView, observation::Observation, workload::Pod},
     ports::{BaoNodes, Clock, Workloads},
@@ -18,8 +19,6 @@ use crate::{
 /// How many times, and at what interval, to read the index of a standby that is behind. Under load,
 /// every standby is behind, but a healthy one's index keeps advancing.
 const READINGS: (u32, Duration) = (10, Duration::from_millis(300));
-/// Part of every log line that lists the Raft members, in both log formats.
-const MEMBER: &str = "Suffrage:";
 
 pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
@@ -54,7 +53,8 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     let logs = logs.map(|pod| async move { (name(pod), kube.evidence(pod, None).await.log) });
     let is_split = cluster_ids::groups(observed).len() > 1;
     let lists = pods().filter(|_| is_split);
-    let lists = lists.map(|pod| async move { (name(pod), kube.log_lines(pod, MEMBER).await) });
+    let lists =
+        lists.map(|pod| async move { (name(pod), kube.log_lines(pod, NAMES_MEMBER).await) });
     let (logs, lists) = futures::join!(join_all(logs), join_all(lists));
     evidence.logs = logs.into_iter().collect();
     evidence.member_lists = lists.into_iter().collect();

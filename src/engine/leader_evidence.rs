@@ -4,7 +4,7 @@
 use futures::future::join_all;
 
 use crate::{
-    decide::observed::voters_from_logs::{LISTS_MEMBERS, Listed, newest},
+    decide::observed::voters_from_logs::{Listed, NAMES_MEMBER, newest},
     decide::{
         facts::server_log::{NEWER_HAS_LED, shows_newer_leader},
         safety::irreversible,
@@ -39,7 +39,7 @@ pub(super) async fn log_lines(kube: &impl Workloads, observed: &Observation) -> 
 /// The newest list of Raft members in the logs of the pods that may be voters.
 pub(super) async fn listed(kube: &impl Workloads, observed: &Observation) -> Option<Listed> {
     let pods = observed.candidates_for_leader();
-    let logs = join_all(pods.map(|pod| kube.log_lines(pod, LISTS_MEMBERS))).await;
+    let logs = join_all(pods.map(|pod| kube.log_lines(pod, NAMES_MEMBER))).await;
     let names: Vec<_> = observed.possible_voters().collect();
     newest(logs.iter().flatten().map(String::as_str), &names)
 }

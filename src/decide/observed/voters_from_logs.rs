@@ -16,6 +16,9 @@ use super::history::History;
 /// each membership change, and every server logs one at startup.
 pub const LISTS_MEMBERS: &str = " configuration: ";
 
+/// Like [`LISTS_MEMBERS`], but also matches logs in JSON format.
+pub(crate) const NAMES_MEMBER: &str = "Suffrage:";
+
 /// The members as a log lists them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Listed {
@@ -50,13 +53,18 @@ pub fn learn(history: &mut History, listed: Listed, at: Timestamp, now: Duration
 
 /// Parses a line in the format of 2.6.2 and 2.7.2: `TIME [INFO]  storage.raft: updating
 /// configuration: command=… servers="[{Suffrage:Voter ID:prod-0 Address:prod-0.prod.vault.svc:8201}
-/// …]"`.
+/// …]"`. In JSON format, the list is the field `servers`.
 fn list(line: &str, pods: &[PodName]) -> Option<Listed> {
-    let (at, rest) = line.split_once(' ')?;
-    let (_, servers) = rest
-        .split_once(LISTS_MEMBERS)?
-        .1
-        .split_once("servers=\"[{")?;
+    let json = serde_json::from_str::<serde_json::Value>(line).ok();
+    let (at, servers) = if let Some(json) = &json {
+        json["@message"].as_str()?.strip_suffix(" configuration")?;
+        (json["@timestamp"].as_str()?, json["servers"].as_str()?)
+    } else {
+        let (at, rest) = line.split_once(' ')?;
+        let (_, rest) = rest.split_once(LISTS_MEMBERS)?;
+        (at, rest.split_once("servers=\"")?.1)
+    };
+    let servers = servers.strip_prefix("[{")?;
     let (servers, _) = servers.split_once("}]")?;
     let peers: Option<Vec<Peer>> = servers.split("} {").map(|it| peer(it, pods)).collect();
     Some(Listed {
@@ -92,6 +100,14 @@ mod tests {
         "2026-12-18T21:04:17.002Z [INFO]  storage.raft: initial configuration: index=0 servers=[]",
         "2026-12-18T21:04:21.002Z [WARN]  storage.raft: entering follower state",
     ];
+
+    #[test]
+    fn a_json_line_gives_the_same_list_as_a_text_line() {
+        let line = r#"{"@level":"info","@message":"initial configuration","@module":"storage.raft","@timestamp":"2026-12-18T21:04:11.120000Z","index":1,"servers":"[{Suffrage:Voter ID:prod-0 Address:prod-0.prod.vault.svc:8201}]"}"#;
+        let pods = [PodName::of("prod", 0)];
+        let listed = newest([line], &pods).expect("a list");
+        assert_eq!(Some(listed), newest([LINES[0]], &pods));
+    }
 
     #[test]
     fn the_newest_list_counts_and_tells_who_votes() {
