@@ -242,8 +242,12 @@ fn is_failing_on_target(pod: &Pod, run: &RunRecord, observed: &Observation) -> b
 
 fn failing_pods(assessment: &Assessment) -> impl Iterator<Item = String> {
     let problems = assessment.problems.iter();
-    let failing =
-        problems.filter(|it| matches!(it.id, ProblemId::StartFailing | ProblemId::CorruptData));
+    let failing = problems.filter(|it| {
+        matches!(
+            it.id,
+            ProblemId::Blocked | ProblemId::StartFailing | ProblemId::CorruptData
+        )
+    });
     failing.map(|problem| problem.message.clone())
 }
 

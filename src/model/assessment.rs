@@ -195,6 +195,9 @@ problems! {
     CorruptData "corrupt-data" Error false,
         "A server exits because its Raft files are damaged.",
         "[Replace the member](#replace-a-member).";
+    Blocked "blocked" Error false,
+        "A repair has set the server's data aside, and keeps it from starting.",
+        "Finish the repair. If it was cancelled, [replace the member](#replace-a-member).";
     SealKeyMissing "seal-key-missing" Error false,
         "The static seal no longer lists the key that encrypts the data.",
         "Restore that key and its ID in the seal's configuration, then restart the pod.";

@@ -1,7 +1,7 @@
 //! Decides whether it is safe to replace a server's data, and suggests `baoctl repair` commands.
 
 use crate::{
-    decide::facts::members,
+    decide::facts::{members, unreached},
     model::{
         assessment::{Assessment, ProblemId, Role, Server},
         command::Command,
@@ -21,20 +21,26 @@ pub(super) fn add_steps(assessment: &mut Assessment, observed: &Observation) {
     let cluster = cluster.filter(|it| it.run.known().is_some() && !members::are_changing(observed));
     let (whole, cluster) = (assessment.clone(), cluster.map(|it| &it.reference));
     for problem in &mut assessment.problems {
-        use ProblemId::{CorruptData, Empty, NoLeader, Removed, SeveralClusters, StaleAddress};
+        use ProblemId::{
+            Blocked, CorruptData, Empty, NoLeader, Removed, SeveralClusters, StaleAddress,
+        };
         let id = problem.id;
         if let (NoLeader, Some(cluster), true) =
             (id, cluster, whole.health.serving < whole.health.quorum)
         {
-            let description = "If their data is lost, see what the remaining servers have";
-            problem.next_steps.push(NextStep::run(
-                description,
-                Command::baoctl("repair quorum", cluster),
-            ));
+            problem.next_steps.push(match unreached::possible_quorum(observed) {
+                Some(why) => NextStep::note(format!(
+                    "The cluster may still accept writes: {why}. Check the connection to those pods before you change anything"
+                )),
+                None => NextStep::run(
+                    "If their data is lost, see what the remaining servers have",
+                    Command::baoctl("repair quorum", cluster),
+                ),
+            });
         }
         if !matches!(
             id,
-            CorruptData | Empty | Removed | SeveralClusters | StaleAddress
+            Blocked | CorruptData | Empty | Removed | SeveralClusters | StaleAddress
         ) {
             continue;
         }
@@ -48,7 +54,7 @@ pub(super) fn add_steps(assessment: &mut Assessment, observed: &Observation) {
                 SeveralClusters => format!(
                     "Save any data that clients wrote to the cluster on {pod}, then replace it"
                 ),
-                Empty => format!("To join {pod} to the cluster"),
+                Blocked | Empty => format!("To join {pod} to the cluster"),
                 _ => format!("To set the data of {pod} aside, and replace it with the leader's"),
             };
             match cluster.filter(|_| is_safe) {
@@ -69,7 +75,7 @@ pub(super) fn add_steps(assessment: &mut Assessment, observed: &Observation) {
 }
 
 /// Whether the data of `pod` may be replaced with the leader's. Any one of these is enough: the
-/// leader lists the pod as a member, the pod is empty, it belongs to another cluster, or its
+/// leader lists the pod as a member, the pod is empty or blocked, it belongs to another cluster, or its
 /// applied index is not ahead of the leader's.
 pub(crate) fn has_data_of(
     leader: &PodName,
@@ -85,7 +91,7 @@ pub(crate) fn has_data_of(
     list.is_some_and(|list| list.peer(pod).is_some())
         || matches!(
             condition,
-            Some(ProblemId::Empty | ProblemId::SeveralClusters)
+            Some(ProblemId::Blocked | ProblemId::Empty | ProblemId::SeveralClusters)
         )
         || index(pod).is_some() && index(pod) <= index(leader)
 }

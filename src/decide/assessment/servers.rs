@@ -133,6 +133,9 @@ impl<'a> Context<'a> {
                 ProblemId::CorruptData,
                 format!("{name} cannot start: {what}"),
             ),
+            Some(what @ server_log::BLOCKED) => {
+                Problem::new(ProblemId::Blocked, format!("{name} cannot start: {what}"))
+            }
             what => {
                 let what = what.unwrap_or("baoctl does not know the cause");
                 let logs = self.logs(name).arg("--previous");

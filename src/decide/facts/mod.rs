@@ -13,5 +13,6 @@ pub mod pod_state;
 pub mod server_log;
 pub mod start_steps_done;
 pub(crate) mod storage_type;
+pub(crate) mod unreached;
 pub(crate) mod unseal;
 pub(crate) mod versions;

@@ -21,6 +21,7 @@ const PREVIOUS: &str = "previous: ";
 const STARTED: &str = "==> OpenBao server started!";
 const STEP_DOWN_QUEUED: &str = "an earlier step-down is stuck in the queue";
 pub(crate) const CORRUPT: &str = "its Raft data is corrupt";
+pub(crate) const BLOCKED: &str = "a repair has set its data aside and blocked it";
 pub(crate) const SEAL_KEY_MISSING: &str = "its static seal lacks the key that encrypts its data";
 pub(crate) const UNSEAL_FAILED: &str = "its seal fails to unseal it";
 pub(crate) const AUDIT_WRITE_FAILED: &str = "it cannot write to its audit device";
@@ -134,6 +135,8 @@ fn startup_error(line: &str) -> Option<&'static str> {
     } else if says("error initializing storage") {
         if says("invalid database") {
             CORRUPT
+        } else if says("vault.db: is a directory") {
+            BLOCKED
         } else if says("permission denied") {
             "it does not have permission to open its storage"
         } else if says("failed to open bolt file: timeout") {
