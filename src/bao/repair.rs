@@ -20,7 +20,7 @@ use super::{
 };
 use crate::{
     model::{
-        repair::{Marker, SealKey},
+        repair::{Marker, Repair, SealKey},
         workload::Pod,
     },
     ports::{
@@ -34,6 +34,8 @@ use crate::{
 /// less than `MARKER_TTL`, so that an expired token is not mistaken for a completed restore.
 const MARKER_LIFE: Duration = Duration::from_secs(23 * 3600);
 const MARKER_TTL: &str = "24h";
+/// The lowest key threshold that OpenBao accepts for several shares.
+const THRESHOLD: usize = 2;
 /// How much of a snapshot is read at once.
 const PIECE: u64 = 256 << 10;
 
@@ -81,9 +83,9 @@ impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
         }
         let is_shamir = self.seal(pod).await?.keys().is_some();
         let shares = if is_shamir {
-            json!({ "secret_shares": 1, "secret_threshold": 1 })
+            json!({ "secret_shares": Repair::TEMPORARY_SHARES, "secret_threshold": THRESHOLD })
         } else {
-            json!({ "recovery_shares": 1, "recovery_threshold": 1 })
+            json!({ "recovery_shares": Repair::TEMPORARY_SHARES, "recovery_threshold": THRESHOLD })
         };
         let call = Call::put("sys/init").with(&shares)?;
         let response = self.caller.send(pod, call, None).await?;
@@ -93,7 +95,13 @@ impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
         // Discard the parser's error, because it could quote the keys.
         let made: Initialized = serde_json::from_slice(response.body())
             .map_err(|_| PortError::Other("cannot parse the response of sys/init".to_owned()))?;
-        for key in made.keys.into_iter().flatten().filter(|_| is_shamir) {
+        for key in made
+            .keys
+            .into_iter()
+            .flatten()
+            .take(THRESHOLD)
+            .filter(|_| is_shamir)
+        {
             let call = Call::put("sys/unseal").with(&json!({ "key": key }))?;
             whole::<serde_json::Value>(&self.caller.send(pod, call, None).await?)?;
         }
@@ -105,6 +113,27 @@ impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
                 SealKey::Same
             },
         })
+    }
+
+    async fn key_shares(&self, pod: &Pod) -> Result<u32, PortError> {
+        Ok(self.seal(pod).await?.n)
+    }
+
+    async fn send_padding(&self, pod: &Pod, bytes: u32) -> Result<(), PortError> {
+        // A server in any state reads this whole request without a token, and then rejects it
+        // because it has no key.
+        let request = Call::put("sys/unseal").request(None)?;
+        let body = " ".repeat(bytes as usize) + "{}";
+        let (size, pieces) = (body.len() as u64, stream::iter([Ok(Bytes::from(body))]));
+        let response = self
+            .caller
+            .transport
+            .upload(pod, request, size, pieces)
+            .await?;
+        match response.status() {
+            StatusCode::BAD_REQUEST => Ok(()),
+            status => Err(refusal(status, response.body())),
+        }
     }
 
     async fn create_marker(
@@ -133,6 +162,8 @@ impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
         Ok(Marker {
             token,
             expires: now.saturating_add(life).unwrap_or(now),
+            pod: Some(leader.pod.name.clone()),
+            is_applied: false,
         })
     }
 

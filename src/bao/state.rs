@@ -24,6 +24,7 @@ pub(super) struct StateScan {
 
 impl StateScan {
     pub(super) fn push(&mut self, mut input: &[u8]) {
+        self.contents.bytes += input.len() as u64;
         while let Some((&byte, rest)) = input.split_first() {
             if self.left == 0 {
                 input = rest;

@@ -117,6 +117,9 @@ pub(super) struct SealBody {
     #[serde(rename = "type")]
     kind: String,
     t: u32,
+    /// The number of unseal or recovery keys.
+    #[serde(default)]
+    pub(super) n: u32,
     progress: u32,
     #[serde(default)]
     recovery_seal: bool,

@@ -124,12 +124,16 @@ pub(crate) enum RepairCommand {
     },
     /// End an unfinished repair or restore
     ///
-    /// Data that was set aside is put back, unless the cluster may have continued without it.
+    /// Data that was set aside is put back, unless the cluster has continued without it.
     #[command(after_help = help::REPAIR_EXAMPLES)]
     Cancel {
-        /// Leave a volume as it is if no helper pod can change it
+        /// Skip the steps for a volume or server that baoctl cannot reach, change or check
         #[arg(long)]
         skip_unreachable: bool,
+        /// Put the old data back although the restored server may have accepted writes. Its files
+        /// are still set aside
+        #[arg(long)]
+        accept_data_loss: bool,
         /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
         cluster: Option<String>,
         #[command(flatten)]
@@ -175,6 +179,7 @@ pub(crate) struct SaveArgs {
 }
 
 #[derive(Debug, Clone, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub(crate) struct RestoreArgs {
     #[command(flatten)]
     operands: Operands,
@@ -189,6 +194,13 @@ pub(crate) struct RestoreArgs {
     /// The cluster then stays sealed until it gets the snapshot's seal or unseal keys.
     #[arg(long)]
     different_seal_key: bool,
+    /// Continue an unfinished restore although that discards what clients may have written
+    /// since it was interrupted. A copy of that data is kept
+    #[arg(long)]
+    accept_data_loss: bool,
+    /// Restore although that may take longer than the liveness probe or the listener allows
+    #[arg(long)]
+    allow_slow_restore: bool,
     #[command(flatten)]
     backup: BackupArg,
     #[command(flatten)]
@@ -239,6 +251,17 @@ pub(crate) struct ConfigArg {
     /// has no initialize stanzas
     #[arg(long)]
     allow_unread_config: bool,
+    /// Continue although the pod template has a command that initializes empty servers. Check
+    /// first that it cannot run
+    #[arg(long)]
+    allow_init_script: bool,
+}
+
+impl ConfigArg {
+    const fn apply(&self, options: &mut Options) {
+        options.allows_unread_config = self.allow_unread_config;
+        options.allows_init_script = self.allow_init_script;
+    }
 }
 
 /// What the user requested with `repair` or `restore`.
@@ -282,7 +305,9 @@ impl RecoveryCommand {
             Self::Snapshot(SnapshotCommand::Verify { file }) => return Task::Verify(file),
             Self::Restore(it) => {
                 options.backup.clone_from(&it.backup.backup);
-                options.allows_unread_config = it.config.allow_unread_config;
+                options.accepts_data_loss = it.accept_data_loss;
+                options.allows_slow_restore = it.allow_slow_restore;
+                it.config.apply(&mut options);
                 let method = if it.reinitialize {
                     Method::Reinitialize
                 } else {
@@ -311,7 +336,7 @@ impl RecoveryCommand {
                     arguments,
                 } => {
                     options.accepts_data_loss = loss.accept_data_loss;
-                    options.allows_unread_config = config.allow_unread_config;
+                    config.apply(&mut options);
                     let pod = pod(&operands.value().to_string_lossy());
                     (
                         &operands.cluster,
@@ -330,7 +355,7 @@ impl RecoveryCommand {
                 } => {
                     options.backup.clone_from(&backup.backup);
                     options.accepts_data_loss = loss.accept_data_loss;
-                    options.allows_unread_config = config.allow_unread_config;
+                    config.apply(&mut options);
                     let mut lost: Vec<PodName> = lost.iter().map(|name| pod(name)).collect();
                     lost.sort();
                     lost.dedup();
@@ -343,9 +368,11 @@ impl RecoveryCommand {
                 RepairCommand::Cancel {
                     cluster,
                     skip_unreachable,
+                    accept_data_loss,
                     arguments,
                 } => {
                     options.skips_unreachable = *skip_unreachable;
+                    options.accepts_data_loss = *accept_data_loss;
                     (cluster, Wish::Goal(Goal::Cancel), arguments)
                 }
             },

@@ -19,7 +19,7 @@ use crate::{
         target::TargetArgs,
     },
     decide::{
-        repair::{View, after_success, report, survivor_choice, to_continue},
+        repair::{View, after_success, continues, report, survivor_choice, to_continue},
         run_choice::Refusal,
     },
     engine::{
@@ -263,6 +263,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             view,
             plan,
             is_resumed,
+            unchecked,
         } = Box::pin(self.engine.prepare()).await?;
         let plan = match (plan, self.engine.unfinished().await) {
             (_, None) if !has_goal => Err(survivor_choice(&view, cluster).into()),
@@ -271,35 +272,28 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         };
         let plan = match plan {
             Ok(plan) => plan,
-            Err(failure) => {
-                let result = failed(
-                    &self
-                        .error(failure, &view)
-                        .hint("This command changed nothing"),
-                );
-                return Ok(Ending {
-                    result,
-                    report: report(None, &view),
-                    shows_plan: true,
-                });
-            }
+            Err(failure) => return Ok(Box::pin(self.refused(failure, &view, has_goal)).await),
         };
         let mut warnings = plan.warnings;
         warnings.extend(self.backup(&plan.repair, is_resumed)?);
         let planned = report(Some(&plan.repair), &view);
         if self.arguments.dry_run {
             let mut result = UpgradeResult::new(ExitCode::Ok);
-            result.message = Some(
-                "this dry run changed nothing, and did not check the free disk space".to_owned(),
-            );
+            result.message = Some("this dry run changed nothing".to_owned());
+            let options = &self.request.options;
+            let command = (self.request.goal.command(cluster, self.file()))
+                .args(options.accepts_data_loss.then_some("--accept-data-loss"));
             result.advise(vec![NextStep::run(
                 "To perform this plan",
-                self.command(self.request.goal.command(cluster, self.file())),
+                self.command(command),
             )]);
             (result.warnings, result.resumed) = (warnings, is_resumed);
             return Ok(Ending {
                 result,
-                report: planned,
+                report: Report {
+                    unchecked,
+                    ..planned
+                },
                 shows_plan: true,
             });
         }
@@ -331,11 +325,12 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
                         after_success(&repair, cluster, self.engine.interrupted_run().as_ref());
                     let mut result = UpgradeResult::new(ExitCode::Ok);
                     result.message = Some(message);
-                    result.advise(steps);
+                    result.advise(self.steps(steps));
                     (result, Some(repair))
                 }
                 Err(failure) => Box::pin(self.halted(failure, &view)).await,
             };
+        warnings.extend(self.engine.take_warnings());
         result.run = record.as_ref().map(|it| it.id.clone());
         result.started_at = record.as_ref().map(|it| it.started_at);
         (result.warnings, result.resumed) = (warnings, is_resumed);
@@ -353,25 +348,96 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             .map_or("FILE", |it| &it.record.file)
     }
 
-    /// Adds this invocation's repair-specific flags to a suggested command.
+    /// Adds this invocation's repair-specific flags to a suggested `repair` or `restore` command.
+    /// `--accept-data-loss` is not among them, because the next run may face another loss.
     fn command(&self, command: Command) -> Command {
         let options = &self.request.options;
+        let own = self
+            .request
+            .goal
+            .command(&self.session.cluster.reference, self.file());
+        let is_own = command.args.starts_with(&own.args);
+        let is_repair = command.program == own.program
+            && command
+                .args
+                .first()
+                .is_some_and(|it| it == "repair" || it == "restore");
+        let flags = [
+            ("--allow-unread-config", options.allows_unread_config),
+            ("--allow-init-script", options.allows_init_script),
+            ("--allow-slow-restore", options.allows_slow_restore),
+            ("--skip-unreachable", options.skips_unreachable),
+        ];
         command
-            .optional("--helper-image", self.arguments.helper_image.as_ref())
-            .optional("--backup", options.backup.as_ref())
-            .args(options.accepts_data_loss.then_some("--accept-data-loss"))
-            .args(
-                options
-                    .allows_unread_config
-                    .then_some("--allow-unread-config"),
+            .optional(
+                "--helper-image",
+                self.arguments.helper_image.as_ref().filter(|_| is_repair),
             )
+            .optional("--backup", options.backup.as_ref().filter(|_| is_own))
+            .args(
+                flags
+                    .into_iter()
+                    .filter_map(|(flag, is_set)| (is_own && is_set).then_some(flag)),
+            )
+    }
+
+    fn steps(&self, steps: Vec<NextStep>) -> Vec<NextStep> {
+        let completed = |step: NextStep| NextStep {
+            command: step.command.map(|it| self.command(it)),
+            ..step
+        };
+        steps.into_iter().map(completed).collect()
+    }
+
+    /// The ending of a command whose plan was refused.
+    async fn refused(&self, failure: Failure, view: &View, has_goal: bool) -> Ending {
+        let goal = &self.request.goal;
+        let stored = self.engine.unfinished().await;
+        let stored = stored.filter(|it| has_goal && (*goal == Goal::Cancel || continues(it, goal)));
+        let result = match &stored {
+            Some(_) if *goal != Goal::Cancel => Box::pin(self.halted(failure, view)).await.0,
+            _ => {
+                let mut result = failed(
+                    &self
+                        .error(failure, view)
+                        .hint("This command changed nothing"),
+                );
+                result.advise(stored.iter().flat_map(|it| self.steps_to_end(it)).collect());
+                result
+            }
+        };
+        Ending {
+            result,
+            report: report(stored.as_ref(), view),
+            shows_plan: true,
+        }
+    }
+
+    /// The commands that end an unfinished repair, after this command has failed.
+    fn steps_to_end(&self, repair: &Repair) -> Vec<NextStep> {
+        let cluster = &self.session.cluster.reference;
+        let mut repair = repair.clone();
+        if let Some(snapshot) = &self.request.snapshot {
+            repair.file = Some(snapshot.record.file.clone());
+        }
+        let mut steps = to_continue(&repair, cluster);
+        if self.request.goal == Goal::Cancel {
+            // Do not suggest the cancellation that was just refused.
+            steps.truncate(1);
+            let command = Goal::Cancel.command(cluster, "").arg("--skip-unreachable");
+            let skip = NextStep::run("If baoctl cannot reach or restart a server", command);
+            steps.extend((!self.request.options.skips_unreachable).then_some(skip));
+        }
+        self.steps(steps)
     }
 
     /// If a remaining step backs up the current data, checks the backup's destination and returns a
     /// note that says where it is saved.
     fn backup(&self, repair: &Repair, is_resumed: bool) -> Result<Option<String>, Error> {
-        let mut remaining = repair.steps.iter().skip(repair.done);
-        if !remaining.any(|step| matches!(step, Step::Save | Step::TrySave { .. } | Step::Upload)) {
+        if !repair
+            .remaining()
+            .any(|step| matches!(step, Step::Save | Step::TrySave { .. } | Step::Upload))
+        {
             return Ok(None);
         }
         let file = self
@@ -400,7 +466,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
     /// Converts a failure of the repair engine to an error with hints.
     fn error(&self, failure: Failure, view: &View) -> Error {
         let error = match failure {
-            Failure::Refused(refusal) => Error::from(refusal),
+            Failure::Refused(refusal) => Error::from(Refusal { next_steps: self.steps(refusal.next_steps), ..refusal }),
             Failure::Port(error @ PortError::Denied { .. }) if self.session.cluster.chart.is_none() => {
                 Error::from(error).hint("If this is the operator's admission lock, pass --as-operator or --maintenance-override")
             }
@@ -427,7 +493,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         let Some(repair) = self.engine.unfinished().await else {
             return (failed(&error.hint("The cluster's data is unchanged")), None);
         };
-        let health = Box::pin(self.engine.view(Some(&repair))).await.0.whole;
+        let health = self.engine.view(Some(&repair)).await.whole;
         let code = match health.is_at_risk() {
             _ if keeps_code && error.exit_code() != ExitCode::Unreachable => error.exit_code(),
             true => ExitCode::HaltedAtRisk,
@@ -442,24 +508,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             repair.goal.noun(),
             repair.done + 1
         ));
-        let mut steps = to_continue(&repair, &self.session.cluster.reference);
-        if let Some(first) = steps.first_mut() {
-            first.command = Some(
-                self.command(
-                    repair
-                        .goal
-                        .command(&self.session.cluster.reference, self.file()),
-                ),
-            );
-        }
-        if repair.goal == Goal::Cancel {
-            let command = Goal::Cancel.command(&self.session.cluster.reference, "");
-            steps.push(NextStep::run(
-                "If a node or volume is gone",
-                command.arg("--skip-unreachable"),
-            ));
-        }
-        result.advise(steps);
+        result.advise(self.steps_to_end(&repair));
         (result.health, result.recorded) = (Some(health.health), true);
         (result, Some(repair))
     }

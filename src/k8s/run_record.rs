@@ -77,7 +77,7 @@ pub(super) fn parse(text: &str) -> Fact<Option<RunRecord>> {
 /// Whether the annotation holds the record of a repair instead of an upgrade.
 pub(super) fn is_repair(text: &str) -> bool {
     let stored = serde_json::from_str::<Value>(text);
-    stored.is_ok_and(|it| it["v"] == Repair::FORMAT && it["repair"].is_object())
+    stored.is_ok_and(|it| Repair::FORMATS.iter().any(|v| it["v"] == *v) && it["repair"].is_object())
 }
 
 /// Sanitizes the record's strings for display. Values that baoctl wrote are unchanged.

@@ -1,7 +1,12 @@
 //! Additional parts of a server's configuration. They are kept apart because adding a field to the
 //! public `ServerConfig` would break library users.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+use sha2::{Digest as _, Sha256};
 
 use super::names::PodName;
 
@@ -29,6 +34,40 @@ pub(crate) struct ConfigDetails {
     /// Whether there is a `retry_join` stanza.
     pub(crate) joins_itself: bool,
     pub(crate) audit_formats: BTreeSet<String>,
+    /// The longest `http_read_timeout` of the API listeners, if any is known.
+    pub(crate) read_timeout: Option<Duration>,
+    /// How long the server may fail to respond before its liveness probe can restart it. `None`
+    /// if no liveness probe needs a response.
+    pub(crate) liveness_limit: Option<Duration>,
+    /// The containers and hooks that could initialize an empty server.
+    pub(crate) scripts: Vec<PodScript>,
+}
+
+impl ConfigDetails {
+    pub(crate) const DEFAULT_READ_TIMEOUT: Duration = Duration::from_secs(30);
+
+    /// A short digest of the seal's settings and of `context`, which is safe to store.
+    pub(crate) fn seal_fingerprint(&self, context: &str) -> String {
+        let mut hash = Sha256::new_with_prefix(context);
+        for (name, setting) in &self.seal {
+            hash.update(format!("\n{name}="));
+            hash.update(match setting {
+                SealSetting::Name(value) => value.as_bytes(),
+                SealSetting::Location(digest) | SealSetting::Material(digest) => &digest.0,
+            });
+        }
+        let [a, b, c, d, ..]: [u8; 32] = hash.finalize().into();
+        format!("{:08x}", u32::from_be_bytes([a, b, c, d]))
+    }
+}
+
+/// A program that runs in a server's pod, other than the server.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct PodScript {
+    /// Where the pod's spec defines it, such as `container unsealer`.
+    pub(crate) place: String,
+    /// Whether its command line shows that it initializes a server.
+    pub(crate) initializes: bool,
 }
 
 /// A TCP listener that serves the whole API.

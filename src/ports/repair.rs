@@ -1,6 +1,6 @@
 //! The Kubernetes and OpenBao operations that only a repair needs.
 
-use std::fs::File;
+use std::{fs::File, time::Duration};
 
 use secrecy::SecretString;
 
@@ -9,7 +9,7 @@ use crate::model::{
     fact::Fact,
     names::{PodName, PodRef},
     record::RunRecord,
-    repair::{ClaimState, FileOperation, Marker, Repair, SealKey, Volume},
+    repair::{Claim, FileOperation, Marker, Repair, SealKey, Volume},
     server_details::ServerDetails,
     workload::Pod,
 };
@@ -41,7 +41,12 @@ pub(crate) struct HelperTask<'a> {
     pub(crate) operation: &'a FileOperation,
     /// The helper pod's image. `None` selects the image of the StatefulSet's pod template.
     pub(crate) image: Option<&'a str>,
+    /// The SELinux level of the running server, if it has one.
+    pub(crate) selinux_level: Option<&'a str>,
 }
+
+/// How long a helper pod may take to start. One that starts later does nothing.
+pub(crate) const HELPER_START: Duration = Duration::from_secs(120);
 
 pub(crate) enum HelperState {
     /// The helper has not started, for this reason.
@@ -77,12 +82,18 @@ pub(crate) trait RepairKube {
     /// would initialize a new cluster.
     async fn has_self_init(&self) -> Result<bool, PortError>;
 
-    async fn hide_self_init(&self) -> Result<(), PortError>;
+    async fn hide_self_init(&self, mode: WriteMode) -> Result<(), PortError>;
 
     async fn show_self_init(&self) -> Result<(), PortError>;
 
-    /// Returns the state of a PersistentVolumeClaim, or `None` if it does not exist.
-    async fn claim_state(&self, claim: &str) -> Result<Option<ClaimState>, PortError>;
+    /// Returns a PersistentVolumeClaim, or `None` if it does not exist.
+    async fn claim(&self, name: &str) -> Result<Option<Claim>, PortError>;
+
+    /// Performs [`FileOperation::Inspect`] in the server's running container, and returns its output.
+    async fn inspect_in_server(&self, volume: &Volume) -> Result<String, PortError>;
+
+    /// Returns the security label of the processes in a server's running container.
+    async fn process_label(&self, server: &PodName) -> Result<String, PortError>;
 
     /// Creates the helper pod of a server, on that server's node.
     async fn start_helper(&self, task: &HelperTask<'_>, mode: WriteMode) -> Result<(), PortError>;
@@ -123,6 +134,12 @@ pub(crate) trait RepairNodes {
 
     /// Initializes and unseals an empty server.
     async fn initialize(&self, pod: &Pod) -> Result<TemporaryRoot, PortError>;
+
+    /// Returns the number of unseal or recovery keys that a server reports.
+    async fn key_shares(&self, pod: &Pod) -> Result<u32, PortError>;
+
+    /// Sends a request of this size that changes nothing, so that its duration can be measured.
+    async fn send_padding(&self, pod: &Pod, bytes: u32) -> Result<(), PortError>;
 
     async fn create_marker(
         &self,

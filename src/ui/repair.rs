@@ -14,7 +14,10 @@ use super::{
     style::{Look, Tone},
     table, wording,
 };
-use crate::model::repair::{Event, Report};
+use crate::model::{
+    record::SnapshotRecord,
+    repair::{Event, Report},
+};
 
 /// Writes a table of the servers' states, then the planned steps and the warnings.
 pub(crate) fn plan(
@@ -179,19 +182,25 @@ fn success(
             result.message.as_deref().unwrap_or_default()
         )
     )?;
+    outcome::section(out, look, "Not checked", Tone::Normal, &report.unchecked)?;
     kept(out, look, report)?;
     Steps::of(&result.next_steps, []).section(out, look, "Next")
 }
 
 fn kept(out: &mut dyn Write, look: Look, report: &Report) -> io::Result<()> {
-    let backup = report.backup.iter().map(|it| {
+    let describe = |it: &SnapshotRecord| {
         format!(
             "{}: a snapshot at Raft index {}, {}",
             it.file,
             it.index,
             wording::bytes(it.bytes)
         )
-    });
+    };
+    let later = report
+        .later_backups
+        .iter()
+        .map(|it| format!("{}, from before a repeated upload", describe(it)));
+    let backup = report.backup.iter().map(describe).chain(later);
     let files = report
         .set_aside
         .iter()

@@ -54,6 +54,8 @@ pub(crate) fn report(repair: Option<&Repair>, before: &View) -> Report {
         steps: steps.collect(),
         set_aside: kept(repair),
         backup: repair.backup.clone(),
+        later_backups: repair.later_backups.clone(),
+        unchecked: Vec::new(),
     }
 }
 
@@ -73,7 +75,7 @@ fn kept(repair: &Repair) -> Vec<SetAside> {
         };
         let volume = repair
             .volume(pod)
-            .filter(|it| it.has_data || !suffix.is_empty());
+            .filter(|it| it.has_data || !suffix.is_empty() && it.claim_uid.is_some());
         let found = volume.map(|it| SetAside {
             pod: pod.clone(),
             claim: it.claim.clone(),
@@ -91,6 +93,21 @@ fn kept(repair: &Repair) -> Vec<SetAside> {
         );
     }
     all
+}
+
+/// The servers that a cancellation has left blocked.
+fn left_out(repair: &Repair) -> impl Iterator<Item = &PodName> {
+    let volumes = repair.volumes.iter().filter(|volume| {
+        let steps = repair
+            .completed()
+            .filter(|it| it.changes_files_of() == Some(&volume.pod));
+        match steps.last() {
+            Some(Step::SetAside { .. } | Step::Discard { .. }) => true,
+            Some(Step::PutBack { .. }) => !volume.has_data,
+            _ => false,
+        }
+    });
+    volumes.map(|it| &it.pod)
 }
 
 /// The message and the next steps of a repair whose steps are all complete.
@@ -116,12 +133,16 @@ pub(crate) fn after_success(
     };
     match (&repair.goal, &repair.backup) {
         (Goal::Restore { method: Method::Reinitialize, .. }, _) => {
-            for volume in repair.volumes.iter().filter(|it| it.has_data) {
+            // A swap on only some servers would leave two clusters.
+            let can_return = repair.volumes.iter().all(|it| it.has_data);
+            for volume in repair.volumes.iter().filter(|_| can_return) {
                 let pod = &volume.pod;
                 let swap = exec(pod).words("sh -c").arg(SWAP).arg("sh").arg(&volume.path).arg(repair.directory());
                 steps.push(NextStep::run(format!("Only to return to the old data, swap the files of {pod}"), swap));
             }
-            steps.push(NextStep::note("After swapping the files of all servers, set the old image again, and delete all pods together"));
+            let old = repair.image.as_ref().filter(|_| repair.pins.as_ref().is_none_or(|it| it.image != repair.image));
+            let image = old.map(|it| format!("set the image {it} again, and ")).unwrap_or_default();
+            steps.extend(can_return.then(|| NextStep::note(format!("After swapping the files of all servers, {image}delete all pods together"))));
         }
         (Goal::Restore { seal, .. }, Some(backup)) => {
             let goal = Goal::Restore { sha256: String::new(), method: Method::Running, seal: *seal };
@@ -132,8 +153,11 @@ pub(crate) fn after_success(
             steps.push(NextStep::run(description, goal.command(cluster, &backup.file)));
         }
         (Goal::Cancel, _) => {
-            let blocked = "A server whose log says that vault.db is a directory is still blocked. Start another repair for it, with --accept-data-loss";
-            steps.extend((!kept.is_empty()).then(|| NextStep::note(blocked)));
+            for pod in left_out(repair) {
+                // The leader may no longer list the server, whose data is already set aside.
+                let command = Goal::Member { pod: pod.clone() }.command(cluster, "").arg("--accept-data-loss");
+                steps.push(NextStep::run(format!("{pod} is still blocked. If the cluster has a leader, give it the leader's data"), command));
+            }
             steps.push(NextStep::run("To see the state of the cluster", Command::baoctl("status", cluster)));
             // Do not suggest removing the data that was set aside: it can be the only copy.
             return (message, steps);

@@ -1,85 +1,213 @@
 //! The plan of `repair cancel`.
 
-use super::{Plan, View, joined};
+use super::{Plan, View, checks, joined, pins, temporary};
 use crate::{
     decide::run_choice::Refusal,
     model::{
         names::PodName,
-        repair::{Goal, Repair, Step},
+        repair::{Goal, Repair, Request, Restart, Step},
+        workload::Workload,
     },
 };
 
-/// Plans the cancellation of the repair `stored`. The plan puts the old data back, unless the
-/// cluster may have continued without that data. The plan deletes running pods only if it cancels a
-/// restore that had already begun to replace the pods.
-pub(super) fn cancellation(stored: &Repair, view: &View) -> Result<Plan, Refusal> {
-    let reached = |is_it: fn(&Step) -> bool| stored.reached().any(is_it);
-    let blocked = stored.reached().filter_map(|step| match step {
+/// Plans or continues the cancellation of the repair `stored`. The plan puts the old data back,
+/// unless the cluster has continued without that data.
+pub(super) fn cancellation(
+    request: &Request,
+    stored: &Repair,
+    set: &Workload,
+    view: &View,
+) -> Result<Plan, Refusal> {
+    let mut warnings = Vec::new();
+    let repair = if stored.goal == Goal::Cancel {
+        stored.clone()
+    } else {
+        let mut steps = undo(stored, view, &mut warnings);
+        if stored.steps.contains(&Step::HideSelfInit) {
+            steps.push(Step::ShowSelfInit);
+        }
+        // Keep the old steps in the record, because they show where data was set aside.
+        let interrupted = stored.step().filter(|it| {
+            matches!(
+                it,
+                Step::SetAside { .. }
+                    | Step::Recover { .. }
+                    | Step::Lead {
+                        restart: Restart::After(_) | Restart::NotNeeded,
+                        ..
+                    }
+            )
+        });
+        let kept: Vec<Step> = stored.completed().chain(interrupted).cloned().collect();
+        Repair {
+            goal: Goal::Cancel,
+            cancelled: Some(stored.goal.clone()),
+            done: kept.len(),
+            steps: [kept, steps].concat(),
+            replacing: None,
+            ..stored.clone()
+        }
+    };
+    let is_stopping = repair
+        .remaining()
+        .any(|it| matches!(it, Step::Replace { .. }));
+    for step in repair.remaining() {
+        match step {
+            Step::PutBack { pod } if is_stopping || !keeps_running(pod, view) => {
+                may_start(&repair, set, view)?;
+            }
+            Step::Reload { .. } if !request.options.skips_unreachable => {
+                may_reload(&repair, set, view)?;
+            }
+            _ => {}
+        }
+    }
+    Ok(Plan { repair, warnings })
+}
+
+fn undo(stored: &Repair, view: &View, warnings: &mut Vec<String>) -> Vec<Step> {
+    let blocked = set_aside(stored);
+    if let Some(Step::Recover { pod, .. } | Step::Lead { pod, .. }) = stored.step() {
+        warnings.push(format!(
+            "The other servers get their data back only if {pod} cannot have read peers.json"
+        ));
+        return vec![Step::Withdraw { pod: pod.clone() }];
+    }
+    let Some(first) = blocked.first() else {
+        return after_upload(stored, view, warnings);
+    };
+    let has_led = stored.completed().any(|it| matches!(it, Step::Lead { .. }));
+    if stored.has_reinitialized() || has_led || is_removed(stored, view) {
+        warnings.push(format!(
+            "The old data of {} stays set aside, because the cluster has continued without it",
+            joined(&blocked)
+        ));
+        // A server whose files were just moved must not keep running on them.
+        return match (stored.completed().last(), stored.step()) {
+            (_, Some(Step::Discard { pod })) => temporary::discards(vec![pod.clone()]),
+            (Some(Step::Discard { pod }), _) => vec![Step::replace(pod)],
+            _ => Vec::new(),
+        };
+    }
+    let mut steps = Vec::new();
+    if stored
+        .reached()
+        .any(|it| matches!(it, Step::Unblock { .. }))
+    {
+        let has_started =
+            |pod: &&PodName| *pod == first || view.responds(pod) || stored.was_never_blocked(pod);
+        steps = temporary::discards(blocked.iter().filter(has_started).cloned().collect());
+    }
+    steps.extend(put_back(stored));
+    steps
+}
+
+/// The servers whose data the repair has set aside, or has begun to.
+fn set_aside(repair: &Repair) -> Vec<PodName> {
+    let pods = repair.reached().filter_map(|step| match step {
         Step::SetAside { pod } => Some(pod.clone()),
         _ => None,
     });
-    let blocked: Vec<PodName> = blocked.collect();
-    let (mut steps, mut warnings) = (Vec::new(), Vec::new());
-    if stored.has_reinitialized()
-        || reached(|it| matches!(it, Step::RemovePeer { .. } | Step::Recover { .. }))
-    {
-        let has_led = stored.completed().any(|it| matches!(it, Step::Lead { .. }));
-        steps.extend(stored.reached().find_map(|step| match step {
-            Step::Recover { pod, .. } if !has_led => Some(Step::Withdraw { pod: pod.clone() }),
-            _ => None,
-        }));
-        warnings.push(format!(
-            "The old data of {} stays set aside, because the cluster may have continued without it",
-            joined(&blocked)
-        ));
-    } else if let Some(first) = blocked.first() {
-        if matches!(stored.goal, Goal::Restore { .. })
-            && reached(|it| matches!(it, Step::Replace { .. }))
-        {
-            let template = view
-                .observed
-                .voters
-                .known()
-                .and_then(|it| it.image.as_ref());
-            if let Some(image) = stored.image.as_ref().filter(|it| Some(*it) != template) {
-                let why = format!(
-                    "the old data was written by {image}, which the pod template no longer has"
-                );
-                return Err(
-                    Refusal::new(why).hint("Set that image again, then repeat this command")
-                );
-            }
-            if reached(|it| matches!(it, Step::Unblock { .. })) {
-                steps.push(Step::Discard { pod: first.clone() });
-            }
-            // Recreate the pods from the template, because they may still have the image that was
-            // set for the restore.
-            steps.push(Step::Replace {
-                pods: blocked.clone(),
-            });
+    pods.collect()
+}
+
+fn put_back(repair: &Repair) -> Vec<Step> {
+    let pods = set_aside(repair);
+    let mut steps = Vec::new();
+    for pod in &pods {
+        steps.push(Step::PutBack { pod: pod.clone() });
+        // In a new release, this server had no volume yet. It must be able to start empty later.
+        if repair.reinitializes() && repair.volume(pod).is_some_and(|it| !it.has_data) {
+            steps.push(Step::Unblock { pod: pod.clone() });
         }
-        steps.extend(blocked.iter().map(|pod| Step::PutBack { pod: pod.clone() }));
-        steps.push(Step::Revive { pods: blocked });
-    } else if stored.marker.is_some() {
-        warnings.push(
-            "The snapshot may have been restored. Standbys then grant access by the old policies until you restart them".to_owned(),
-        );
     }
-    if stored.steps.contains(&Step::HideSelfInit) {
-        steps.push(Step::ShowSelfInit);
+    steps.push(Step::Revive { pods });
+    steps
+}
+
+/// Whether the member is known to have left the Raft configuration. In doubt it gets its data back:
+/// a removed server cannot win an election, but a blocked voter can cost the quorum.
+fn is_removed(stored: &Repair, view: &View) -> bool {
+    match stored.step() {
+        Some(Step::RemovePeer { pod }) => view.list().is_some() && view.peer(pod).is_none(),
+        _ => stored
+            .completed()
+            .any(|it| matches!(it, Step::RemovePeer { .. })),
     }
-    // Keep the old steps in the record, because they show where data was set aside.
-    let interrupted = stored
-        .step()
-        .filter(|it| matches!(it, Step::SetAside { .. } | Step::Recover { .. }));
-    let kept: Vec<Step> = stored.completed().chain(interrupted).cloned().collect();
-    let repair = Repair {
-        goal: Goal::Cancel,
-        done: kept.len(),
-        steps: [kept, steps].concat(),
-        replacing: None,
-        marker: None,
-        ..stored.clone()
-    };
-    Ok(Plan { repair, warnings })
+}
+
+/// Returns the record to continue with if the survivor had not read the withdrawn `peers.json`.
+pub(crate) fn after_withdrawal(repair: &Repair) -> Repair {
+    // A survivor that was told to restart can be reading the file while it is withdrawn.
+    let may_be_reading =
+        repair.cancelled.is_none() || repair.completed().any(|it| matches!(it, Step::Lead { .. }));
+    let mut next = repair.clone();
+    if !may_be_reading {
+        let after = repair.done + 1;
+        next.steps.splice(after..after, put_back(repair));
+    }
+    next
+}
+
+/// The steps that make all servers serve the same data after an upload that may have been applied.
+fn after_upload(stored: &Repair, view: &View, warnings: &mut Vec<String>) -> Vec<Step> {
+    if stored.marker.is_none() && !stored.has_uploaded() {
+        return Vec::new();
+    }
+    let leader = view.leader().map(|it| &it.pod.name);
+    let is_repeated = stored
+        .steps
+        .iter()
+        .filter(|it| **it == Step::Upload)
+        .count()
+        > 1;
+    if leader.and_then(|it| view.has_marker(it)) == Some(true) && !is_repeated {
+        return vec![Step::Compare];
+    }
+    warnings.push("The snapshot may have been restored, and cancelling does not undo that. A standby grants access by the old policies until it restarts".to_owned());
+    let is_restart_ahead = stored
+        .remaining()
+        .any(|it| matches!(it, Step::RollingRestart | Step::Replace { .. }));
+    let pods = view
+        .observed
+        .workloads()
+        .flat_map(|set| &set.pods)
+        .map(|it| &it.pod);
+    let mut stale: Vec<PodName> = pods
+        .filter(|pod| {
+            is_restart_ahead
+                && stored
+                    .replacing
+                    .as_ref()
+                    .is_none_or(|old| old.contains(pod))
+        })
+        .map(|pod| pod.name.clone())
+        .collect();
+    stale.sort_by_key(|pod| Some(pod) == leader);
+    let reloads = stale.into_iter().map(|pod| Step::Reload {
+        pod,
+        restart: Restart::Undecided,
+    });
+    reloads.chain([Step::Compare]).collect()
+}
+
+/// Whether a server still runs on the files that were set aside, and so needs no start.
+pub(super) fn keeps_running(pod: &PodName, view: &View) -> bool {
+    view.responds(pod) && view.observed.pod(pod).is_some_and(|it| !it.terminating)
+}
+
+/// Refuses to start a server on its old data with another version or Raft path.
+pub(super) fn may_start(repair: &Repair, set: &Workload, view: &View) -> Result<(), Refusal> {
+    if repair.reinitializes() {
+        pins::image(repair.image.as_ref(), set, view)?;
+    } else if !checks::belongs_to_upgrade(set.image.as_ref(), set, view) {
+        pins::image(pins::expected_image(repair, view), set, view)?;
+    }
+    pins::paths(repair, view)
+}
+
+/// Refuses to restart a container whose configuration has changed. Its image cannot change.
+pub(super) fn may_reload(repair: &Repair, set: &Workload, view: &View) -> Result<(), Refusal> {
+    pins::paths(repair, view)?;
+    pins::seal(repair, set, view)
 }

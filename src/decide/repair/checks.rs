@@ -12,9 +12,7 @@ use crate::{
         command::Command,
         fact::Fact,
         names::PodName,
-        repair::{
-            ClaimState, Contents, Goal, Method, Repair, Request, SealKey, Step, Usage, Volume,
-        },
+        repair::{ClaimState, Contents, Goal, Method, Repair, Request, SealKey, Step, Volume},
         server_config::{SHAMIR, Server},
         storage::Backing,
         survey::Login,
@@ -23,9 +21,19 @@ use crate::{
     },
 };
 
-/// The minimum free space on a volume. An empty server creates two files of 16 MiB, and needs space
-/// to receive a snapshot.
-const LEAST_FREE_KIB: u64 = 64 << 10;
+/// The seals whose type a snapshot records under the same name as the configuration. A plugin can
+/// have any name.
+const KNOWN_SEALS: [&str; 9] = [
+    "static",
+    "transit",
+    "awskms",
+    "azurekeyvault",
+    "gcpckms",
+    "alicloudkms",
+    "ocikms",
+    "pkcs11",
+    "kmip",
+];
 
 /// Refuses a cluster that cannot be repaired now: it does not use Raft, another operation is
 /// changing it, or part of its state is unknown.
@@ -114,6 +122,7 @@ pub(super) fn volume(pod: &PodName, view: &View) -> Result<Volume, Refusal> {
         Backing::Claim(claim) if !is_split => Ok(Volume {
             pod: pod.clone(),
             claim,
+            claim_uid: None,
             directory: location.directory,
             path: location.path,
             node_id: (view.peer(pod).map(|peer| peer.id.clone()))
@@ -137,6 +146,18 @@ pub(super) fn starts_empty(pod: &PodName, view: &View, request: &Request) -> Res
     {
         return Err(initializes_itself(pod));
     }
+    let mut scripts = view
+        .details(pod)
+        .into_iter()
+        .flat_map(|it| &it.next.scripts);
+    if let Some(script) = scripts.find(|it| it.initializes && !request.options.allows_init_script) {
+        return Err(Refusal::new(format!(
+            "{} initializes empty servers, so it could create a new cluster on {pod} and overwrite stored unseal keys",
+            script.place
+        ))
+        .hint("Remove it from the pod template until the repair is complete. No pod needs a restart")
+        .hint("If it cannot initialize this server, pass --allow-init-script"));
+    }
     if let Fact::Unknown(why) = &view.has_self_init {
         return Err(Refusal::new(format!(
             "cannot read the operator's initialize stanzas: {why}"
@@ -148,6 +169,21 @@ pub(super) fn starts_empty(pod: &PodName, view: &View, request: &Request) -> Res
         ))
         .hint("Check the rest of the configuration yourself, then pass --allow-unread-config")),
         _ => Ok(()),
+    }
+}
+
+/// The warning about automation that could initialize this server once it is empty.
+pub(super) fn init_warning(pod: &PodName, view: &View) -> String {
+    let scripts = view
+        .details(pod)
+        .into_iter()
+        .flat_map(|it| &it.next.scripts);
+    let places: Vec<&str> = scripts.map(|it| it.place.as_str()).collect();
+    let warning = "If a job initializes empty servers, suspend it and copy the keys that it stored, because it could overwrite them";
+    if places.is_empty() {
+        warning.to_owned()
+    } else {
+        format!("{warning}. Also check {}", places.join(", "))
     }
 }
 
@@ -198,8 +234,15 @@ pub(super) fn rejoins(
     set: &Workload,
     view: &View,
 ) -> Result<(), Refusal> {
-    let next = next_image(pod, set);
-    let is_upgrading = if let Some(run) = view.observed.recorded_run() {
+    if belongs_to_upgrade(next_image(pod, set), set, view) {
+        Ok(())
+    } else {
+        keeps_image(pod, reference, set)
+    }
+}
+
+pub(super) fn belongs_to_upgrade(next: Option<&String>, set: &Workload, view: &View) -> bool {
+    if let Some(run) = view.observed.recorded_run() {
         let images = [
             Some(&run.target.image),
             run.target.admitted_image.as_ref(),
@@ -210,11 +253,6 @@ pub(super) fn rejoins(
         let cluster = view.observed.cluster.known();
         cluster.is_some_and(|it| it.operator_upgrade().is_some())
             && set.pods.iter().any(|it| it.image.as_ref() == next)
-    };
-    if is_upgrading {
-        Ok(())
-    } else {
-        keeps_image(pod, reference, set)
     }
 }
 
@@ -262,15 +300,14 @@ pub(super) fn snapshot_fits(
 ) -> Result<(), Refusal> {
     let version = next_version(set, view);
     version.map_or(Ok(()), |version| version_fits(&version, contents))?;
-    // Compare only whether each seal is Shamir: the snapshot can name a plugin's seal differently
-    // from the configuration.
+    let differ = |a: &str, b: &str| {
+        a != b && ([a, b].contains(&SHAMIR) || [a, b].iter().all(|it| KNOWN_SEALS.contains(it)))
+    };
     match (server(pod, view)?.next_seal(), contents.seal.as_deref()) {
-        (Some(next), Some(stored)) if (next == SHAMIR) != (stored == SHAMIR) => {
-            Err(Refusal::new(format!(
-                "the snapshot needs a {stored} seal, but {pod} would restart with a {next} seal"
-            ))
-            .hint("Configure the snapshot's seal in the pod template first"))
-        }
+        (Some(next), Some(stored)) if differ(next, stored) => Err(Refusal::new(format!(
+            "the snapshot needs a {stored} seal, but {pod} would restart with a {next} seal"
+        ))
+        .hint("Configure the snapshot's seal in the pod template first")),
         _ => Ok(()),
     }
 }
@@ -286,7 +323,7 @@ pub(super) fn keeps_seal(pod: &PodName, view: &View) -> Result<(), Refusal> {
             format!("{pod} would restart with other settings of its seal"),
         )
         .hint(
-            "Undo that change. If the snapshot needs the new settings, pass --different-seal-key",
+            "Undo that change. To restore a snapshot that needs the new settings, pass --different-seal-key",
         )),
         _ => Ok(()),
     }
@@ -308,25 +345,6 @@ pub(crate) fn check_claim(volume: &Volume, state: Option<ClaimState>) -> Result<
     }
 }
 
-/// Refuses a volume that cannot hold new files beside the old ones. `least_kib` is a lower bound
-/// for the size of the new data.
-pub(crate) fn check_room(volume: &Volume, usage: &Usage, least_kib: u64) -> Result<(), Refusal> {
-    let needed = usage.used_kib.max(least_kib).max(LEAST_FREE_KIB);
-    if usage.free_kib >= needed {
-        return Ok(());
-    }
-    Err(Refusal::new(format!(
-        "claim {} has {} MiB free, and needs {} MiB to keep the old data beside the new",
-        volume.claim,
-        usage.free_kib >> 10,
-        needed.div_ceil(1024),
-    ))
-    .hint(format!(
-        "Expand the volume, or remove the baoctl-* directories of earlier repairs from {}",
-        volume.path
-    )))
-}
-
 /// The paths that the token must be able to use, each with its capability.
 pub(crate) fn token_paths(repair: &Repair) -> Vec<(&'static str, &'static str)> {
     const SNAPSHOT: &str = "sys/storage/raft/snapshot";
@@ -338,7 +356,7 @@ pub(crate) fn token_paths(repair: &Repair) -> Vec<(&'static str, &'static str)> 
         } => "sys/storage/raft/snapshot-force",
         _ => SNAPSHOT,
     };
-    let paths = repair.steps.iter().flat_map(|step| match step {
+    let paths = repair.remaining().flat_map(|step| match step {
         Step::RemovePeer { .. } => vec![("sys/storage/raft/remove-peer", "update")],
         Step::Save => vec![(SNAPSHOT, "read")],
         Step::Upload => vec![(upload, "update"), ("sys/wrapping/wrap", "update")],

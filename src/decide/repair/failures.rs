@@ -43,7 +43,7 @@ impl Refusal {
                  pass --different-seal-key. Without it, the cluster would stay sealed",
             )
         } else {
-            refusal.hint("A listener ends an upload after its http_read_timeout, 30 s by default. The server also needs temporary space for the snapshot")
+            refusal.hint("A listener ends an upload after its http_read_timeout, 30 s by default. Raise it, or run baoctl closer to the cluster. The server also needs temporary space for the snapshot")
         }
     }
 

@@ -4,8 +4,14 @@ mod advice;
 mod cancel;
 mod checks;
 mod failures;
+mod limits;
+mod loss;
 mod next;
+mod pins;
 mod plan;
+mod resume;
+mod survivor;
+mod temporary;
 #[cfg(test)]
 mod tests;
 
@@ -13,11 +19,16 @@ use std::collections::BTreeMap;
 
 pub(crate) use self::{
     advice::{after_success, report, to_continue},
-    checks::{check_claim, check_room, check_token, token_paths},
+    cancel::after_withdrawal,
+    checks::{check_claim, check_token, token_paths},
+    limits::{check_room, check_upload},
     next::{Act, Attempt, Decision, Memory, next},
-    plan::{Plan, kept_cluster, plan, survivor_choice},
+    plan::{Plan, kept_cluster, plan},
+    resume::continues,
+    survivor::{check_standstill, survivor_choice},
+    temporary::containment,
 };
-use super::facts::leadership;
+use super::facts::{leadership, unreached};
 use crate::model::{
     assessment::{Assessment, ProblemId},
     fact::Fact,
@@ -25,6 +36,7 @@ use crate::model::{
     node::{Health, NodeView},
     observation::Observation,
     raft::{Membership, Peer},
+    repair::Claim,
     server_config::Server,
     server_details::ServerDetails,
     workload::{Pod, Workload},
@@ -48,11 +60,15 @@ pub(crate) struct View {
     /// empty server creates a new cluster.
     pub(crate) has_self_init: Fact<bool>,
     /// The Raft members, if the leader did not return them. They come from the leader's log or, if
-    /// there is no leader, from the server whose data `repair quorum` keeps.
+    /// there is no leader, from a server whose data the repair keeps.
     pub(crate) other_list: Option<Membership>,
     /// Whether each unsealed server still has the marker, a token that the repair creates before a
     /// restore. A server without it has applied the snapshot.
     pub(crate) markers: BTreeMap<PodName, Fact<bool>>,
+    /// The claim of each of the recorded repair's volumes, or `None` if it does not exist.
+    pub(crate) claims: BTreeMap<PodName, Fact<Option<Claim>>>,
+    /// The number of key shares that each server reports, while a temporary cluster can exist.
+    pub(crate) shares: BTreeMap<PodName, u32>,
 }
 
 impl View {
@@ -64,6 +80,26 @@ impl View {
 
     fn health(&self, pod: &PodName) -> Option<&Health> {
         self.observed.node(pod)?.health.known()
+    }
+
+    /// Whether a server of any cluster responds.
+    pub(crate) fn responds(&self, pod: &PodName) -> bool {
+        self.health(pod).is_some() || self.foreign.contains(pod)
+    }
+
+    /// Whether a server may be running although it does not respond.
+    pub(crate) fn is_unreached(&self, name: &PodName) -> bool {
+        let pod = self.observed.pod(name).filter(|_| !self.responds(name));
+        pod.is_some_and(|it| unreached::may_run(it, &self.observed))
+    }
+
+    /// Whether a server reports that it has the marker. An expired marker is also absent.
+    fn has_marker(&self, pod: &PodName) -> Option<bool> {
+        self.markers.get(pod)?.known().copied()
+    }
+
+    fn claim(&self, pod: &PodName) -> Option<&Claim> {
+        self.claims.get(pod)?.known()?.as_ref()
     }
 
     fn index(&self, pod: &PodName) -> Option<u64> {

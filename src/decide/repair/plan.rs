@@ -1,6 +1,6 @@
 //! Whether a repair may start, and its steps.
 
-use super::{View, cancel::cancellation, checks, joined};
+use super::{View, checks, joined, limits, loss::Loss, pins, resume, survivor};
 use crate::{
     decide::{
         assessment::has_data_of,
@@ -12,7 +12,7 @@ use crate::{
         assessment::{Assessment, ProblemId, Server},
         cluster::Cluster,
         command::Command,
-        names::{ClusterRef, PodName},
+        names::PodName,
         observation::Observation,
         raft::{Membership, quorum},
         repair::{Goal, Method, Repair, Request, Restart, SealKey, Step, Volume},
@@ -72,26 +72,19 @@ pub(crate) fn plan(
         .cluster
         .known()
         .ok_or_else(|| unknown(observed.cluster.unknown()))?;
-    match stored {
-        Some(stored) if continues(stored, &request.goal) => {
-            let repair = Repair {
-                goal: request.goal.clone(),
-                ..stored.clone()
-            };
-            return Ok(Plan {
-                repair,
-                warnings: Vec::new(),
-            });
-        }
-        Some(stored) if request.goal == Goal::Cancel => return cancellation(stored, view),
-        Some(stored) => return Err(Refusal::unfinished(stored, &cluster.reference)),
-        None => {}
-    }
     let set = observed
         .voters
         .known()
         .ok_or_else(|| unknown(observed.voters.unknown()))?;
-    checks::cluster(cluster, view)?;
+    match stored {
+        Some(stored)
+            if request.goal == Goal::Cancel || resume::continues(stored, &request.goal) =>
+        {
+            return resume::resumption(request, stored, cluster, set, view);
+        }
+        Some(stored) => return Err(Refusal::unfinished(stored, &cluster.reference)),
+        None => checks::cluster(cluster, view)?,
+    }
     let mut draft = Draft {
         request,
         view,
@@ -139,6 +132,13 @@ pub(crate) fn plan(
         paused_before: cluster.spec.paused,
         cluster_id,
         image: (view.leader().or_else(newest)).and_then(|it| it.image.clone()),
+        cancelled: None,
+        pins: Some(pins::current(&request.id, set, view)),
+        temporary_shares: None,
+        survivor_index: match &request.goal {
+            Goal::Quorum { survivor, .. } => view.last_index(survivor),
+            _ => None,
+        },
         volumes: draft.volumes,
         steps,
         done: 0,
@@ -146,82 +146,59 @@ pub(crate) fn plan(
         marker: None,
         backup_name: request.options.backup.clone(),
         backup: None,
+        later_backups: Vec::new(),
     };
+    draft.warnings.extend(consequences(&repair, view));
     Ok(Plan {
         repair,
         warnings: draft.warnings,
     })
 }
 
-/// Whether `goal` continues the stored repair. The goals must be equal, except that the user may
-/// add or drop `--different-seal-key` until the snapshot is restored.
-fn continues(stored: &Repair, goal: &Goal) -> bool {
-    let is_restored = stored
-        .completed()
-        .any(|it| matches!(it, Step::Upload | Step::Bootstrap { .. }));
-    match (&stored.goal, goal) {
-        (Goal::Restore { sha256, method, .. }, Goal::Restore { seal, .. }) if !is_restored => {
-            *goal
-                == Goal::Restore {
-                    sha256: sha256.clone(),
-                    method: *method,
-                    seal: *seal,
-                }
+/// The warnings about the remaining steps. They are repeated whenever a repair is continued.
+pub(super) fn consequences(repair: &Repair, view: &View) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for step in repair.remaining() {
+        let warning = match step {
+            Step::Upload | Step::Bootstrap { .. } => "Everything written since the snapshot is lost. Tokens, policies, unseal keys and recovery keys return to \
+                 those of the snapshot, and OpenBao at once revokes its expired leases".to_owned(),
+            Step::Recover { pod, .. } => format!(
+                "Writes that {pod} has not received are lost, and writes in its log that were never committed take effect. \
+                 If your last backup is newer, restore that instead"
+            ),
+            Step::Unblock { pod } => checks::init_warning(pod, view),
+            _ => continue,
+        };
+        if !warnings.contains(&warning) {
+            warnings.push(warning);
         }
-        (stored, _) => stored == goal,
     }
+    warnings
 }
 
-/// Builds the error for `repair quorum` without `--survivor`, the flag that names the server whose
-/// data is kept. The error suggests a suitable server if there is one, but baoctl leaves the choice
-/// to the user.
-pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
-    let status = Command::baoctl("status", cluster);
-    let mut leaders = leadership::claimants(&view.observed).map(|it| &it.pod.name);
-    if let Some(leader) = leaders.find(|it| view.condition(it) != Some(ProblemId::SeveralClusters))
-    {
-        let member = Command::baoctl("repair member", cluster).arg("POD");
-        return Refusal::new(format!("{leader} is the leader, so quorum is not lost"))
-            .run("To see the problems", status)
-            .run("To replace a server that is down", member);
-    }
-    let voters: Vec<PodName> = view.observed.possible_voters().collect();
-    let candidates = voters.iter().filter(|pod| {
-        view.index(pod).is_some() && view.condition(pod) != Some(ProblemId::SeveralClusters)
-    });
-    // Prefer the highest index. On a tie, prefer the oldest version that can still lead, which
-    // keeps a rollback possible.
-    let rank = |pod: &&PodName| {
-        let (observed, version) = (
-            &view.observed,
-            view.health(pod).and_then(|it| it.version.as_ref()),
-        );
-        let newer = observed
-            .recorded_run()
-            .zip(version)
-            .and_then(|(run, it)| irreversible::shut_by(it, run, observed));
-        (
-            (view.index(pod), view.last_index(pod)),
-            newer.is_none(),
-            std::cmp::Reverse(version),
-        )
+/// The steps of a restore into running servers.
+pub(super) fn upload_steps(leader: &PodName, view: &View) -> Vec<Step> {
+    let id = view.health(leader).and_then(|it| it.cluster_id.clone());
+    let replicate = Step::Replicate {
+        index: None,
+        previous_cluster_id: id.unwrap_or_default(),
     };
-    let Some(survivor) = candidates.max_by_key(rank).cloned() else {
-        let restore = Command::baoctl("restore", cluster).words("FILE --reinitialize");
-        return Refusal::new("no server is unsealed, so none can be the survivor")
-            .run(
-                "Unseal the servers that have data. To see the problems",
-                status,
-            )
-            .run("If no server has data, restore a snapshot", restore);
-    };
-    let description = format!(
-        "{survivor} has the highest index. To continue with its data, and set that of the others aside"
-    );
-    let lost = voters.into_iter().filter(|pod| *pod != survivor).collect();
-    Refusal::usage("name the survivor with --survivor, and the other voters with --lost")
-        .hint("Recover only if the other voters cannot return. A former leader can have the highest index and still lack writes")
-        .run(description, Goal::Quorum { survivor, lost }.command(cluster, ""))
+    vec![
+        Step::Save,
+        Step::Upload,
+        replicate,
+        Step::RollingRestart,
+        Step::Verify,
+    ]
+}
+
+/// The steps that empty a server again, because it cannot join with the files that it has created.
+pub(super) fn rejoin(pod: &PodName) -> [Step; 3] {
+    [
+        Step::Discard { pod: pod.clone() },
+        Step::replace(pod),
+        Step::Unblock { pod: pod.clone() },
+    ]
 }
 
 struct Draft<'a> {
@@ -273,7 +250,7 @@ impl<'a> Draft<'a> {
     /// aside. The pod is replaced first, which ends its restart backoff.
     fn rebuilds(&self, pod: &PodName) -> [Step; 3] {
         [
-            replace(pod),
+            Step::replace(pod),
             Step::Unblock { pod: pod.clone() },
             self.join(pod),
         ]
@@ -330,7 +307,7 @@ impl<'a> Draft<'a> {
         // nor join again in the meantime.
         Ok(vec![
             Step::SetAside { pod: name() },
-            replace(pod),
+            Step::replace(pod),
             Step::RemovePeer { pod: name() },
             Step::Unblock { pod: name() },
             self.join(pod),
@@ -366,15 +343,16 @@ impl<'a> Draft<'a> {
                     "To undo the unfinished upgrade, set the template's image to {stored} first"
                 )));
             }
-            self.warnings.push(format!(
-                "{why}. To return to {stored}, set that image first, and pass --reinitialize"
-            ));
+            // The operator rolls out a new image at once, and the old version cannot lead with the
+            // current data.
+            self.warnings.push(if self.cluster.chart.is_some() {
+                format!("{why}. To return to {stored}, set that image first, and pass --reinitialize")
+            } else {
+                format!("{why}. To return to {stored}, restore into a new cluster as docs/snapshots.md describes. Do not lower this cluster's version, because no server could lead")
+            });
         }
-        self.warnings.push(
-            "Everything written since the snapshot is lost. Tokens, policies, unseal keys and recovery keys return to \
-             those of the snapshot, and OpenBao at once revokes its expired leases"
-                .to_owned(),
-        );
+        self.warnings
+            .extend(limits::check_liveness(self.request, self.view)?);
         Ok(())
     }
 
@@ -388,30 +366,17 @@ impl<'a> Draft<'a> {
             self.status(why).hint(hint)
         })?;
         for pod in &pods {
-            checks::volume(pod, view)?;
-            checks::keeps_image(pod, leader, self.set).map_err(|it| {
-                it.hint("To return to an older version, pass --reinitialize instead")
+            self.volumes.push(checks::volume(pod, view)?);
+            checks::keeps_image(pod, leader, self.set).map_err(|it| match self.cluster.chart {
+                Some(_) => it.hint("To return to an older version, pass --reinitialize instead"),
+                None => it,
             })?;
             if seal == SealKey::Same {
                 checks::keeps_seal(pod, view)?;
             }
         }
         self.restores(&pods)?;
-        let health = view.health(&leader.pod.name);
-        let previous_cluster_id = health
-            .and_then(|it| it.cluster_id.clone())
-            .unwrap_or_default();
-        let replicate = Step::Replicate {
-            index: None,
-            previous_cluster_id,
-        };
-        Ok(vec![
-            Step::Save,
-            Step::Upload,
-            replicate,
-            Step::RollingRestart,
-            Step::Verify,
-        ])
+        Ok(upload_steps(&leader.pod.name, view))
     }
 
     fn reinitialize(&mut self) -> Result<Vec<Step>, Refusal> {
@@ -454,7 +419,7 @@ impl<'a> Draft<'a> {
             Step::Bootstrap { pod: name() },
             // Restart the server after the restore. Until it restarts, it uses the Raft TLS key of
             // the temporary cluster that `Bootstrap` initialized.
-            replace(first),
+            Step::replace(first),
             Step::Unseal { pod: name() },
         ]);
         steps.extend(others.iter().flat_map(|pod| self.rebuilds(pod)));
@@ -462,16 +427,11 @@ impl<'a> Draft<'a> {
         Ok(steps)
     }
 
-    /// The survivor's pod. Refuses if any server claims to be the leader, or if the survivor is
+    /// The survivor's pod. Refuses if the cluster may have a leader, or if the survivor is
     /// missing or not unsealed.
     fn survivor(&self, name: &PodName) -> Result<&'a Pod, Refusal> {
         let view = self.view;
-        if let Some(leader) = leadership::claimants(&view.observed).next() {
-            return Err(self.status(format!(
-                "{} is the leader, so quorum is not lost",
-                leader.pod.name
-            )));
-        }
+        survivor::check_lost(view).map_err(|it| self.status(it.message).steps(it.next_steps))?;
         let Some(pod) = view.observed.pod(name) else {
             let refusal = self.status(format!("pod {name} does not exist"));
             return Err(refusal.hint(
@@ -503,14 +463,11 @@ impl<'a> Draft<'a> {
         self.compare(name, &others)?;
         self.may_lead(survivor)?;
         self.volumes.push(checks::volume(name, view)?);
+        checks::keeps_seal(name, view)?;
         for pod in &others {
             checks::rejoins(pod, survivor, self.set, view)?;
             self.empties(pod)?;
         }
-        self.warnings.push(format!(
-            "Writes that {name} has not received are lost, and writes in its log that were never committed take effect. \
-             If your last backup is newer, restore that instead"
-        ));
         let address = raft_address(survivor, view).ok_or_else(|| {
             Refusal::new(format!("the Raft address of {name} is unknown")).hint(
                 "Pass a token from before the outage that can read sys/storage/raft/configuration",
@@ -577,58 +534,14 @@ impl<'a> Draft<'a> {
                 None,
             )?;
         }
-        // Applied entries are committed, so they count first. A longer log alone can hold either
-        // acknowledged writes or the uncommitted entries of a former leader.
-        let (applied, log_end) = (view.index(survivor), view.last_index(survivor));
-        for pod in lost {
-            let longer = view.last_index(pod).filter(|it| Some(*it) > log_end);
-            let ahead = match view.index(pod) {
-                other if other > applied => other,
-                other => longer.filter(|_| other == applied),
-            };
-            if let Some(ahead) = ahead {
-                let why = format!("{pod} is at Raft index {ahead}, ahead of {survivor}");
-                self.risk(why, Some(format!("Name {pod} as the survivor")))?;
-            } else if longer.is_some() {
-                let why = format!(
-                    "{pod} has applied less than {survivor} but has a longer log, so their logs \
-                     may have diverged"
-                );
-                self.risk(why, None)?;
-            } else if view.is_sealed(pod) {
-                let why = format!("{pod} is sealed, so it may be ahead of {survivor}");
-                self.risk(
-                    why,
-                    Some(format!(
-                        "Unseal {pod}, which can also bring the quorum back"
-                    )),
-                )?;
-            } else if view.index(pod).is_none() && view.condition(pod) != Some(ProblemId::Empty) {
-                self.warnings
-                    .push(format!("{pod} may hold writes that {survivor} lacks"));
-            }
+        for Loss { why, remedy, .. } in survivor::losses(survivor, lost, view) {
+            self.risk(why, remedy)?;
         }
-        let unsealed = 1 + lost.iter().filter(|pod| view.is_unsealed(pod)).count();
-        if unsealed >= quorum(lost.len() + 1) {
-            let why = format!(
-                "{unsealed} of {} voters are unsealed, which is enough for an election",
-                lost.len() + 1
-            );
-            self.risk(
-                why,
-                Some(
-                    "An election can take 20 seconds. If it takes longer, read the servers' logs"
-                        .to_owned(),
-                ),
-            )?;
+        for pod in lost.iter().filter(|pod| view.health(pod).is_none()) {
+            self.warnings
+                .push(format!("{pod} may hold writes that {survivor} lacks"));
         }
         Ok(())
-    }
-}
-
-fn replace(pod: &PodName) -> Step {
-    Step::Replace {
-        pods: vec![pod.clone()],
     }
 }
 

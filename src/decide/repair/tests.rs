@@ -1,5 +1,5 @@
-//! The refusals, and the decisions that a real cluster rarely needs. The real scenarios in
-//! `tests/real/scenarios/repair.py` and `restore_in_place.py` cover the normal course.
+//! The refusals and single decisions. Whole repairs run against the simulated cluster, and in the
+//! real scenarios.
 
 use std::time::Duration;
 
@@ -109,6 +109,7 @@ impl Case {
         let contents = Contents {
             version: "2.6.2".parse().ok(),
             seal: Some("static".to_owned()),
+            bytes: 1,
         };
         Self {
             world: Example::three("2.6.2"),
@@ -192,6 +193,8 @@ impl Case {
             has_self_init: Fact::Known(self.has_self_init),
             other_list: None,
             markers: self.markers.clone(),
+            claims: BTreeMap::new(),
+            shares: BTreeMap::new(),
         };
         (view, id)
     }
@@ -476,7 +479,9 @@ fn a_volume_needs_a_mountable_claim_and_room_and_a_token_needs_its_paths() {
     assert!(check_claim(volume, Some(ClaimState::Deleting)).is_err());
     assert!(check_claim(volume, Some(ClaimState::Exclusive)).is_err());
     assert_eq!(check_claim(volume, None), Ok(false));
-    let fits = |used_kib, least| {
+    let fits = |used_kib, restored_kib: u64| {
+        let mut case = reinitialize();
+        case.contents().bytes = restored_kib * 512;
         check_room(
             volume,
             &Usage {
@@ -484,7 +489,7 @@ fn a_volume_needs_a_mountable_claim_and_room_and_a_token_needs_its_paths() {
                 free_kib: 100_000,
                 node_id: None,
             },
-            least,
+            &case.request,
         )
         .is_ok()
     };
@@ -575,19 +580,29 @@ fn a_cancellation_restarts_only_servers_that_are_down() {
     ];
     assert_eq!(repair.steps[repair.done..], expected);
     repair.done += 2;
+    repair.volumes.iter_mut().for_each(|it| it.has_data = true);
+    repair.replacing = Some(
+        case.world
+            .voters()
+            .pods
+            .iter()
+            .map(|it| it.pod.clone())
+            .collect(),
+    );
     let down = vec![case.world.voters().pods[0].pod.clone()];
     assert_eq!(
         case.next(&repair, &Memory::default()),
-        Decision::Finish(Act::Delete(down))
+        Decision::Act(Act::Delete(down))
     );
 }
 
 #[test]
 fn data_is_put_back_only_until_the_cluster_has_continued_without_it() {
     type IsStep = fn(&Step) -> bool;
-    let rows: [(Setup, IsStep, bool); 5] = [
+    let rows: [(Setup, IsStep, bool); 6] = [
         (member, |it| matches!(it, Step::Replace { .. }), true),
-        (member, |it| matches!(it, Step::RemovePeer { .. }), false),
+        (member, |it| matches!(it, Step::RemovePeer { .. }), true),
+        (member, |it| matches!(it, Step::Unblock { .. }), false),
         (quorum, |it| matches!(it, Step::Recover { .. }), false),
         (reinitialize, |it| matches!(it, Step::Unseal { .. }), true),
         (reinitialize, |it| matches!(it, Step::Join { .. }), false),
@@ -595,6 +610,7 @@ fn data_is_put_back_only_until_the_cluster_has_continued_without_it() {
     for (case, step, is_put_back) in rows {
         let mut case = case();
         let stored = case.at(step);
+        case.request.options.accepts_data_loss = true;
         let mut repair = case.cancelled(&stored).expect("a plan");
         assert_eq!(
             repair
@@ -614,7 +630,7 @@ fn data_is_put_back_only_until_the_cluster_has_continued_without_it() {
     case.world.voters_mut().image = Some(image("2.5.5"));
     assert!(
         case.cancelled(&stored)
-            .is_err_and(|it| it.message.contains("was written by"))
+            .is_err_and(|it| it.message.contains("the data belongs to"))
     );
 }
 
@@ -622,6 +638,8 @@ fn marked(repair: Repair, seconds: u64) -> Repair {
     let marker = Marker {
         token: String::new(),
         expires: start() + Duration::from_secs(seconds),
+        pod: Some(pod(0)),
+        is_applied: false,
     };
     Repair {
         marker: Some(marker),
@@ -635,6 +653,7 @@ fn only_a_vanished_marker_proves_a_restore() {
     let upload = case.at(|it| *it == Step::Upload);
     let saved = Memory {
         has_saved: true,
+        has_marked: true,
         ..Memory::default()
     };
     let accepted = |age| Memory {
@@ -660,11 +679,19 @@ fn only_a_vanished_marker_proves_a_restore() {
     let again = case.next(&repair, &Memory::default());
     assert!(matches!(again, Decision::Store(it) if it.step() == Some(&Step::Save)));
     case.markers.insert(pod(0), Fact::Known(false));
-    assert_eq!(case.next(&repair, &Memory::default()), Decision::Done);
+    let applied = Box::new(repair.applied().advanced());
     assert_eq!(
-        case.next(&marked(upload, 0), &saved),
-        Decision::Act(Act::CreateMarker)
+        case.next(&repair, &Memory::default()),
+        Decision::Store(applied)
     );
+    let expired = marked(upload, 0);
+    assert!(
+        case.plan(Some(&expired))
+            .is_err_and(|it| it.message.contains("marker has expired"))
+    );
+    case.request.options.accepts_data_loss = true;
+    let again = case.plan(Some(&expired)).expect("a plan");
+    assert!(again.has_uploaded() && again.step() == Some(&Step::Save));
 
     let verify = Repair {
         done: repair.steps.len() - 1,

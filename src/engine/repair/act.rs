@@ -2,26 +2,22 @@
 
 use std::{path::Path, time::Duration};
 
-use super::{POLL, Repairer};
+use super::{Repairer, TRANSFER, helper::Job};
 use crate::{
-    decide::repair::{Act, View, check_claim},
+    decide::repair::{Act, Decision, Memory, View, after_withdrawal, next},
     engine::{Kube, lease::Ownership},
     model::{
         names::PodName,
-        repair::{Event, FileOperation, Goal, Repair, SealKey, Volume},
+        repair::{Event, FileOperation, Goal, Repair, SealKey},
         workload::Pod,
     },
     ports::{
         BaoNodes, Clock, PortError, WriteMode,
-        repair::{HelperState, HelperTask, RepairKube, RepairNodes, Signal, TemporaryRoot},
+        repair::{RepairKube, RepairNodes, Signal, TemporaryRoot},
         within,
     },
 };
 
-/// How long a helper pod may take to start or to be deleted.
-const HELPER_START: Duration = Duration::from_secs(120);
-/// How long copying or uploading gigabytes may take.
-const TRANSFER: Duration = Duration::from_secs(30 * 60);
 /// The timeout for initializing a server (about 8 s) or joining one to the cluster (about 5 s).
 const SLOW_REQUEST: Duration = Duration::from_secs(60);
 
@@ -32,6 +28,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         act: &Act,
         repair: &Repair,
         view: &View,
+        memory: &Memory,
         lease: &Ownership,
     ) -> Result<Option<Repair>, PortError> {
         let (kube, nodes) = (self.kube, self.ports().nodes);
@@ -44,14 +41,14 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let leader = || view.leader().ok_or_else(|| gone("the leader".to_owned()));
         let write = async {
             match act {
-                Act::HideSelfInit => self.api(kube.hide_self_init()).await?,
+                Act::HideSelfInit => self.api(kube.hide_self_init(WriteMode::Real)).await?,
                 Act::ShowSelfInit => self.api(kube.show_self_init()).await?,
                 Act::Save { from, is_required } => {
                     return match Box::pin(self.save(pod(from), repair, view)).await {
                         Err(error) if !is_required => {
-                            self.tell(Event::Warning(format!(
+                            self.warn(format!(
                                 "{from} sent no snapshot, so only its files are kept: {error}"
-                            )));
+                            ));
                             Ok(None)
                         }
                         saved => saved.map(Some),
@@ -61,7 +58,15 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                     let volume = repair
                         .volume(name)
                         .ok_or_else(|| PortError::NotFound(format!("the volume of {name}")))?;
-                    Box::pin(self.change_files(volume, operation, repair, view, lease)).await?;
+                    let job = Job {
+                        volume,
+                        operation,
+                        repair,
+                        view,
+                    };
+                    return Box::pin(self.change_files(job, memory, lease))
+                        .await
+                        .map(Some);
                 }
                 Act::Delete(pods) => {
                     for pod in pods {
@@ -96,6 +101,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                         self.api(self.nodes.create_marker(leader()?, root.as_ref()))
                             .await?,
                     );
+                    self.has_marked.set(true);
                     return Ok(Some(Repair {
                         marker,
                         ..repair.clone()
@@ -146,16 +152,12 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             .and_then(crate::model::node::NodeView::applied_index)
             .unwrap_or_default();
         let progress = |bytes| self.tell(Event::Transfer { bytes, total: None });
-        let backup = Some(
-            self.nodes
-                .snapshot(from, Path::new(&file), index, &progress)
-                .await?,
-        );
+        let backup = self
+            .nodes
+            .snapshot(from, Path::new(&file), index, &progress)
+            .await?;
         self.has_saved.set(true);
-        Ok(Repair {
-            backup,
-            ..repair.clone()
-        })
+        Ok(repair.with_backup(backup))
     }
 
     async fn upload(&self, leader: &Pod, repair: &Repair) -> Result<(), PortError> {
@@ -183,85 +185,38 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         .await
     }
 
-    pub(super) fn task<'t>(
-        &'t self,
-        view: &'t View,
-        volume: &'t Volume,
-        directory: &'t str,
-        operation: &'t FileOperation,
-    ) -> HelperTask<'t> {
-        HelperTask {
-            statefulset: view.observed.voters.known().map_or("", |set| &set.name),
-            volume,
-            directory,
-            operation,
-            image: self.settings.helper_image,
-        }
-    }
-
-    /// Runs a file operation in a helper pod that mounts the server's PVC, and returns the pod's
-    /// output. Returns `None` if the PVC has no volume.
-    pub(super) async fn change_files(
+    /// Returns the record with what the operation has shown.
+    async fn change_files(
         &self,
-        volume: &Volume,
-        operation: &FileOperation,
-        repair: &Repair,
-        view: &View,
+        job: Job<'_>,
+        memory: &Memory,
         lease: &Ownership,
-    ) -> Result<Option<String>, PortError> {
-        let (kube, server) = (self.kube, &volume.pod);
-        let claim = self.api(kube.claim_state(&volume.claim)).await?;
-        if !check_claim(volume, claim).map_err(|it| PortError::Invalid(it.message))? {
-            return Ok(None);
-        }
-        let failed = |why: String| PortError::Invalid(format!("the helper pod of {server} {why}"));
-        // Remove any earlier helper pod first. If it is running, let it finish, so that no
-        // operation stops halfway.
-        let mut began = self.clock.monotonic();
-        while let Some(state) = self.api(kube.helper(server)).await? {
-            if !matches!(state, HelperState::Running) {
-                self.guarded(lease, self.api(kube.delete_helper(server)))
-                    .await?;
+    ) -> Result<Repair, PortError> {
+        let Job {
+            volume,
+            operation,
+            repair,
+            ..
+        } = job;
+        let wanted = Decision::Finish(Act::Files(volume.pod.clone(), operation.clone()));
+        let is_wanted = async || {
+            let view = self.view(Some(repair)).await;
+            repair
+                .step()
+                .is_some_and(|step| next(step, repair, &view, memory) == wanted)
+        };
+        let mut repair = repair.clone();
+        match (operation, self.run_helper(job, &is_wanted, lease).await?) {
+            (FileOperation::Withdraw, Some(it)) if it.output == "unread" => {
+                repair = after_withdrawal(&repair);
             }
-            if self.since(began) > HELPER_START {
-                return Err(PortError::Other(format!(
-                    "an earlier helper pod of {server} still exists"
-                )));
-            }
-            self.clock.sleep(POLL / 2).await;
-        }
-        let directory = repair.directory();
-        let task = self.task(view, volume, &directory, operation);
-        self.guarded(lease, self.api(kube.start_helper(&task, WriteMode::Real)))
-            .await?;
-        tracing::debug!("wrote: the helper pod of {server}");
-        began = self.clock.monotonic();
-        loop {
-            self.clock.sleep(POLL / 2).await;
-            match self.api(kube.helper(server)).await? {
-                Some(HelperState::Succeeded(output)) => {
-                    self.guarded(lease, self.api(kube.delete_helper(server)))
-                        .await?;
-                    return Ok(Some(output));
-                }
-                Some(HelperState::Failed(why)) => return Err(failed(format!("failed: {why}"))),
-                Some(HelperState::Pending(why))
-                    if self.since(began) > HELPER_START.min(self.settings.step_timeout) =>
-                {
-                    self.guarded(lease, self.api(kube.delete_helper(server)))
-                        .await?;
-                    return Err(failed(format!("did not start: {why}")));
-                }
-                Some(_) if self.since(began) > TRANSFER => {
-                    return Err(failed("did not finish".to_owned()));
-                }
-                Some(_) => {}
-                None => {
-                    return Err(PortError::Other(format!(
-                        "the helper pod of {server} was deleted"
-                    )));
+            (FileOperation::SetAside | FileOperation::Discard, Some(finished)) => {
+                if let Some(it) = repair.volumes.iter_mut().find(|it| it.pod == volume.pod) {
+                    it.claim_uid = Some(finished.claim_uid);
                 }
             }
+            _ => {}
         }
+        Ok(repair)
     }
 }

@@ -2,6 +2,8 @@
 //! each completed step in the cluster. It can be stopped at any point.
 
 mod act;
+mod helper;
+mod inspect;
 mod prepare;
 mod view;
 
@@ -21,7 +23,7 @@ use super::{
 use crate::{
     decide::{
         facts::unseal,
-        repair::{Act, Attempt, Decision, Memory, View, next},
+        repair::{Act, Attempt, Decision, Memory, View, containment, next},
         run_choice::Refusal,
     },
     event::EventKind,
@@ -42,6 +44,8 @@ use crate::{
 const POLL: Duration = Duration::from_millis(500);
 /// The pause after a write that failed.
 const RETRY: Duration = Duration::from_secs(2);
+/// How long copying or uploading gigabytes may take.
+const TRANSFER: Duration = Duration::from_secs(30 * 60);
 /// How long to retry a failed write of the repair record before the repair halts.
 const RECORD_PATIENCE: Duration = Duration::from_secs(60);
 
@@ -91,6 +95,8 @@ pub(crate) struct Repairer<'a, K, B, C> {
     /// The last write of the repair record was not confirmed, so `stored` may be outdated.
     is_unsure: Cell<bool>,
     has_saved: Cell<bool>,
+    has_marked: Cell<bool>,
+    warnings: RefCell<Vec<String>>,
 }
 
 impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
@@ -105,6 +111,8 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             root: RefCell::default(),
             is_unsure: Cell::new(false),
             has_saved: Cell::new(false),
+            has_marked: Cell::new(false),
+            warnings: RefCell::default(),
         }
     }
 
@@ -142,6 +150,16 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         (self.settings.on_event)(event);
     }
 
+    fn warn(&self, warning: String) {
+        self.warnings.borrow_mut().push(warning.clone());
+        self.tell(Event::Warning(warning));
+    }
+
+    /// Returns the warnings that arose after the plan was shown.
+    pub(crate) fn take_warnings(&self) -> Vec<String> {
+        self.warnings.take()
+    }
+
     /// Takes the Lease, and performs the plan that the user has confirmed. Returns the record of
     /// the completed repair.
     pub(crate) async fn run(
@@ -157,7 +175,13 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         };
         let work = Box::pin(async {
             let repair = Box::pin(self.begin(confirmed, &lease)).await?;
-            Box::pin(self.perform(repair, &lease)).await
+            match Box::pin(self.perform(repair, |_| false, &lease)).await {
+                Ok(repair) => self.finish(repair, &lease).await,
+                Err(failure) => {
+                    Box::pin(self.contain(&lease)).await;
+                    Err(failure)
+                }
+            }
         });
         let ended = async {
             unless(lease.loss(), lease.keep(&kube, self.clock)).await;
@@ -170,6 +194,9 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             },
             Either::Right((why, _)) => Err(Failure::Stopped(why)),
         };
+        if result.is_err() {
+            self.recall_helpers(confirmed, &lease).await;
+        }
         lease.release(&kube, self.clock).await;
         // If every step is done and the record is gone, report success even after an error: the
         // final write may have succeeded although its response was lost.
@@ -242,15 +269,35 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         self.clock.monotonic().saturating_sub(moment)
     }
 
-    async fn perform(&self, mut repair: Repair, lease: &Ownership) -> Result<Repair, Failure> {
+    /// Stops a temporary cluster that a failed restore would leave serving clients.
+    async fn contain(&self, lease: &Ownership) {
+        let stored = self.stored.borrow().clone();
+        let Some(stored) = stored.filter(|it| it.temporary_server().is_some()) else {
+            return;
+        };
+        let is_stopped = |step: &Step| matches!(step, Step::Unblock { .. });
+        if let Some(repair) = containment(&stored, &self.view(Some(&stored)).await)
+            && self.perform(repair, is_stopped, lease).await.is_err()
+        {
+            self.warn("baoctl could not stop the empty temporary cluster, which may receive client requests".to_owned());
+        }
+    }
+
+    /// Performs the remaining steps, up to the first for which `is_end` is true.
+    async fn perform(
+        &self,
+        mut repair: Repair,
+        is_end: fn(&Step) -> bool,
+        lease: &Ownership,
+    ) -> Result<Repair, Failure> {
         let mut shown = None;
         loop {
             // Storing the record also pauses the operator again, if it was unpaused in the
             // meantime.
             self.write_record(RecordWrite::Store(&repair), lease)
                 .await?;
-            let Some(step) = repair.step().cloned() else {
-                break;
+            let Some(step) = repair.step().filter(|it| !is_end(it)).cloned() else {
+                return Ok(repair);
             };
             let (number, of) = (repair.done + 1, repair.steps.len());
             let current = Some((number, step.to_string()));
@@ -264,6 +311,9 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             }
             repair = Box::pin(self.step(&step, &repair, lease)).await?;
         }
+    }
+
+    async fn finish(&self, repair: Repair, lease: &Ownership) -> Result<Repair, Failure> {
         for volume in &repair.volumes {
             self.guarded(lease, self.api(self.kube.delete_helper(&volume.pod)))
                 .await?;
@@ -290,21 +340,30 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         let mut memory = Memory {
             contents,
             has_saved: self.has_saved.get(),
-            skips_unreachable: self.settings.request.options.skips_unreachable,
+            has_marked: self.has_marked.get(),
+            options: self.settings.request.options.clone(),
             ..Memory::default()
         };
         let mut deadline = self.clock.monotonic() + self.settings.step_timeout;
         let (mut acted, mut key_deadline) = (Duration::ZERO, None);
+        let (mut first_act, mut grace) = (None, None);
         if !matches!(step, Step::Bootstrap { .. }) {
             self.root.take();
         }
         loop {
-            let view = Box::pin(self.view(Some(repair))).await.0;
+            let view = self.view(Some(repair)).await;
             memory.temporary = self.root.borrow().as_ref().map(|it| it.seal);
             if let Some(last) = &mut memory.last {
                 last.age = self.since(acted);
             }
+            memory.since_first_act = first_act.map(|it| self.since(it));
+            memory.grace = grace.map(|(kind, began)| (kind, self.since(began)));
             let decision = next(step, repair, &view, &memory);
+            grace = match (&decision, grace) {
+                (Decision::Allow(kind, _), Some((current, _))) if *kind == current => grace,
+                (Decision::Allow(kind, _), _) => Some((*kind, self.clock.monotonic())),
+                _ => None,
+            };
             memory.committed = view
                 .leader()
                 .and_then(|it| view.observed.node(&it.pod.name)?.applied_index());
@@ -313,7 +372,11 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
                 Decision::Done => return Ok(repair.advanced()),
                 Decision::Store(repair) => return Ok(*repair),
                 Decision::Fail(refusal) => return Err(refusal.into()),
-                Decision::Wait(why) => (why, Vec::new()),
+                Decision::Warn(warning, repair) => {
+                    self.warn(warning);
+                    return Ok(*repair);
+                }
+                Decision::Wait(why) | Decision::Allow(_, why) => (why, Vec::new()),
                 Decision::WaitForKeys(why, advice) => {
                     // While waiting for unseal keys, keep extending the deadline so that the step
                     // has its full timeout afterwards. Never extend it beyond `limit`.
@@ -324,9 +387,10 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
                 }
                 Decision::Act(act) | Decision::Finish(act) => {
                     tracing::debug!("starting: {act:?}");
-                    let result = Box::pin(self.act(&act, repair, &view, lease)).await;
+                    let result = Box::pin(self.act(&act, repair, &view, &memory, lease)).await;
                     tracing::debug!("wrote: {act:?}, {:?}", result.as_ref().map(drop));
                     acted = self.clock.monotonic();
+                    first_act.get_or_insert(acted);
                     let attempt = Attempt {
                         act: act.clone(),
                         has_succeeded: result.is_ok(),
@@ -383,10 +447,10 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
         let may_retry = match act {
             // Always retry: meanwhile, the user can fix the cause or join the server manually.
             Act::Join { .. } | Act::Initialize(_) => true,
-            Act::Files(..)
+            Act::Files(..) | Act::Terminate(_)
                 if self.settings.request.options.skips_unreachable && !error.is_transient() =>
             {
-                self.tell(Event::Warning(format!("this step is skipped: {error}")));
+                self.warn(error.to_string());
                 true
             }
             // Repeat a snapshot transfer only after a conflict, which means that the leader changed
@@ -405,7 +469,7 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
             Some(Step::Upload) => is_refused && Box::pin(self.still_has_marker(repair, view)).await,
             _ => false,
         };
-        if is_unchanged {
+        if is_unchanged && !repair.has_uploaded() {
             self.write_record(RecordWrite::Finish, lease).await?;
         }
         Err(match act {

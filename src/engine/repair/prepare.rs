@@ -1,53 +1,126 @@
 //! The checks before a repair's first write.
 
+use std::time::Duration;
+
 use futures::future::join_all;
 
-use super::{Failure, Repairer};
+use super::{Failure, Repairer, helper::Job, inspect::Findings};
 use crate::{
     decide::{
-        repair::{Plan, View, check_claim, check_room, check_token, plan, token_paths},
+        repair::{Plan, View, check_claim, check_standstill, check_token, plan, token_paths},
         run_choice::Refusal,
     },
     engine::{Kube, lease::Ownership},
-    model::repair::{FileOperation, Repair, Step, Usage, Volume},
+    model::repair::{ClaimState, FileOperation, Goal, Repair, Restart, Step},
     ports::{
-        BaoNodes, Clock, PortError, WriteMode,
+        BaoNodes, Clock, Inspection, PortError, WriteMode,
         repair::{RepairKube, RepairNodes, Signal},
     },
 };
+
+/// How long to watch whether the survivor of a quorum recovery still receives entries.
+const STANDSTILL: Duration = Duration::from_secs(3);
 
 pub(crate) struct Prepared {
     pub(crate) view: View,
     pub(crate) plan: Result<Plan, Failure>,
     /// The cluster already has a record of the repair.
     pub(crate) is_resumed: bool,
+    /// What cannot be checked without a write.
+    pub(crate) unchecked: Vec<String>,
 }
 
 impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
-    /// Observes the cluster and plans the repair, without changing the cluster.
+    /// Observes the cluster, plans the repair and checks the plan, without changing the cluster.
     pub(crate) async fn prepare(&self) -> Result<Prepared, PortError> {
+        let mut prepared = Box::pin(self.plan()).await?;
+        if let Ok(plan) = &mut prepared.plan {
+            match Box::pin(self.check(&plan.repair, &prepared.view, prepared.is_resumed)).await {
+                Ok(findings) => {
+                    plan.warnings.extend(findings.warnings);
+                    prepared.unchecked = findings.unchecked;
+                }
+                Err(failure) => prepared.plan = Err(failure),
+            }
+        }
+        Ok(prepared)
+    }
+
+    async fn plan(&self) -> Result<Prepared, PortError> {
         let recorded = self.api(self.kube.recorded()).await?;
         self.run.replace(recorded.run);
         self.stored.replace(recorded.repair.clone());
         let stored = recorded.repair.as_ref();
-        let (view, id) = Box::pin(self.view(stored)).await;
-        let plan = match plan(self.settings.request, stored, id, &view) {
-            Ok(plan) if stored.is_some() => Ok(plan),
-            Ok(plan) => Box::pin(self.check_access(&plan.repair, &view))
-                .await
-                .map(|()| plan),
-            Err(refusal) => Err(refusal.into()),
-        };
+        // After `helm upgrade`, only a server's container has the configuration that it runs.
+        let (view, id) = Box::pin(self.survey(stored, Inspection::Containers)).await;
+        let mut plan = plan(self.settings.request, stored, id, &view);
+        if let (Ok(plan), None) = (&mut plan, stored) {
+            for volume in &mut plan.repair.volumes {
+                let claim = self.api(self.kube.claim(&volume.claim)).await?;
+                volume.claim_uid = claim
+                    .filter(|it| it.state != ClaimState::Pending)
+                    .map(|it| it.uid);
+            }
+        }
         Ok(Prepared {
             view,
-            plan,
+            plan: plan.map_err(Failure::from),
             is_resumed: stored.is_some(),
+            unchecked: Vec::new(),
         })
     }
 
-    /// Checks the token's permissions, dry-runs deleting a server pod and creating each helper pod,
-    /// and tests sending signals, so that a missing permission does not stop the repair halfway.
-    async fn check_access(&self, repair: &Repair, view: &View) -> Result<(), Failure> {
+    async fn check(
+        &self,
+        repair: &Repair,
+        view: &View,
+        is_resumed: bool,
+    ) -> Result<Findings, Failure> {
+        let mut findings = Findings::default();
+        if !self.settings.request.options.skips_unreachable {
+            Box::pin(self.check_access(repair, view)).await?;
+        }
+        // The token may not be valid in the restored data, where no step needs it.
+        let leader = view
+            .leader()
+            .and_then(|it| view.markers.get(&it.pod.name)?.known());
+        let may_be_restored = repair.marker.is_some() && leader != Some(&true);
+        if !may_be_restored {
+            self.check_login(repair, view).await?;
+        }
+        let will_upload = !may_be_restored
+            && repair
+                .remaining()
+                .any(|it| matches!(it, Step::Upload | Step::Bootstrap { .. }));
+        if !is_resumed || will_upload && !repair.reinitializes() {
+            self.measure_volumes(repair, view, &mut findings).await?;
+        }
+        if will_upload {
+            self.measure_upload(view, &mut findings).await?;
+            findings
+                .unchecked
+                .push("whether the seal has the snapshot's key".to_owned());
+            findings.unchecked.push(
+                "whether the servers have enough memory and temporary space for the snapshot"
+                    .to_owned(),
+            );
+        }
+        if repair.remaining().any(|it| it.changes_files_of().is_some()) {
+            findings
+                .unchecked
+                .push("whether helper pods can start and change the volumes".to_owned());
+        }
+        findings
+            .unchecked
+            .push("the permission to take the Lease and store the record".to_owned());
+        if !is_resumed && matches!(repair.goal, Goal::Quorum { .. }) {
+            self.clock.sleep(STANDSTILL).await;
+            check_standstill(repair, &self.view(None).await)?;
+        }
+        Ok(findings)
+    }
+
+    async fn check_login(&self, repair: &Repair, view: &View) -> Result<(), Failure> {
         let needed = token_paths(repair);
         if let Some(leader) = view.leader().filter(|_| !needed.is_empty()) {
             let paths: Vec<&str> = needed.iter().map(|(path, _)| *path).collect();
@@ -65,30 +138,70 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             }
             check_token(&login, &needed)?;
         }
-        if let Some(pod) = view.observed.workloads().flat_map(|set| &set.pods).next() {
+        Ok(())
+    }
+
+    /// Dry-runs each kind of Kubernetes write that the remaining steps need, so that a missing
+    /// permission does not stop the repair halfway.
+    async fn check_access(&self, repair: &Repair, view: &View) -> Result<(), Failure> {
+        let deletes = repair.remaining().any(|it| {
+            matches!(
+                it,
+                Step::Replace { .. } | Step::RollingRestart | Step::Revive { .. }
+            )
+        });
+        if let Some(pod) = view
+            .observed
+            .workloads()
+            .flat_map(|set| &set.pods)
+            .find(|_| deletes)
+        {
             self.api(self.kube.delete_server(&pod.pod, WriteMode::DryRun))
                 .await?;
         }
         for volume in &repair.volumes {
+            if repair
+                .remaining()
+                .all(|it| it.changes_files_of() != Some(&volume.pod))
+            {
+                continue;
+            }
             check_claim(
                 volume,
-                self.api(self.kube.claim_state(&volume.claim)).await?,
+                self.api(self.kube.claim(&volume.claim))
+                    .await?
+                    .map(|it| it.state),
             )?;
-            let directory = repair.directory();
-            let task = self.task(view, volume, &directory, &FileOperation::Inspect);
-            match self
-                .api(self.kube.start_helper(&task, WriteMode::DryRun))
-                .await
-            {
+            let job = Job {
+                volume,
+                operation: &FileOperation::Inspect,
+                repair,
+                view,
+            };
+            match self.start_helper(job, None, WriteMode::DryRun).await {
                 // A conflict is harmless: it means that an interrupted attempt left its helper pod.
                 Ok(()) | Err(PortError::Conflict { .. }) => {}
                 Err(error) => return Err(error.into()),
             }
         }
-        for step in &repair.steps {
-            if let Step::Lead { pod, .. } = step {
-                let probe = self.api(self.kube.signal(pod, Signal::Probe)).await;
-                probe.map_err(|error| Refusal::cannot_signal(pod, &error.to_string()))?;
+        for step in repair.remaining() {
+            match step {
+                Step::HideSelfInit => {
+                    self.api(self.kube.hide_self_init(WriteMode::DryRun))
+                        .await?;
+                }
+                Step::Lead {
+                    pod,
+                    restart: Restart::Undecided,
+                }
+                | Step::Reload {
+                    pod,
+                    restart: Restart::Undecided,
+                } if view.responds(pod) => {
+                    let probe = self.api(self.kube.signal(pod, Signal::Probe)).await;
+                    probe.map_err(|error| Refusal::cannot_signal(pod, &error.to_string()))?;
+                }
+                _ => {}
             }
         }
         Ok(())
@@ -101,17 +214,32 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         confirmed: &Repair,
         lease: &Ownership,
     ) -> Result<Repair, Failure> {
+        self.recall_helpers(confirmed, lease).await;
         let Prepared {
             view,
             plan,
             is_resumed,
-        } = Box::pin(self.prepare()).await?;
+            ..
+        } = Box::pin(self.plan()).await?;
         let mut repair = plan?.repair;
-        let scope = |it: &Repair| (it.id.clone(), it.cluster_id.clone(), it.steps.clone());
+        let scope = |it: &Repair| {
+            let claims: Vec<_> = it.volumes.iter().map(|it| it.claim_uid.clone()).collect();
+            // The steps of a cancellation follow the servers, which may still be starting.
+            let steps = (it.goal != Goal::Cancel).then(|| it.steps.clone());
+            (
+                it.id.clone(),
+                it.cluster_id.clone(),
+                it.pins.clone(),
+                it.done,
+                steps,
+                claims,
+            )
+        };
         if scope(&repair) != scope(confirmed) {
             return Err(Refusal::outdated_plan().into());
         }
         if !is_resumed {
+            check_standstill(confirmed, &view)?;
             let inspections = repair
                 .volumes
                 .iter()
@@ -123,51 +251,4 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         }
         Ok(repair)
     }
-
-    async fn inspected(
-        &self,
-        volume: &Volume,
-        repair: &Repair,
-        view: &View,
-        lease: &Ownership,
-    ) -> Result<Volume, Failure> {
-        let output = self
-            .change_files(volume, &FileOperation::Inspect, repair, view, lease)
-            .await;
-        let output = match output {
-            Ok(Some(output)) => output,
-            Ok(None) => return Ok(volume.clone()),
-            Err(error) => {
-                // Delete the helper pod now. The repair has no record yet, so no later run would
-                // clean it up.
-                let _ = self.api(self.kube.delete_helper(&volume.pod)).await;
-                return Err(Refusal::unreachable_volume(volume, &error.to_string()).into());
-            }
-        };
-        let unexpected =
-            || PortError::Other(format!("cannot parse the helper pod's output {output:?}"));
-        let usage = parse_usage(&output).ok_or_else(unexpected)?;
-        let snapshot = self.settings.request.snapshot.as_ref();
-        // A restore writes the data twice, as a snapshot and as the database, so require twice the
-        // snapshot's size. `>> 9` doubles the size and converts it to KiB.
-        check_room(
-            volume,
-            &usage,
-            snapshot.map_or(0, |it| it.record.bytes >> 9),
-        )?;
-        Ok(Volume {
-            has_data: usage.used_kib > 0,
-            node_id: volume.node_id.clone().or(usage.node_id),
-            ..volume.clone()
-        })
-    }
-}
-
-fn parse_usage(output: &str) -> Option<Usage> {
-    let mut words = output.split_whitespace();
-    Some(Usage {
-        used_kib: words.next()?.parse().ok()?,
-        free_kib: words.next()?.parse().ok()?,
-        node_id: words.next().map(str::to_owned),
-    })
 }

@@ -7,7 +7,7 @@ use crate::{
     decide::{
         assessment::{assess, without},
         facts::{cluster_ids, leadership},
-        observed::voters_from_logs::{LISTS_MEMBERS, newest},
+        observed::voters_from_logs::{NAMES_MEMBER, newest},
         repair::{View, kept_cluster},
     },
     engine::{Kube, gather_evidence, observe},
@@ -33,9 +33,17 @@ use crate::{
 const LOOKUP: std::time::Duration = std::time::Duration::from_secs(5);
 
 impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
+    pub(crate) async fn view(&self, repair: Option<&Repair>) -> View {
+        Box::pin(self.survey(repair, Inspection::Objects)).await.0
+    }
+
     /// Observes the cluster. Returns the view, and the ID of the OpenBao cluster whose data the
     /// repair keeps, if that is known.
-    pub(crate) async fn view(&self, repair: Option<&Repair>) -> (View, Option<String>) {
+    pub(super) async fn survey(
+        &self,
+        repair: Option<&Repair>,
+        inspection: Inspection,
+    ) -> (View, Option<String>) {
         let ports = self.ports();
         let mut all = Box::pin(observe(ports, Freshness::Fresh)).await;
         if let Fact::Known(cluster) = &mut all.cluster
@@ -64,11 +72,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             None
         };
         let servers = match (observed.cluster.known(), observed.voters.known()) {
-            (Some(cluster), Some(set)) => ports
-                .kube
-                .servers(cluster, set, Inspection::Objects)
-                .await
-                .into(),
+            (Some(cluster), Some(set)) => ports.kube.servers(cluster, set, inspection).await.into(),
             _ => Fact::Unknown("the StatefulSet is unknown".to_owned()),
         };
         let marker = repair.and_then(|it| it.marker.as_ref());
@@ -82,8 +86,26 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             let lookup = within(self.clock, LOOKUP, self.nodes.has_marker(pod, marker?));
             Some(async move { (pod.pod.name.clone(), lookup.await.into()) })
         });
+        let volumes = repair.iter().flat_map(|it| &it.volumes);
+        let claims = volumes.map(async |it| {
+            (
+                it.pod.clone(),
+                self.api(self.kube.claim(&it.claim)).await.into(),
+            )
+        });
+        let pods = observed.workloads().flat_map(|set| &set.pods);
+        let shares = pods.map(async |pod| {
+            repair?.temporary_server()?;
+            observed.node(&pod.pod.name)?.health.known()?;
+            let shares = within(self.clock, LOOKUP, self.nodes.key_shares(pod)).await;
+            Some((pod.pod.name.clone(), shares.ok()?))
+        });
+        let (markers, claims, shares) =
+            futures::join!(join_all(lookups), join_all(claims), join_all(shares));
         let view = View {
-            markers: join_all(lookups).await.into_iter().collect(),
+            markers: markers.into_iter().collect(),
+            claims: claims.into_iter().collect(),
+            shares: shares.into_iter().flatten().collect(),
             has_self_init: self.api(self.kube.has_self_init()).await.into(),
             assessment: assess(&observed, &evidence),
             details: self.kube.details(),
@@ -101,7 +123,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
     ///
     /// If that is not possible, returns a member list from another source:
     ///
-    /// - If there is no leader, a new quorum repair uses the survivor's own list.
+    /// - If there is no leader, a new quorum repair uses the survivor's own list, and the
+    ///   removal of a peer uses that of any unsealed server.
     /// - If the leader's list cannot be read, a join step takes the list from the leader's log.
     ///
     /// The read fails if, for example, the token is newer than the restored data.
@@ -113,13 +136,18 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let ports = self.ports();
         let names: Vec<PodName> = observed.workloads().flat_map(Workload::pod_names).collect();
         let Some(leader) = leadership::sole_claimant(observed).cloned() else {
-            let (None, Goal::Quorum { survivor, .. }) = (repair, &self.settings.request.goal)
-            else {
-                return None;
+            let is_unsealed =
+                |pod: &&PodName| observed.node(pod).is_some_and(NodeView::is_unsealed);
+            let source = match (repair, &self.settings.request.goal) {
+                (None, Goal::Quorum { survivor, .. }) => survivor,
+                (Some(it), _) if matches!(it.step()?, Step::RemovePeer { .. }) => {
+                    names.iter().find(is_unsealed)?
+                }
+                _ => return None,
             };
             return ports
                 .nodes
-                .own_members(observed.pod(survivor)?, &names)
+                .own_members(observed.pod(source)?, &names)
                 .await
                 .ok();
         };
@@ -133,7 +161,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             return None;
         }
         matches!(repair?.step()?, Step::Join { .. }).then_some(())?;
-        let lines = ports.kube.log_lines(&leader, LISTS_MEMBERS).await;
+        let lines = ports.kube.log_lines(&leader, NAMES_MEMBER).await;
         Some(newest(lines.iter().map(String::as_str), &names)?.members)
     }
 }

@@ -1,10 +1,28 @@
-# Changes the Raft files of one server. It runs in a helper pod, and deletes no data.
-# Arguments: the operation, the Raft path, the subdirectory for the old files, peers.json.
+# Changes the Raft files of one server, and deletes no data. It runs in a helper pod, except that
+# `inspect` also runs in a server's container. Arguments: the operation, the Raft path, the
+# subdirectory for the old files, peers.json, and the latest Unix time at which a helper may start.
+#
+# The script can be killed between any two commands. Repeating or undoing the operation recovers.
 #
 # A server opens vault.db before its Raft log. A directory of that name therefore blocks it
 # from starting, without a change to the StatefulSet.
 set -eu
-operation=$1 path=$2 aside=$3
+operation=$1 path=$2 aside=$3 deadline=${5:-}
+
+report() {
+	echo "$1"
+	[ -z "$deadline" ] || echo "$1" >"${RESULT:-/dev/termination-log}"
+}
+
+fail() {
+	echo "$1"
+	exit 1
+}
+
+# Without an argument, sync also waits for the mounts of other pods.
+flush() {
+	sync -f . 2>/dev/null || sync
+}
 
 keep() {
 	[ -e "$1" ] || return 0
@@ -29,20 +47,33 @@ block() {
 	keep node-id
 }
 
+# A node that returns after an outage would otherwise act on a decision that no longer holds.
+[ -z "$deadline" ] || [ "$(date +%s)" -le "$deadline" ] ||
+	fail "it started too late, or the node's clock is ahead of the API server's"
+
+case $operation in
+probe-node)
+	report "$(cat /proc/self/attr/current 2>/dev/null | tr -d '\0' || true)"
+	exit
+	;;
+inspect)
+	used=0 id=
+	[ ! -f "$path/vault.db" ] || used=$(du -sk "$path/vault.db" | cut -f1)
+	[ ! -d "$path/raft" ] || used=$((used + $(du -sk "$path/raft" | cut -f1)))
+	[ ! -f "$path/node-id" ] || id=$(head -c 200 "$path/node-id")
+	while [ ! -d "$path/" ]; do path=${path%/*}; done
+	cd "$path/"
+	[ -w . ] || fail "user $(id -u) cannot write to the Raft path"
+	# shellcheck disable=SC2046
+	set -- $(df -Pk . | tail -n 1)
+	report "$used $4 $id"
+	exit
+	;;
+esac
+
 mkdir -p "$path"
 cd "$path"
 case $operation in
-inspect)
-	[ -w . ] || { echo "user $(id -u) cannot write to the Raft path" && exit 1; }
-	used=0
-	[ ! -f vault.db ] || used=$(du -sk vault.db | cut -f1)
-	[ ! -d raft ] || used=$((used + $(du -sk raft | cut -f1)))
-	# shellcheck disable=SC2046
-	set -- $(df -Pk . | tail -n 1)
-	id=
-	[ ! -f node-id ] || id=$(head -c 200 node-id)
-	echo "$used $4 $id" >"${RESULT:-/dev/termination-log}"
-	;;
 set-aside)
 	block
 	;;
@@ -60,14 +91,17 @@ unblock)
 put-back)
 	# Without a database to put back, the server stays blocked.
 	if [ -f "$aside/vault.db" ]; then
-		[ ! -f vault.db ] || { echo "another database is in its place" && exit 1; }
-		if [ -d vault.db ]; then
-			keep raft
-			for name in raft node-id; do
-				[ ! -e "$aside/$name" ] || mv "$aside/$name" .
-			done
-			rmdir vault.db
-		fi
+		[ ! -f vault.db ] || [ ! -e "$aside/raft" ] || fail "another database is in its place"
+		for name in raft node-id; do
+			if [ -e "$aside/$name" ]; then
+				keep "$name"
+				mv "$aside/$name" .
+			fi
+		done
+		[ ! -d vault.db ] || rmdir vault.db
+		# A server that started without a database has created an empty one. With the old Raft log
+		# in place, it could neither join nor be initialized.
+		keep vault.db
 		mv "$aside/vault.db" .
 		rmdir "$aside" 2>/dev/null || true
 	fi
@@ -79,17 +113,20 @@ recover)
 		cp -R vault.db raft "$aside"
 		[ ! -e node-id ] || cp node-id "$aside"
 		printf '%s\n' "$4" >"$aside/.peers.json"
-		sync
+		flush
 		: >"$aside/.copied"
 	fi
 	[ ! -e "$aside/.peers.json" ] || mv "$aside/.peers.json" raft/peers.json
 	;;
 withdraw)
-	rm -f raft/peers.json
+	[ ! -e raft/peers.json ] || [ ! -e "$aside/.copied" ] || mv raft/peers.json "$aside/.withdrawn"
+	if [ ! -e "$aside/.copied" ] || [ -e "$aside/.peers.json" ] || [ -e "$aside/.withdrawn" ]; then
+		report unread
+	fi
 	;;
 *)
 	echo "unknown operation $operation"
 	exit 2
 	;;
 esac
-sync
+flush

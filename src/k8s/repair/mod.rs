@@ -3,6 +3,7 @@
 mod helper_pod;
 mod record;
 
+use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod};
 use kube::ResourceExt;
 use serde::de::DeserializeOwned;
@@ -10,7 +11,10 @@ use serde_json::{Value, json};
 
 use super::{
     adapter::Kube,
-    client::wire::{self, Patch},
+    client::{
+        errors::clean,
+        wire::{self, Patch},
+    },
     layout::RunStore,
     names::{MAINTENANCE, MAINTENANCE_OURS, core_path},
     operator::locked_objects::LockedObject,
@@ -19,12 +23,14 @@ use super::{
 use crate::{
     model::{
         names::{PodName, PodRef, Pool},
-        repair::{ClaimState, Repair},
+        repair::{Claim, ClaimState, Repair, Volume},
         server_details::ServerDetails,
     },
     ports::{
         Clock, Freshness, PortError, WriteMode,
-        repair::{HelperState, HelperTask, RecordWrite, Recorded, RepairKube, Signal},
+        repair::{
+            HELPER_START, HelperState, HelperTask, RecordWrite, Recorded, RepairKube, Signal,
+        },
     },
 };
 
@@ -67,7 +73,13 @@ impl<C: Clock + 'static> Kube<C> {
 
     /// Moves the text of key `from` to key `to` in the ConfigMap with the `initialize` stanzas,
     /// unless the text is empty. `rest` is the new value of `from`; null removes the key.
-    async fn move_self_init(&self, from: &str, to: &str, rest: Value) -> Result<(), PortError> {
+    async fn move_self_init(
+        &self,
+        from: &str,
+        to: &str,
+        rest: Value,
+        mode: WriteMode,
+    ) -> Result<(), PortError> {
         let Some(map) = self.self_init().await? else {
             return Ok(());
         };
@@ -77,7 +89,7 @@ impl<C: Clock + 'static> Kube<C> {
             None => return Ok(()),
         };
         let (object, body) = (self.locked("configmap", &map), json!({ "data": data }));
-        let write = self.write_locked::<Value>(&object, Patch::Merge, body, WriteMode::Real);
+        let write = self.write_locked::<Value>(&object, Patch::Merge, body, mode);
         write.await.map(drop)
     }
 
@@ -119,20 +131,21 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
         Ok(map.is_some_and(|map| text(&map, CONFIG).is_some()))
     }
 
-    async fn hide_self_init(&self) -> Result<(), PortError> {
-        self.move_self_init(CONFIG, HIDDEN, json!("")).await
+    async fn hide_self_init(&self, mode: WriteMode) -> Result<(), PortError> {
+        self.move_self_init(CONFIG, HIDDEN, json!(""), mode).await
     }
 
     async fn show_self_init(&self) -> Result<(), PortError> {
-        self.move_self_init(HIDDEN, CONFIG, Value::Null).await
+        self.move_self_init(HIDDEN, CONFIG, Value::Null, WriteMode::Real)
+            .await
     }
 
-    async fn claim_state(&self, claim: &str) -> Result<Option<ClaimState>, PortError> {
-        let found = self.core_object::<PersistentVolumeClaim>("persistentvolumeclaim", claim);
+    async fn claim(&self, name: &str) -> Result<Option<Claim>, PortError> {
+        let found = self.core_object::<PersistentVolumeClaim>("persistentvolumeclaim", name);
         Ok(found.await?.map(|claim| {
             let spec = claim.spec.unwrap_or_default();
             let mut modes = spec.access_modes.iter().flatten();
-            if claim.metadata.deletion_timestamp.is_some() {
+            let state = if claim.metadata.deletion_timestamp.is_some() {
                 ClaimState::Deleting
             } else if modes.any(|mode| mode == "ReadWriteOncePod") {
                 ClaimState::Exclusive
@@ -140,8 +153,37 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
                 ClaimState::Pending
             } else {
                 ClaimState::Bound
+            };
+            Claim {
+                uid: claim.metadata.uid.unwrap_or_default(),
+                state,
             }
         }))
+    }
+
+    async fn inspect_in_server(&self, volume: &Volume) -> Result<String, PortError> {
+        let command = [
+            "/bin/sh",
+            "-c",
+            helper_pod::SCRIPT,
+            "sh",
+            "inspect",
+            &volume.path,
+            "unused",
+        ];
+        Ok(clean(
+            self.exec(volume.pod.as_str(), &command).await?.trim(),
+        ))
+    }
+
+    async fn process_label(&self, server: &PodName) -> Result<String, PortError> {
+        // Reading the file fails on a node without a security module.
+        let command = [
+            "/bin/sh",
+            "-c",
+            "cat /proc/self/attr/current 2>/dev/null || true",
+        ];
+        self.exec(server.as_str(), &command).await
     }
 
     async fn start_helper(&self, task: &HelperTask<'_>, mode: WriteMode) -> Result<(), PortError> {
@@ -151,11 +193,24 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
         let template = template.ok_or_else(missing)?;
         let server = self.core_object::<Pod>("pod", task.volume.pod.as_str());
         let server = server.await?.and_then(|pod| pod.spec);
-        let body = helper_pod::manifest(task, server.as_ref().unwrap_or(&template), &template);
+        let server = server.as_ref().unwrap_or(&template);
         let what = format!("pod {}", helper_pod::name(&task.volume.pod));
         let path = format!("/api/v1/namespaces/{}/pods", self.reference.namespace);
-        let created = wire::create::<Value>(&self.own, &what, &path, &body, mode);
-        created.await.map(drop)
+        let create = async |now: Timestamp, mode| {
+            let deadline = now.saturating_add(HELPER_START).unwrap_or(now);
+            let body = helper_pod::manifest(task, server, &template, deadline);
+            wire::create::<Pod>(&self.own, &what, &path, &body, mode).await
+        };
+        // The dry run returns the API server's time, which is closer to the node's than ours.
+        let now = self.clock.wall();
+        let created = create(now, WriteMode::DryRun)
+            .await?
+            .metadata
+            .creation_timestamp;
+        if mode == WriteMode::Real {
+            create(created.map_or(now, |it| it.0), mode).await?;
+        }
+        Ok(())
     }
 
     async fn helper(&self, server: &PodName) -> Result<Option<HelperState>, PortError> {

@@ -72,7 +72,14 @@ impl Envelope {
         Ok(match write {
             RecordWrite::Store(_) => {
                 let repair = next.cloned();
-                Some(json!(Self { repair, ..self }).to_string())
+                Some(
+                    json!(Self {
+                        v: Repair::FORMAT,
+                        repair,
+                        ..self
+                    })
+                    .to_string(),
+                )
             }
             RecordWrite::Finish => self.run,
             RecordWrite::FinishWithRun => None,

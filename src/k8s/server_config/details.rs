@@ -1,7 +1,7 @@
 //! Reads further details from a server's configuration: the API listeners, the Raft join settings,
 //! the audit formats, and the settings that identify the seal's key.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 use k8s_openapi::api::core::v1::{Container, Volume};
 use sha2::{Digest as _, Sha256};
@@ -79,9 +79,12 @@ const SEAL_VARIABLES: &[(&str, &str, &str)] = &[
 /// Adds one parsed file to `details` and `seal`, in the way that the server merges several files.
 pub(super) fn merge(file: &Body, details: &mut ConfigDetails, seal: &mut SealValues) {
     let listeners = labelled(file, "listener").filter(|(kind, _)| kind.eq_ignore_ascii_case("tcp"));
-    details
-        .listeners
-        .extend(listeners.filter_map(|(_, body)| api_listener(body)));
+    for (_, body) in listeners {
+        if let Some(listener) = api_listener(body) {
+            details.listeners.push(listener);
+            details.read_timeout = details.read_timeout.max(Some(read_timeout(body)));
+        }
+    }
     let joins = || labelled(file, "storage").filter_map(|(_, body)| body.get("retry_join"));
     details.joins_itself |= joins().next().is_some();
     let authorities = joins()
@@ -204,6 +207,18 @@ impl Origins<'_> {
 
 fn digest(value: &str) -> Digest {
     Digest(Sha256::digest(value.trim()).into())
+}
+
+/// A listener's `http_read_timeout`, which is a duration or a number of seconds or days.
+fn read_timeout(body: &Body) -> Duration {
+    let text = text_of(body, "http_read_timeout").unwrap_or_default();
+    let days = text.strip_suffix('d').and_then(|it| it.parse::<u32>().ok());
+    let seconds = text.parse().ok().or(days.map(|it| u64::from(it) * 86_400));
+    let duration = text.parse().ok().map(jiff::SignedDuration::unsigned_abs);
+    let given = seconds.map(Duration::from_secs).or(duration);
+    given
+        .filter(|it| !it.is_zero())
+        .unwrap_or(ConfigDetails::DEFAULT_READ_TIMEOUT)
 }
 
 fn api_listener(body: &Body) -> Option<ApiListener> {

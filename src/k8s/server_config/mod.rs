@@ -8,6 +8,7 @@ mod environment;
 mod hcl;
 mod launch;
 mod listener_ca;
+mod scripts;
 mod sources;
 mod syntax;
 mod volumes;
@@ -19,7 +20,7 @@ use futures::future::join_all;
 use jiff::Timestamp;
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
-    core::v1::{PersistentVolumeClaimVolumeSource, Volume},
+    core::v1::{Container, PersistentVolumeClaimVolumeSource, PodSpec, Volume},
 };
 use kube::ResourceExt;
 
@@ -31,12 +32,12 @@ use self::{
 };
 use super::{adapter::Kube, names::CONTAINER};
 use crate::{
-    k8s::workload::statefulsets,
+    k8s::workload::{liveness, statefulsets},
     model::{
         cluster::Cluster,
         names::{PodName, Pool},
         server_config::Server,
-        server_details::ServerDetails,
+        server_details::{ConfigDetails, ServerDetails},
         workload::{ContainerState, Workload},
     },
     ports::{Clock, Freshness, Inspection, PortError},
@@ -92,6 +93,7 @@ impl<C: Clock + 'static> Kube<C> {
             .and_then(|metadata| metadata.labels.clone())
             .unwrap_or_default();
         let (sources, labels) = (&sources, &labels);
+        let next_spec = set.spec.as_ref().and_then(|it| it.template.spec.as_ref());
         let servers = launches.iter().map(|(now, next)| async move {
             let mut found = now.as_ref().map(|now| now.describe(sources));
             if let Some(now) = now
@@ -111,8 +113,10 @@ impl<C: Clock + 'static> Kube<C> {
             let spec = next.pod.and_then(|pod| pod.spec.as_ref());
             let details = ServerDetails {
                 pod: pod.clone(),
-                running: running_details,
-                next: described.details,
+                running: running_details
+                    .zip(now.as_ref())
+                    .map(|(it, now)| with_pod(it, now.container, spec)),
+                next: with_pod(described.details, template, next_spec),
                 uses_host_network: spec.is_some_and(|it| it.host_network == Some(true)),
             };
             let server = Server {
@@ -141,6 +145,15 @@ impl<C: Clock + 'static> Kube<C> {
     async fn read_copy(&self, pod: &str) -> Result<String, String> {
         let read = self.exec(pod, &["cat", CHART_COPY]).await;
         read.map_err(|error| format!("reading {CHART_COPY} through pods/exec failed: {error}"))
+    }
+}
+
+/// Adds the details that come from the pod's spec instead of the configuration files.
+fn with_pod(details: ConfigDetails, server: &Container, spec: Option<&PodSpec>) -> ConfigDetails {
+    ConfigDetails {
+        liveness_limit: liveness::silence_limit(server),
+        scripts: spec.map(scripts::of).unwrap_or_default(),
+        ..details
     }
 }
 

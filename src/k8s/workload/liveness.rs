@@ -1,4 +1,6 @@
-//! Checks whether a sealed server passes its liveness probe.
+//! Checks whether a sealed or busy server passes its liveness probe.
+
+use std::time::Duration;
 
 use k8s_openapi::api::core::v1::{Container, Probe};
 
@@ -32,6 +34,22 @@ pub(crate) fn spares_sealed(server: Option<&Container>) -> Fact<bool> {
         } => Fact::Known(true),
         _ => Fact::Unknown("its liveness probe has an unrecognized type".to_owned()),
     }
+}
+
+/// The shortest time without a response after which the liveness probe restarts the server. `None`
+/// if there is no probe, or if it only opens a connection.
+pub(crate) fn silence_limit(server: &Container) -> Option<Duration> {
+    let probe = server
+        .liveness_probe
+        .as_ref()
+        .filter(|it| it.tcp_socket.is_none())?;
+    let value = |field: Option<i32>, default| u64::from(field.unwrap_or(default).unsigned_abs());
+    let (period, timeout) = (
+        value(probe.period_seconds, 10),
+        value(probe.timeout_seconds, 1),
+    );
+    let retries = value(probe.failure_threshold, 3).saturating_sub(1);
+    Some(Duration::from_secs(retries * period.max(timeout) + timeout))
 }
 
 fn by_path(path: &str) -> Fact<bool> {

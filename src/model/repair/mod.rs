@@ -2,6 +2,7 @@
 
 mod report;
 mod step;
+mod volume;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -9,6 +10,7 @@ use serde::{Deserialize, Serialize};
 pub(crate) use self::{
     report::{Event, Report, ServerRow, SetAside, StepRow},
     step::{Restart, Step},
+    volume::{Claim, ClaimState, FileOperation, Usage, Volume},
 };
 use super::{
     command::Command,
@@ -110,12 +112,15 @@ pub(crate) struct Request {
 
 /// The flags that only some of the commands have.
 #[derive(Debug, Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub(crate) struct Options {
     /// The path given with `--backup`, if any.
     pub(crate) backup: Option<String>,
     pub(crate) accepts_data_loss: bool,
     pub(crate) allows_unread_config: bool,
-    /// Whether a cancellation may leave a volume unchanged if no helper pod can reach it.
+    pub(crate) allows_init_script: bool,
+    pub(crate) allows_slow_restore: bool,
+    /// Whether a cancellation may skip a step whose volume or server it cannot reach.
     pub(crate) skips_unreachable: bool,
 }
 
@@ -147,6 +152,8 @@ pub(crate) struct Contents {
     pub(crate) version: Option<Version>,
     /// The type of the snapshot's seal.
     pub(crate) seal: Option<String>,
+    /// The uncompressed size of the data.
+    pub(crate) bytes: u64,
 }
 
 /// The record of an unfinished repair. `docs/repair.md` describes how it is stored.
@@ -157,6 +164,8 @@ pub(crate) struct Repair {
     pub(crate) user: String,
     pub(crate) started_at: Timestamp,
     pub(crate) goal: Goal,
+    /// The goal of the repair that a cancellation ends.
+    pub(crate) cancelled: Option<Goal>,
     /// The name of the snapshot file. It is used only to print the command that continues a
     /// restore.
     pub(crate) file: Option<String>,
@@ -167,26 +176,58 @@ pub(crate) struct Repair {
     /// The image that wrote the data. This is the leader's image or, without a leader, the newest
     /// image of any pod.
     pub(crate) image: Option<String>,
-    /// The volumes that the repair changes.
+    /// `None` in a record of format 3.
+    pub(crate) pins: Option<Pins>,
+    /// The volumes whose data the repair changes.
     pub(crate) volumes: Vec<Volume>,
     pub(crate) steps: Vec<Step>,
     /// How many of the steps are complete.
     pub(crate) done: usize,
     /// The pods that the current step replaces, once it has begun.
     pub(crate) replacing: Option<Vec<PodRef>>,
+    /// Stored before a snapshot is uploaded, so it also records the intent to upload.
     pub(crate) marker: Option<Marker>,
+    /// The number of key shares of the temporary cluster that receives a snapshot. It is stored
+    /// before baoctl initializes a server, so it also records that intent.
+    pub(crate) temporary_shares: Option<u32>,
+    /// The end of the survivor's Raft log when the user confirmed a quorum recovery.
+    pub(crate) survivor_index: Option<u64>,
     /// The value of `--backup` when the repair began. If the repair is continued with the same
     /// value, baoctl may overwrite that file. It refuses to overwrite any other file given with
     /// `--backup`.
     pub(crate) backup_name: Option<String>,
     /// The snapshot of the data before the repair.
     pub(crate) backup: Option<SnapshotRecord>,
+    /// The snapshots that were saved before an upload was repeated. They may hold restored data, so
+    /// they never replace `backup`.
+    #[serde(default)]
+    pub(crate) later_backups: Vec<SnapshotRecord>,
+}
+
+/// The StatefulSet and the configuration that the user confirmed the plan for.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Pins {
+    pub(crate) statefulset_uid: String,
+    pub(crate) revision: String,
+    pub(crate) replicas: u32,
+    /// The image of the pod template.
+    pub(crate) image: Option<String>,
+    /// A fingerprint of the seal's settings. They can change without a new revision, because they
+    /// are in a ConfigMap.
+    pub(crate) seal: String,
 }
 
 impl Repair {
-    /// The format version of a repair record. Repair records share an annotation with run records,
-    /// and this version makes releases that support only upgrades reject them.
-    pub(crate) const FORMAT: u32 = 3;
+    /// The format of the repair records that baoctl writes. A release that reads only format 3
+    /// would ignore the pins and intents, so it must reject these.
+    pub(crate) const FORMAT: u32 = 4;
+    /// The formats that baoctl reads. Lower ones are run records, which share the annotation.
+    pub(crate) const FORMATS: [u32; 2] = [3, Self::FORMAT];
+    /// The number of key shares of a temporary cluster. No real cluster has this many, and even a
+    /// sealed server reports the number without a token. It therefore tells baoctl's temporary
+    /// cluster from a restored one, and from one that another client initialized.
+    pub(crate) const TEMPORARY_SHARES: u32 = 199;
     /// If the run annotation holds a repair record, `Cluster::run` is `Unknown` with this reason.
     pub(crate) const UNFINISHED: &'static str = "a repair or restore is unfinished";
 
@@ -203,6 +244,11 @@ impl Repair {
         self.steps.iter().take(self.done)
     }
 
+    /// The current step and those after it.
+    pub(crate) fn remaining(&self) -> impl Iterator<Item = &Step> {
+        self.steps.iter().skip(self.done)
+    }
+
     #[must_use]
     pub(crate) fn advanced(&self) -> Self {
         Self {
@@ -217,7 +263,71 @@ impl Repair {
     pub(crate) fn preceded_by(&self, steps: impl IntoIterator<Item = Step>) -> Self {
         let mut next = self.clone();
         next.steps.splice(self.done..self.done, steps);
+        next.replacing = None;
         next
+    }
+
+    /// Returns a copy of the record without the current step.
+    #[must_use]
+    pub(crate) fn skipped(&self) -> Self {
+        let mut next = self.clone();
+        next.steps.remove(self.done);
+        next.replacing = None;
+        next
+    }
+
+    /// Returns a copy of the record that includes a new snapshot of the current data.
+    #[must_use]
+    pub(crate) fn with_backup(&self, backup: SnapshotRecord) -> Self {
+        let mut next = self.clone();
+        if self.has_uploaded() {
+            next.later_backups.push(backup);
+        } else {
+            next.backup = Some(backup);
+        }
+        next
+    }
+
+    /// Returns a copy of the record that notes that a server has applied the snapshot.
+    #[must_use]
+    pub(crate) fn applied(&self) -> Self {
+        let mut next = self.clone();
+        if let Some(marker) = &mut next.marker {
+            marker.is_applied = true;
+        }
+        next
+    }
+
+    /// Whether a helper pod must change the volume of this server.
+    pub(crate) fn changes_files_of(&self, pod: &PodName) -> bool {
+        self.steps
+            .iter()
+            .any(|it| it.changes_files_of() == Some(pod))
+    }
+
+    /// Whether a restore into running servers has passed an upload.
+    pub(crate) fn has_uploaded(&self) -> bool {
+        self.completed().any(|it| *it == Step::Upload)
+    }
+
+    /// Whether this is a restore with `--reinitialize`, or the cancellation of one.
+    pub(crate) fn reinitializes(&self) -> bool {
+        let goal = self.cancelled.as_ref().unwrap_or(&self.goal);
+        matches!(goal, Goal::Restore { method: Method::Reinitialize, .. })
+            // A cancellation of format 3 does not name its repair.
+            || *goal == Goal::Cancel && self.steps.iter().any(|it| matches!(it, Step::Discard { .. }))
+    }
+
+    /// The server that receives the snapshot of `--reinitialize`, until it is known to serve it.
+    pub(crate) fn temporary_server(&self) -> Option<&PodName> {
+        let first = self.volumes.first().map(|it| &it.pod);
+        first.filter(|_| self.reinitializes() && !self.has_reinitialized())
+    }
+
+    /// Whether the claim of this server was unbound whenever the repair tried to block the server.
+    /// Such a server starts empty as soon as Kubernetes creates its pod.
+    pub(crate) fn was_never_blocked(&self, pod: &PodName) -> bool {
+        self.volume(pod).is_some_and(|it| it.claim_uid.is_none())
     }
 
     pub(crate) fn volume(&self, pod: &PodName) -> Option<&Volume> {
@@ -255,22 +365,6 @@ impl Repair {
     }
 }
 
-/// Where one server keeps its Raft files.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub(crate) struct Volume {
-    pub(crate) pod: PodName,
-    pub(crate) claim: String,
-    /// The Raft path within the volume.
-    pub(crate) directory: String,
-    /// The Raft path within the server's container.
-    pub(crate) path: String,
-    /// The Raft node ID that the server had with its old files.
-    pub(crate) node_id: Option<String>,
-    /// Whether the volume had a database when the repair began.
-    pub(crate) has_data: bool,
-}
-
 /// A token that shows whether a server has applied a restored snapshot.
 ///
 /// It is a wrapping token around an empty value, created just before the restore. The snapshot is
@@ -282,48 +376,15 @@ pub(crate) struct Marker {
     pub(crate) token: String,
     /// When the token expires. After that, its absence no longer proves a restore.
     pub(crate) expires: Timestamp,
+    /// The server that receives the upload. `None` in a record of format 3.
+    pub(crate) pod: Option<PodName>,
+    /// Whether that server was seen to have applied the snapshot.
+    #[serde(default)]
+    pub(crate) is_applied: bool,
 }
 
 impl std::fmt::Debug for Marker {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("Marker")
     }
-}
-
-/// An operation on the Raft files of a volume. Each is safe to repeat.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum FileOperation {
-    /// Reports the sizes and the node ID, and changes nothing.
-    Inspect,
-    /// Moves the files into a subdirectory, and blocks the server from starting.
-    SetAside,
-    /// Like `SetAside`, for files that the repair itself created.
-    Discard,
-    /// Removes the block that `SetAside` added, so that the server starts without data.
-    Unblock,
-    /// Moves the files that were set aside back to their original place.
-    PutBack,
-    /// Keeps a copy of the Raft files, and writes this text to `peers.json`.
-    Recover(String),
-    /// Removes a `peers.json` that the server has not read.
-    Withdraw,
-}
-
-/// The result of [`FileOperation::Inspect`].
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Usage {
-    pub(crate) used_kib: u64,
-    pub(crate) free_kib: u64,
-    pub(crate) node_id: Option<String>,
-}
-
-/// The state of a volume claim that exists.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ClaimState {
-    Bound,
-    /// The claim is not bound to a volume yet.
-    Pending,
-    Deleting,
-    /// The claim's access mode is `ReadWriteOncePod`, so a helper pod cannot mount it.
-    Exclusive,
 }

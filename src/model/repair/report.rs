@@ -39,6 +39,12 @@ pub(crate) struct Report {
     pub(crate) set_aside: Vec<SetAside>,
     /// The snapshot of the data before the repair, or null if none was saved.
     pub(crate) backup: Option<SnapshotRecord>,
+    /// The snapshots that were saved before an upload with an unknown outcome was repeated.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) later_backups: Vec<SnapshotRecord>,
+    /// What a dry run could not check.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) unchecked: Vec<String>,
 }
 
 /// The state that one server reported before the repair.

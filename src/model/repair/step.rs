@@ -27,7 +27,7 @@ pub(crate) enum Step {
     SetAside {
         pod: PodName,
     },
-    /// Sets aside the files of an unfinished restore whose temporary credentials were lost.
+    /// Sets aside the files that a server created during the repair, and blocks it again.
     Discard {
         pod: PodName,
     },
@@ -82,9 +82,37 @@ pub(crate) enum Step {
     Withdraw {
         pod: PodName,
     },
+    /// Restarts the server's container, so that it drops what it cached before a restore.
+    Reload {
+        pod: PodName,
+        restart: Restart,
+    },
+    /// Blocks a server that is the only one to have applied a snapshot.
+    Compare,
 }
 
-/// Whether the surviving server of a quorum recovery must restart to read `peers.json`.
+impl Step {
+    pub(crate) fn replace(pod: &PodName) -> Self {
+        Self::Replace {
+            pods: vec![pod.clone()],
+        }
+    }
+
+    /// The server whose files this step changes.
+    pub(crate) const fn changes_files_of(&self) -> Option<&PodName> {
+        match self {
+            Self::SetAside { pod }
+            | Self::Discard { pod }
+            | Self::Unblock { pod }
+            | Self::Recover { pod, .. }
+            | Self::PutBack { pod }
+            | Self::Withdraw { pod } => Some(pod),
+            _ => None,
+        }
+    }
+}
+
+/// Whether a server's container must restart.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum Restart {
@@ -92,7 +120,7 @@ pub(crate) enum Restart {
     /// A restart is needed. The value is the container's restart count beforehand. Once the count
     /// changes, the restart has happened.
     After(u32),
-    /// No restart is needed: the server is sealed, and reads the file when it is unsealed.
+    /// No restart is needed: the server is sealed, and reads its files when it is unsealed.
     NotNeeded,
 }
 
@@ -106,7 +134,9 @@ impl fmt::Display for Step {
             Self::SetAside { pod } => {
                 write!(f, "Set the data of {pod} aside, and block its server")
             }
-            Self::Discard { pod } => write!(f, "Set the unfinished restore on {pod} aside"),
+            Self::Discard { pod } => {
+                write!(f, "Set the new files of {pod} aside, and block its server")
+            }
             Self::Replace { pods } => {
                 let names: Vec<&str> = pods.iter().map(PodName::as_str).collect();
                 let noun = if pods.len() == 1 { "pod" } else { "pods" };
@@ -127,7 +157,9 @@ impl fmt::Display for Step {
             Self::Lead { pod, .. } => write!(f, "Restart the server of {pod} as the only voter"),
             Self::Verify => f.write_str("Check every server"),
             Self::PutBack { pod } => write!(f, "Put the data of {pod} back"),
-            Self::Revive { .. } => f.write_str("Delete the pods whose server is not running"),
+            Self::Revive { .. } => f.write_str("Start the servers that are not running"),
+            Self::Reload { pod, .. } => write!(f, "Restart the server of {pod}"),
+            Self::Compare => f.write_str("Check that the servers have the same data"),
             Self::Withdraw { pod } => write!(f, "Remove an unread peers.json from {pod}"),
         }
     }

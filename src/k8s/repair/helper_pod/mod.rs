@@ -1,5 +1,6 @@
 //! The helper pod, which changes the files on a server's volume even if the server cannot start.
 
+use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{Pod, PodSpec};
 use serde_json::{Value, json};
 
@@ -9,7 +10,7 @@ use crate::{
     ports::repair::{HelperState, HelperTask},
 };
 
-const SCRIPT: &str = include_str!("files.sh");
+pub(super) const SCRIPT: &str = include_str!("../files.sh");
 /// The label of a helper pod. Its value is the name of the server whose volume the pod mounts.
 pub(super) const LABEL: &str = "baoctl.openbao.org/helper";
 const HELPER: &str = "helper";
@@ -24,9 +25,15 @@ pub(super) fn name(server: &PodName) -> String {
     format!("baoctl-{server}")
 }
 
-/// Builds the helper pod. `template` is the StatefulSet's pod spec. `server` is the spec of the
+/// Builds the helper pod, which does nothing if it starts after `deadline`.
+/// `template` is the StatefulSet's pod spec. `server` is the spec of the
 /// server's pod, or also the template if that pod does not exist.
-pub(super) fn manifest(task: &HelperTask<'_>, server: &PodSpec, template: &PodSpec) -> Value {
+pub(super) fn manifest(
+    task: &HelperTask<'_>,
+    server: &PodSpec,
+    template: &PodSpec,
+    deadline: Timestamp,
+) -> Value {
     let container = |spec: &PodSpec| {
         let mut all = spec.containers.iter();
         all.find(|it| it.name == CONTAINER).cloned()
@@ -36,7 +43,16 @@ pub(super) fn manifest(task: &HelperTask<'_>, server: &PodSpec, template: &PodSp
     let own = own.unwrap_or_default();
     let shared = server.security_context.clone().unwrap_or_default();
     let user = own.run_as_user.or(shared.run_as_user);
+    let mut labels = own.se_linux_options.or(shared.se_linux_options);
+    if let Some(level) = task.selinux_level {
+        labels
+            .get_or_insert_default()
+            .level
+            .get_or_insert_with(|| level.to_owned());
+    }
+    let mounted = |list: Value| (*task.operation != FileOperation::ProbeNode).then_some(list);
     let (operation, peers) = match task.operation {
+        FileOperation::ProbeNode => ("probe-node", ""),
         FileOperation::Inspect => ("inspect", ""),
         FileOperation::SetAside => ("set-aside", ""),
         FileOperation::Discard => ("discard", ""),
@@ -55,6 +71,7 @@ pub(super) fn manifest(task: &HelperTask<'_>, server: &PodSpec, template: &PodSp
         &path,
         task.directory,
         peers,
+        &deadline.as_second().to_string(),
     ];
     json!({
         "apiVersion": "v1",
@@ -84,7 +101,7 @@ pub(super) fn manifest(task: &HelperTask<'_>, server: &PodSpec, template: &PodSp
                 "supplementalGroups": shared.supplemental_groups,
                 // Use the server's SELinux labels. With other labels, the server would lose access
                 // to its files.
-                "seLinuxOptions": own.se_linux_options.or(shared.se_linux_options),
+                "seLinuxOptions": labels,
                 "seccompProfile": { "type": "RuntimeDefault" },
             },
             "containers": [{
@@ -102,9 +119,9 @@ pub(super) fn manifest(task: &HelperTask<'_>, server: &PodSpec, template: &PodSp
                     "readOnlyRootFilesystem": true,
                     "capabilities": { "drop": ["ALL"] },
                 },
-                "volumeMounts": [{ "name": "data", "mountPath": "/volume" }],
+                "volumeMounts": mounted(json!([{ "name": "data", "mountPath": "/volume" }])),
             }],
-            "volumes": [{ "name": "data", "persistentVolumeClaim": { "claimName": task.volume.claim } }],
+            "volumes": mounted(json!([{ "name": "data", "persistentVolumeClaim": { "claimName": task.volume.claim } }])),
         },
     })
 }
@@ -136,91 +153,4 @@ pub(super) fn state(pod: Pod) -> HelperState {
 }
 
 #[cfg(test)]
-mod tests {
-    use std::{fs, path::Path, process::Command};
-
-    use super::*;
-
-    struct Scratch(std::path::PathBuf);
-
-    impl Drop for Scratch {
-        fn drop(&mut self) {
-            let _ = fs::remove_dir_all(&self.0);
-        }
-    }
-
-    /// A Raft path with the files of a server.
-    fn volume(name: &str) -> Scratch {
-        let root =
-            Scratch(std::env::temp_dir().join(format!("baoctl-{name}-{}", std::process::id())));
-        fs::create_dir_all(root.0.join("raft")).expect("a directory");
-        for name in ["vault.db", "raft/raft.db", "node-id", "audit.log"] {
-            fs::write(root.0.join(name), name).expect("a file");
-        }
-        root
-    }
-
-    /// Runs each operation twice, as a resumed repair can.
-    fn run(root: &Path, operations: &[&str]) {
-        for operation in operations.iter().flat_map(|it| [it, it]) {
-            let status = Command::new("sh")
-                .args(["-c", &SCRIPT.replace("sync\n", "true\n"), "sh", operation])
-                .arg(root)
-                .args(["old", "[$(peers)]"])
-                .env("RESULT", root.join(".result"))
-                .status();
-            assert!(status.expect("a shell").success(), "{operation}");
-        }
-    }
-
-    fn read(root: &Path, name: &str) -> Option<String> {
-        fs::read_to_string(root.join(name)).ok()
-    }
-
-    #[test]
-    fn a_blocked_server_keeps_its_files_and_then_starts_empty() {
-        let volume = volume("blocked");
-        let root = &volume.0;
-        run(root, &["inspect", "set-aside"]);
-        assert!(read(root, ".result").is_some_and(|it| it.ends_with(" node-id\n")));
-        assert!(root.join("vault.db").is_dir());
-        fs::create_dir(root.join("raft")).expect("what a starting server leaves");
-        run(root, &["inspect", "unblock"]);
-        for name in ["vault.db", "raft/raft.db", "node-id"] {
-            assert_eq!(read(&root.join("old"), name).as_deref(), Some(name));
-            assert!(!root.join(name).exists(), "{name}");
-        }
-        assert!(!root.join("raft").exists() && root.join("audit.log").exists());
-        fs::write(root.join("vault.db"), "new").expect("a file");
-        run(root, &["unblock"]);
-        assert_eq!(read(root, "vault.db").as_deref(), Some("new"));
-    }
-
-    #[test]
-    fn the_original_files_return_after_an_unfinished_restore() {
-        let volume = volume("put-back");
-        let root = &volume.0;
-        run(root, &["set-aside", "unblock"]);
-        fs::write(root.join("vault.db"), "temporary").expect("a file");
-        run(root, &["discard", "put-back"]);
-        for name in ["vault.db", "raft/raft.db", "node-id"] {
-            assert_eq!(read(root, name).as_deref(), Some(name));
-        }
-        let kept = read(root, "old-unfinished/vault.db");
-        assert_eq!(kept.as_deref(), Some("temporary"));
-    }
-
-    #[test]
-    fn a_survivor_gets_its_peers_file_only_once() {
-        let volume = volume("survivor");
-        let root = &volume.0;
-        run(root, &["recover"]);
-        assert_eq!(
-            read(root, "raft/peers.json").as_deref(),
-            Some("[$(peers)]\n")
-        );
-        assert!(read(root, "old/raft/raft.db").is_some() && read(root, "vault.db").is_some());
-        run(root, &["withdraw", "recover"]);
-        assert_eq!(read(root, "raft/peers.json"), None);
-    }
-}
+mod tests;

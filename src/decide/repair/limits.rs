@@ -1,0 +1,155 @@
+//! Whether the data fits the volumes, and whether a restore can finish within the server's timeouts.
+
+use std::time::Duration;
+
+use super::View;
+use crate::{
+    decide::run_choice::Refusal,
+    model::{
+        command::Command,
+        repair::{Goal, Method, Request, Usage, Volume},
+        server_details::ConfigDetails,
+    },
+};
+
+/// The minimum free space on a volume. An empty server creates two files of 16 MiB, and needs space
+/// to receive a snapshot.
+const LEAST_FREE_KIB: u64 = 64 << 10;
+
+/// A server does not respond while it applies a snapshot. That took 6 s for 1 MB, and 21 s for 289
+/// MiB on a busy machine. These two values estimate the time for a machine that is half as fast.
+const APPLY_SECONDS: u64 = 6;
+const APPLIED_PER_SECOND: u64 = 8 << 20;
+
+const fn uses_running_servers(request: &Request) -> bool {
+    matches!(
+        request.goal,
+        Goal::Restore {
+            method: Method::Running,
+            ..
+        }
+    )
+}
+
+/// Refuses a volume that cannot hold the new files beside the old ones.
+pub(crate) fn check_room(volume: &Volume, usage: &Usage, request: &Request) -> Result<(), Refusal> {
+    // A database takes about twice the size of its data.
+    let restored = request
+        .snapshot
+        .as_ref()
+        .map_or(0, |it| it.contents.bytes * 2 / 1024);
+    let rebuilt = if uses_running_servers(request) {
+        0
+    } else {
+        usage.used_kib
+    };
+    let needed = restored.max(rebuilt).max(LEAST_FREE_KIB);
+    if usage.free_kib >= needed {
+        return Ok(());
+    }
+    Err(Refusal::new(format!(
+        "claim {} has {} MiB free, and needs {} MiB to keep the old data beside the new",
+        volume.claim,
+        usage.free_kib >> 10,
+        needed.div_ceil(1024),
+    ))
+    .hint(format!(
+        "Expand the volume, or remove the baoctl-* directories of earlier repairs from {}",
+        volume.path
+    )))
+}
+
+/// The configurations with which the servers receive the snapshot.
+fn receivers<'a>(request: &Request, view: &'a View) -> impl Iterator<Item = &'a ConfigDetails> {
+    let is_running = uses_running_servers(request);
+    view.details.iter().map(move |it| {
+        it.running
+            .as_ref()
+            .filter(|_| is_running)
+            .unwrap_or(&it.next)
+    })
+}
+
+/// Refuses a restore during which the liveness probe may kill a server. Returns a warning instead
+/// if the user allows that.
+pub(super) fn check_liveness(request: &Request, view: &View) -> Result<Option<String>, Refusal> {
+    let limit = receivers(request, view)
+        .filter_map(|it| it.liveness_limit)
+        .min();
+    let (Some(limit), Some(snapshot)) = (limit, &request.snapshot) else {
+        return Ok(None);
+    };
+    let (limit, needed) = (
+        limit.as_secs(),
+        APPLY_SECONDS + snapshot.contents.bytes / APPLIED_PER_SECOND,
+    );
+    if needed <= limit {
+        return Ok(None);
+    }
+    let why = format!(
+        "the liveness probe restarts a server that does not respond for {limit} s, and applying this snapshot can take {needed} s"
+    );
+    too_slow(
+        Refusal::new(why),
+        "set server.livenessProbe.enabled=false",
+        request,
+        view,
+    )
+}
+
+/// Refuses a restore if an upload that takes the time `needed` would exceed the listener's timeout.
+/// Returns a warning instead if the user allows that.
+pub(crate) fn check_upload(
+    needed: Duration,
+    request: &Request,
+    view: &View,
+) -> Result<Option<String>, Refusal> {
+    let limit = receivers(request, view)
+        .filter_map(|it| it.read_timeout)
+        .min();
+    let limit = limit.unwrap_or(ConfigDetails::DEFAULT_READ_TIMEOUT);
+    if needed <= limit {
+        return Ok(None);
+    }
+    let why = format!(
+        "the upload would take about {} s over this connection, but the listener's http_read_timeout ends it after {} s",
+        needed.as_secs() + 1,
+        limit.as_secs()
+    );
+    let refusal = Refusal::new(why)
+        .hint("Run baoctl closer to the cluster, for example in a pod with --connect direct");
+    too_slow(
+        refusal,
+        "you can also raise the listener's http_read_timeout",
+        request,
+        view,
+    )
+}
+
+fn too_slow(
+    mut refusal: Refusal,
+    change: &str,
+    request: &Request,
+    view: &View,
+) -> Result<Option<String>, Refusal> {
+    if request.options.allows_slow_restore {
+        return Ok(Some(refusal.message));
+    }
+    // The operator has no setting for either limit.
+    if let Some(cluster) = view
+        .observed
+        .cluster
+        .known()
+        .filter(|it| it.chart.is_some())
+    {
+        refusal = refusal.hint(format!("In the chart's values, {change}"));
+        if uses_running_servers(request) {
+            let restart = Command::baoctl("upgrade rolling", &cluster.reference).arg("--restart");
+            refusal = refusal.run(
+                "After helm upgrade, apply that change to the servers",
+                restart,
+            );
+        }
+    }
+    Err(refusal.hint("To try regardless of this estimate, pass --allow-slow-restore"))
+}

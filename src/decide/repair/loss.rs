@@ -1,0 +1,184 @@
+//! The losses that the confirmed plan does not cover. Each needs `--accept-data-loss`.
+
+use super::{
+    View, plan, survivor,
+    temporary::{self, Data},
+};
+use crate::{
+    decide::run_choice::Refusal,
+    model::{
+        names::{ClusterRef, PodName},
+        repair::{Goal, Repair, Step},
+    },
+};
+
+/// Data that may leave the live cluster.
+pub(super) struct Loss {
+    pub(super) why: String,
+    /// How to avoid the loss.
+    pub(super) remedy: Option<String>,
+    /// The record to continue with once the user has accepted the loss, if the plan must change.
+    /// Only the start of a command accepts such a loss, so that one flag cannot cover a second one.
+    pub(super) replanned: Option<Repair>,
+}
+
+impl Loss {
+    pub(super) fn new(why: String) -> Self {
+        Self {
+            why,
+            remedy: None,
+            replanned: None,
+        }
+    }
+
+    pub(super) fn remedy(self, remedy: impl Into<String>) -> Self {
+        Self {
+            remedy: Some(remedy.into()),
+            ..self
+        }
+    }
+
+    fn replanned(self, repair: Repair) -> Self {
+        Self {
+            replanned: Some(repair),
+            ..self
+        }
+    }
+
+    pub(super) fn refusal(self) -> Refusal {
+        self.remedy
+            .into_iter()
+            .fold(Refusal::new(self.why), Refusal::hint)
+    }
+
+    /// The refusal to continue `repair`, with the command that accepts the loss.
+    pub(super) fn halt(self, repair: &Repair, cluster: &ClusterRef) -> Refusal {
+        let command = repair.command(cluster).arg("--accept-data-loss");
+        self.refusal().run(
+            "Only to give up that data, of which baoctl keeps a copy",
+            command,
+        )
+    }
+}
+
+/// Returns what the current step of a repair would lose.
+pub(super) fn pending(repair: &Repair, view: &View) -> Option<Loss> {
+    let follows_discard = matches!(repair.completed().last(), Some(Step::Discard { .. }));
+    match repair.step()? {
+        Step::Discard { pod } => by_discarding(pod, repair, view),
+        // A server keeps its files open, and accepts writes until its pod is deleted.
+        Step::Replace { pods } if follows_discard => {
+            let is_up = |pod: &&PodName| {
+                view.responds(pod) && view.observed.pod(pod).is_some_and(|it| !it.terminating)
+            };
+            pods.iter()
+                .filter(is_up)
+                .find_map(|pod| by_discarding(pod, repair, view))
+        }
+        Step::Bootstrap { pod } => {
+            let is_undecidable = repair.marker.is_some()
+                && !temporary::is_recognizable(repair)
+                && view.responds(pod);
+            let loss = match temporary::data(pod, repair, view) {
+                Data::Foreign => initialized_by_another(pod),
+                Data::Unknown if is_undecidable => may_have_served(pod),
+                _ => return None,
+            };
+            Some(loss.replanned(temporary::emptied(pod, repair, view)))
+        }
+        Step::Join { pod, .. } if view.foreign.contains(pod) => {
+            Some(initialized_by_another(pod).replanned(repair.preceded_by(plan::rejoin(pod))))
+        }
+        _ => by_recovering(repair, view).or_else(|| by_uploading_again(repair, view)),
+    }
+}
+
+fn by_discarding(pod: &PodName, repair: &Repair, view: &View) -> Option<Loss> {
+    let Some(first) = repair.temporary_server() else {
+        return view
+            .foreign
+            .contains(pod)
+            .then(|| initialized_by_another(pod));
+    };
+    if pod != first && !view.is_unsealed(pod) {
+        return None;
+    }
+    match temporary::data(pod, repair, view) {
+        Data::Nothing | Data::Temporary => None,
+        Data::Foreign => Some(initialized_by_another(pod)),
+        Data::Restored | Data::Unknown => Some(may_have_served(pod)),
+    }
+}
+
+fn may_have_served(pod: &PodName) -> Loss {
+    Loss::new(format!(
+        "{pod} may have served the snapshot, and what clients wrote to it since would be lost"
+    ))
+}
+
+fn initialized_by_another(pod: &PodName) -> Loss {
+    Loss::new(format!("another client has initialized {pod}, and may have written to that new cluster")).remedy(
+        "Suspend the job, sidecar or hook that initializes empty servers. If it stores unseal keys, recover the previous ones now, because the old data and its snapshots need them",
+    )
+}
+
+/// What a quorum recovery would lose by stopping the other servers.
+fn by_recovering(repair: &Repair, view: &View) -> Option<Loss> {
+    let Goal::Quorum { survivor, lost } = &repair.goal else {
+        return None;
+    };
+    let is_ahead = repair
+        .remaining()
+        .skip(1)
+        .any(|it| matches!(it, Step::Recover { .. }));
+    // If quorum has returned, the step itself fails, and no flag overrides that.
+    if !is_ahead || !view.is_unsealed(survivor) || survivor::check_lost(view).is_err() {
+        return None;
+    }
+    if let Err(refusal) = survivor::check_standstill(repair, view) {
+        let loss = Loss::new(format!(
+            "{}, and the other servers may have later writes",
+            refusal.message
+        ));
+        return Some(loss.replanned(Repair {
+            survivor_index: view.last_index(survivor),
+            ..repair.clone()
+        }));
+    }
+    let is_deleted = |name: &PodName| {
+        let pod = view.observed.pod(name);
+        repair
+            .replacing
+            .as_ref()
+            .is_some_and(|old| pod.is_none_or(|it| it.terminating || !old.contains(&it.pod)))
+    };
+    let losses = survivor::losses(survivor, lost, view);
+    losses
+        .into_iter()
+        .next()
+        .filter(|_| !lost.iter().all(is_deleted))
+}
+
+/// What a restore into running servers would lose by repeating an upload whose outcome is unknown.
+fn by_uploading_again(repair: &Repair, view: &View) -> Option<Loss> {
+    let marker = repair.marker.as_ref()?;
+    let leader = &view.leader()?.pod.name;
+    let is_restore = matches!(repair.goal, Goal::Restore { .. }) && !repair.reinitializes();
+    let is_unknown = !marker.is_applied && marker.expires <= view.observed.at;
+    if !is_restore || !is_unknown || view.has_marker(leader)? {
+        return None;
+    }
+    // Count the first upload as complete, so that the first backup remains the old data.
+    let first = (!repair.has_uploaded()).then_some(Step::Upload);
+    let past: Vec<Step> = repair.completed().cloned().chain(first).collect();
+    let again = Repair {
+        done: past.len(),
+        steps: [past, plan::upload_steps(leader, view)].concat(),
+        replacing: None,
+        marker: None,
+        ..repair.clone()
+    };
+    let why = "the marker has expired, so it is unknown whether the snapshot was restored. Restoring it now would discard what clients wrote since the first attempt";
+    let remedy = "Check which data the cluster serves. To keep that data, cancel the restore";
+    Some(Loss::new(why.to_owned()).remedy(remedy).replanned(again))
+}

@@ -1,0 +1,190 @@
+//! Detects changes to the StatefulSet, the configuration and the claims during a repair.
+
+use super::View;
+use crate::{
+    decide::run_choice::Refusal,
+    model::{
+        command::Command,
+        fact::Fact,
+        repair::{Pins, Repair, Step, Volume},
+        server_config::Gap,
+        storage::Backing,
+        workload::{Pod, UpdateStrategy, Workload},
+    },
+};
+
+const UNDO: &str = "Undo that change, and restart no pod. Then repeat this command";
+
+/// The current values. `id` is the ID of the repair.
+pub(super) fn current(id: &str, set: &Workload, view: &View) -> Pins {
+    let server = view.servers.known().and_then(|it| it.first());
+    let seal = server.and_then(|server| {
+        let kind = server.next.seal.as_deref().unwrap_or_default();
+        let details = &view.details(&server.pod)?.next;
+        Some(details.seal_fingerprint(&format!("{id} {kind}")))
+    });
+    Pins {
+        statefulset_uid: set.uid.clone(),
+        revision: set.update_revision.clone(),
+        replicas: set.replicas,
+        image: set.image.clone(),
+        seal: seal.unwrap_or_default(),
+    }
+}
+
+/// Returns why the current values cannot be compared with the recorded ones, if they cannot.
+pub(super) fn unknown(repair: &Repair, set: &Workload, view: &View) -> Option<String> {
+    let servers = view.servers.known().into_iter().flatten();
+    let mut gaps = servers.filter_map(|it| it.next.gap.as_ref());
+    let failed_read = gaps.find(|it| matches!(it, Gap::Unreadable(_)));
+    if let Some(why) = view.servers.unknown() {
+        Some(format!("cannot read the configuration: {why}"))
+    } else if let Some(gap) = failed_read.filter(|_| paths(repair, view).is_err()) {
+        Some(format!("cannot read the configuration: {gap}"))
+    } else if let Some(why) = view.claims.values().find_map(Fact::unknown) {
+        Some(format!("cannot read the claims: {why}"))
+    } else {
+        (!set.is_observed()).then(|| {
+            "Kubernetes has not yet observed the latest change to the StatefulSet".to_owned()
+        })
+    }
+}
+
+/// Refuses if anything differs from what the user confirmed.
+pub(super) fn unchanged(repair: &Repair, set: &Workload, view: &View) -> Result<(), Refusal> {
+    members(repair, set, view)?;
+    image(expected_image(repair, view), set, view)?;
+    paths(repair, view)?;
+    seal(repair, set, view)?;
+    if repair.pins.as_ref() == Some(&current(&repair.id, set, view)) {
+        return Ok(());
+    }
+    Err(Refusal::new(format!(
+        "StatefulSet {} changed after the plan was confirmed",
+        set.name
+    ))
+    .hint("If that was intended, repeat this command, which checks the new pod template"))
+}
+
+/// Refuses if the number of replicas has changed, or if a claim was deleted or replaced.
+pub(super) fn members(repair: &Repair, set: &Workload, view: &View) -> Result<(), Refusal> {
+    if let Some(pins) = repair
+        .pins
+        .as_ref()
+        .filter(|it| it.replicas != set.replicas)
+    {
+        let why = format!(
+            "StatefulSet {} was scaled from {} to {} replicas during the {}",
+            set.name,
+            pins.replicas,
+            set.replicas,
+            repair.goal.noun()
+        );
+        return Err(Refusal::new(why).hint(UNDO));
+    }
+    match repair.volumes.iter().find(|it| is_replaced(it, view)) {
+        Some(Volume { claim, .. }) => Err(Refusal::new(format!(
+            "claim {claim} was deleted or replaced, so the plan no longer applies"
+        ))
+        .hint("Cancel this repair, which leaves that claim unchanged. Then start a new one")),
+        None => Ok(()),
+    }
+}
+
+pub(super) fn is_replaced(volume: &Volume, view: &View) -> bool {
+    let now = view.claims.get(&volume.pod).and_then(Fact::known);
+    let pair = volume.claim_uid.as_ref().zip(now);
+    pair.is_some_and(|(uid, now)| now.as_ref().is_none_or(|it| it.uid != *uid))
+}
+
+/// The image with which the repair may start servers.
+pub(super) fn expected_image<'a>(repair: &'a Repair, view: &'a View) -> Option<&'a String> {
+    let is_upgrading = view.observed.cluster.known().is_some_and(|it| {
+        it.operator_upgrade().is_some() || view.observed.recorded_run().is_some()
+    });
+    let pinned = match &repair.pins {
+        Some(pins) => pins.image.as_ref(),
+        None => repair.image.as_ref(),
+    };
+    // If another image has taken the lead in the meantime, it may have upgraded the data. A return
+    // to the pinned image would then leave the cluster without a leader.
+    let leader_has_the_data = !repair.reinitializes()
+        || !repair
+            .remaining()
+            .any(|it| matches!(it, Step::Bootstrap { .. }));
+    let leader = view.leader().filter(|it| {
+        leader_has_the_data
+            && !is_upgrading
+            && repair
+                .pins
+                .as_ref()
+                .is_none_or(|pins| pins.revision != it.revision)
+    });
+    leader.map_or(pinned, |it| it.image.as_ref())
+}
+
+/// Refuses if the pod template does not have the `expected` image.
+pub(super) fn image(expected: Option<&String>, set: &Workload, view: &View) -> Result<(), Refusal> {
+    let (Some(expected), Some(now), Some(cluster)) =
+        (expected, &set.image, view.observed.cluster.known())
+    else {
+        return Ok(());
+    };
+    if expected == now {
+        return Ok(());
+    }
+    let command = Command::kubectl(&cluster.reference.namespace, "set image")
+        .arg(format!("statefulset/{}", set.name))
+        .arg(format!("openbao={expected}"));
+    let refusal = Refusal::new(format!(
+        "the pod template has {now}, but the data belongs to {expected}, and a repair does not change versions"
+    ));
+    let owner = cluster.chart.as_ref().and_then(|it| it.owner.as_ref());
+    Err(match owner {
+        Some(owner) if owner.reverts() => refusal.hint(format!("Set the image to {expected} in the source of {owner}, and restart no pod. Then repeat this command")),
+        Some(owner) => refusal.run(format!("Set that image in the values of {owner}, or directly as follows. Then repeat this command"), command),
+        None => refusal.run("Set that image, then repeat this command", command),
+    })
+}
+
+/// Refuses if a restarted server would look for its data elsewhere.
+pub(super) fn paths(repair: &Repair, view: &View) -> Result<(), Refusal> {
+    for volume in &repair.volumes {
+        let Some(server) = view.server(&volume.pod) else {
+            continue;
+        };
+        let next = server.next.data_location();
+        let is_same = next.as_ref().is_some_and(|it| {
+            it.directory == volume.directory && it.backing == Backing::Claim(volume.claim.clone())
+        });
+        if !is_same {
+            let Volume {
+                pod, path, claim, ..
+            } = volume;
+            let next = next.map_or_else(|| "an unknown path".to_owned(), |it| it.to_string());
+            let why = format!(
+                "the data of {pod} is in {path} on claim {claim}, but it would restart with {next}"
+            );
+            return Err(Refusal::new(why).hint(UNDO));
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn seal(repair: &Repair, set: &Workload, view: &View) -> Result<(), Refusal> {
+    match &repair.pins {
+        Some(pins) if pins.seal != current(&repair.id, set, view).seal => Err(Refusal::new(
+            "the seal's settings changed after the plan was confirmed, so a restarted server may stay sealed",
+        )
+        .hint(UNDO)),
+        _ => Ok(()),
+    }
+}
+
+/// Whether a pod would be recreated from another template than its own.
+pub(super) fn is_outdated(pod: &Pod, view: &View) -> bool {
+    view.observed.set_of(&pod.pod.name).is_some_and(|set| {
+        let is_held = matches!(set.strategy, UpdateStrategy::RollingUpdate { partition, .. } if pod.ordinal < partition);
+        !is_held && pod.revision != set.update_revision
+    })
+}

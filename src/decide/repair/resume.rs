@@ -1,0 +1,199 @@
+//! Whether a recorded repair may continue in the cluster as it is now.
+
+use super::{Plan, View, cancel, checks, limits, loss, pins, plan};
+use crate::{
+    decide::{facts::versions, run_choice::Refusal},
+    model::{
+        cluster::Cluster,
+        repair::{Goal, Repair, Request, SealKey, Step},
+        workload::Workload,
+    },
+};
+
+/// Whether `goal` continues the stored repair. The goals must be equal, except that the user may
+/// add or drop `--different-seal-key` until the snapshot is restored.
+pub(crate) fn continues(stored: &Repair, goal: &Goal) -> bool {
+    let is_restored = stored
+        .completed()
+        .any(|it| matches!(it, Step::Upload | Step::Bootstrap { .. }));
+    match (&stored.goal, goal) {
+        (Goal::Restore { sha256, method, .. }, Goal::Restore { seal, .. }) if !is_restored => {
+            *goal
+                == Goal::Restore {
+                    sha256: sha256.clone(),
+                    method: *method,
+                    seal: *seal,
+                }
+        }
+        (stored, _) => stored == goal,
+    }
+}
+
+/// Plans the rest of the `stored` repair, or its cancellation.
+pub(super) fn resumption(
+    request: &Request,
+    stored: &Repair,
+    cluster: &Cluster,
+    set: &Workload,
+    view: &View,
+) -> Result<Plan, Refusal> {
+    let stored = migrated(stored, view);
+    if let Some(why) = pins::unknown(&stored, set, view) {
+        return Err(Refusal::new(why));
+    }
+    let mut plan = match request.goal {
+        Goal::Cancel => cancel::cancellation(request, &stored, set, view)?,
+        _ => continuation(request, &stored, set, view)?,
+    };
+    if let Some(loss) = loss::pending(&plan.repair, view) {
+        if !request.options.accepts_data_loss {
+            return Err(loss.halt(&plan.repair, &cluster.reference));
+        }
+        plan.warnings.push(loss.why);
+        plan.repair = loss.replanned.unwrap_or(plan.repair);
+    }
+    Ok(plan)
+}
+
+/// Completes a record of format 3 with what its steps imply. The pins stay empty until the cluster
+/// has been checked.
+fn migrated(stored: &Repair, view: &View) -> Repair {
+    if stored.pins.is_some() {
+        return stored.clone();
+    }
+    let is_forced = matches!(
+        stored.goal,
+        Goal::Restore {
+            seal: SealKey::Different,
+            ..
+        }
+    );
+    let is_applied = stored.has_uploaded() && !is_forced
+        || stored
+            .completed()
+            .any(|it| matches!(it, Step::Bootstrap { .. }));
+    let mut repair = if is_applied {
+        stored.applied()
+    } else {
+        stored.clone()
+    };
+    if stored.goal != Goal::Cancel
+        && stored
+            .reached()
+            .any(|it| matches!(it, Step::Bootstrap { .. } | Step::Discard { .. }))
+    {
+        repair.temporary_shares = Some(1);
+    }
+    for volume in repair
+        .volumes
+        .iter_mut()
+        .filter(|it| it.has_data && it.claim_uid.is_none())
+    {
+        volume.claim_uid = view.claim(&volume.pod).map(|it| it.uid.clone());
+    }
+    if repair.volumes.is_empty() {
+        let pods = view.all_pods();
+        repair.volumes = pods
+            .iter()
+            .filter_map(|pod| checks::volume(pod, view).ok())
+            .collect();
+    }
+    repair
+}
+
+fn continuation(
+    request: &Request,
+    stored: &Repair,
+    set: &Workload,
+    view: &View,
+) -> Result<Plan, Refusal> {
+    let repair = Repair {
+        goal: request.goal.clone(),
+        file: request.snapshot.as_ref().map(|it| it.record.file.clone()),
+        pins: Some(pins::current(&stored.id, set, view)),
+        ..stored.clone()
+    };
+    let mut warnings = Vec::new();
+    let is_upload_ahead = stored
+        .remaining()
+        .any(|it| matches!(it, Step::Upload | Step::Bootstrap { .. }));
+    // The user may have to configure the snapshot's seal after a failed attempt.
+    let may_change_seal = matches!(
+        request.goal,
+        Goal::Restore {
+            seal: SealKey::Different,
+            ..
+        }
+    ) || stored.reinitializes() && is_upload_ahead && stored.marker.is_none();
+    pins::members(stored, set, view)?;
+    match stored.pins {
+        Some(_) => pins::image(pins::expected_image(stored, view), set, view)?,
+        None => warnings.extend(unpinned_image(request, stored, set, view)?),
+    }
+    pins::paths(stored, view)?;
+    match pins::seal(stored, set, view) {
+        Err(refusal) if may_change_seal => warnings.push(refusal.message),
+        result => result?,
+    }
+    for pod in set.pod_names() {
+        if stored.pins.is_none() {
+            checks::volume(&pod, view)?;
+            if !may_change_seal {
+                checks::keeps_seal(&pod, view)?;
+            }
+        }
+        if let Some(snapshot) = &request.snapshot {
+            checks::snapshot_fits(&pod, set, &snapshot.contents, view)?;
+            checks::keeps_address(&pod, view)?;
+        }
+    }
+    if stored.pins != repair.pins {
+        for step in stored.remaining() {
+            if let Step::Unblock { pod } = step {
+                checks::starts_empty(pod, view, request)?;
+            }
+        }
+        if is_upload_ahead {
+            warnings.extend(limits::check_liveness(request, view)?);
+        }
+        if stored.pins.is_some() {
+            warnings.push(format!("StatefulSet {} or its configuration has changed. Restarted servers get that change", set.name));
+        }
+    }
+    warnings.extend(plan::consequences(&repair, view));
+    Ok(Plan { repair, warnings })
+}
+
+/// Checks the template's image for a record of format 3, which names only the image of the old
+/// data. Returns a warning if the user has accepted another version.
+fn unpinned_image(
+    request: &Request,
+    stored: &Repair,
+    set: &Workload,
+    view: &View,
+) -> Result<Option<String>, Refusal> {
+    if checks::belongs_to_upgrade(set.image.as_ref(), set, view) && request.snapshot.is_none() {
+        return Ok(None);
+    }
+    if stored.temporary_server().is_none() {
+        return pins::image(pins::expected_image(stored, view), set, view).map(|()| None);
+    }
+    let snapshot = request
+        .snapshot
+        .as_ref()
+        .and_then(|it| it.contents.version.as_ref());
+    let next = checks::next_version(set, view);
+    let pair = snapshot.zip(next.as_ref());
+    let is_one_way = pair.is_some_and(|(from, to)| versions::is_one_way(from, to));
+    if pair.is_some_and(|(from, to)| from == to) || set.image == stored.image && !is_one_way {
+        return Ok(None);
+    }
+    let image = set.image.as_deref().unwrap_or_default();
+    let why = format!(
+        "the pod template has {image}, which may upgrade the snapshot's data, and the record does not show that this was intended"
+    );
+    if request.options.accepts_data_loss {
+        return Ok(Some(why));
+    }
+    Err(Refusal::new(why).hint("Set the image of the snapshot's version. To restore with this image instead, pass --accept-data-loss"))
+}

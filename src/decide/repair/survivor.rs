@@ -1,0 +1,161 @@
+//! Whether quorum is lost, and which server a recovery may continue from.
+
+use super::{View, loss::Loss};
+use crate::{
+    decide::{
+        facts::{leadership, unreached},
+        run_choice::Refusal,
+        safety::irreversible,
+    },
+    model::{
+        assessment::ProblemId,
+        command::Command,
+        names::{ClusterRef, PodName},
+        raft::quorum,
+        repair::{Goal, Repair},
+    },
+};
+
+const CHECK_CONNECTION: &str = "Check the connection to the other pods, or try another value of --connect. If their node is off, wait until Kubernetes marks them as not Ready";
+
+/// Refuses a quorum recovery if the cluster has a leader, or may have one that baoctl cannot reach.
+pub(super) fn check_lost(view: &View) -> Result<(), Refusal> {
+    match leadership::claimants(&view.observed).next() {
+        Some(leader) => Err(Refusal::new(format!(
+            "{} is the leader, so quorum is not lost",
+            leader.pod.name
+        ))),
+        None => check_reached(view),
+    }
+}
+
+fn check_reached(view: &View) -> Result<(), Refusal> {
+    match unreached::possible_quorum(&view.observed) {
+        Some(why) => {
+            Err(Refusal::new(format!("quorum may not be lost: {why}")).hint(CHECK_CONNECTION))
+        }
+        None => Ok(()),
+    }
+}
+
+/// Refuses a quorum recovery if the survivor has received entries since the plan was made.
+pub(crate) fn check_standstill(repair: &Repair, view: &View) -> Result<(), Refusal> {
+    let Goal::Quorum { survivor, .. } = &repair.goal else {
+        return Ok(());
+    };
+    match repair.survivor_index.zip(view.last_index(survivor)) {
+        Some((before, now)) if now > before => Err(Refusal::new(format!(
+            "the Raft index of {survivor} has advanced from {before} to {now}, so the cluster has had a leader"
+        ))
+        .hint(CHECK_CONNECTION)),
+        _ => Ok(()),
+    }
+}
+
+/// The reasons to expect that the `lost` servers have data that the survivor lacks, or that they
+/// can restore the quorum.
+pub(super) fn losses(survivor: &PodName, lost: &[PodName], view: &View) -> Vec<Loss> {
+    let mut all: Vec<Loss> = lost
+        .iter()
+        .filter_map(|pod| compare(pod, survivor, view))
+        .collect();
+    let unsealed = 1 + lost.iter().filter(|pod| view.is_unsealed(pod)).count();
+    let voters = lost.len() + 1;
+    if unsealed >= quorum(voters) {
+        let why =
+            format!("{unsealed} of {voters} voters are unsealed, which is enough for an election");
+        all.push(
+            Loss::new(why).remedy(
+                "An election can take 20 seconds. If it takes longer, read the servers' logs",
+            ),
+        );
+    }
+    all
+}
+
+fn compare(pod: &PodName, survivor: &PodName, view: &View) -> Option<Loss> {
+    // Applied entries are committed, so they count first. A longer log alone can hold either
+    // acknowledged writes or the uncommitted entries of a former leader.
+    let (applied, log_end) = (view.index(survivor), view.last_index(survivor));
+    let longer = view.last_index(pod).filter(|it| Some(*it) > log_end);
+    let ahead = match view.index(pod) {
+        other if other > applied => other,
+        other => longer.filter(|_| other == applied),
+    };
+    Some(if let Some(ahead) = ahead {
+        Loss::new(format!(
+            "{pod} is at Raft index {ahead}, ahead of {survivor}"
+        ))
+        .remedy(format!("Name {pod} as the survivor"))
+    } else if longer.is_some() {
+        Loss::new(format!(
+            "{pod} has applied less than {survivor} but has a longer log, so their logs may have diverged"
+        ))
+    } else if view.is_sealed(pod) {
+        Loss::new(format!("{pod} is sealed, so it may be ahead of {survivor}")).remedy(format!(
+            "Unseal {pod}, which can also bring the quorum back"
+        ))
+    } else if view.is_unreached(pod) {
+        Loss::new(format!(
+            "{pod} does not respond but may be running, so it may be ahead of {survivor}"
+        ))
+        .remedy(format!("Check the node of {pod}, and the connection to it"))
+    } else {
+        return None;
+    })
+}
+
+/// Builds the error for `repair quorum` without `--survivor`, the flag that names the server whose
+/// data is kept. The error suggests a suitable server if there is one, but baoctl leaves the choice
+/// to the user.
+pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
+    let status = Command::baoctl("status", cluster);
+    let mut leaders = leadership::claimants(&view.observed).map(|it| &it.pod.name);
+    if let Some(leader) = leaders.find(|it| view.condition(it) != Some(ProblemId::SeveralClusters))
+    {
+        let member = Command::baoctl("repair member", cluster).arg("POD");
+        return Refusal::new(format!("{leader} is the leader, so quorum is not lost"))
+            .run("To see the problems", status)
+            .run("To replace a server that is down", member);
+    }
+    if let Err(refusal) = check_reached(view) {
+        return refusal;
+    }
+    let voters: Vec<PodName> = view.observed.possible_voters().collect();
+    let candidates = voters.iter().filter(|pod| {
+        view.index(pod).is_some() && view.condition(pod) != Some(ProblemId::SeveralClusters)
+    });
+    // Prefer the highest index. On a tie, prefer the oldest version that can still lead, which
+    // keeps a rollback possible.
+    let rank = |pod: &&PodName| {
+        let (observed, version) = (
+            &view.observed,
+            view.health(pod).and_then(|it| it.version.as_ref()),
+        );
+        let newer = observed
+            .recorded_run()
+            .zip(version)
+            .and_then(|(run, it)| irreversible::shut_by(it, run, observed));
+        (
+            (view.index(pod), view.last_index(pod)),
+            newer.is_none(),
+            std::cmp::Reverse(version),
+        )
+    };
+    let Some(survivor) = candidates.max_by_key(rank).cloned() else {
+        let restore = Command::baoctl("restore", cluster).words("FILE --reinitialize");
+        return Refusal::new("no server is unsealed, so none can be the survivor")
+            .run(
+                "Unseal the servers that have data. To see the problems",
+                status,
+            )
+            .run("If no server has data, restore a snapshot", restore);
+    };
+    let description = format!(
+        "{survivor} has the highest index. To continue with its data, and set that of the others aside"
+    );
+    let lost = voters.into_iter().filter(|pod| *pod != survivor).collect();
+    Refusal::usage("name the survivor with --survivor, and the other voters with --lost")
+        .hint("Recover only if the other voters cannot return. A former leader can have the highest index and still lack writes")
+        .run(description, Goal::Quorum { survivor, lost }.command(cluster, ""))
+}

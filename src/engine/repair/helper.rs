@@ -1,0 +1,200 @@
+//! Runs a file operation in a helper pod.
+
+use std::time::Duration;
+
+use super::{POLL, Repairer, TRANSFER};
+use crate::{
+    decide::repair::{View, check_claim},
+    engine::{Kube, lease::Ownership},
+    model::{
+        names::PodName,
+        repair::{FileOperation, Repair, Volume},
+    },
+    ports::{
+        BaoNodes, Clock, PortError, WriteMode,
+        repair::{HELPER_START, HelperState, HelperTask, RepairKube, RepairNodes},
+    },
+};
+
+/// How often to check that an operation is still wanted, until its helper has started.
+const RECHECK: Duration = Duration::from_secs(3);
+
+/// An operation, and the observation that it was decided from.
+#[derive(Clone, Copy)]
+pub(super) struct Job<'a> {
+    pub(super) volume: &'a Volume,
+    pub(super) operation: &'a FileOperation,
+    pub(super) repair: &'a Repair,
+    pub(super) view: &'a View,
+}
+
+pub(super) struct Finished {
+    pub(super) output: String,
+    pub(super) claim_uid: String,
+}
+
+/// Returns the level in an SELinux label, such as `s0:c1,c2` in
+/// `system_u:system_r:container_t:s0:c1,c2`. The labels of other security modules have none.
+pub(super) fn selinux_level(label: &str) -> Option<&str> {
+    let level = label.trim_matches(['\0', '\n']).splitn(4, ':').nth(3)?;
+    let is_valid = level
+        .chars()
+        .all(|it| it.is_ascii_digit() || "sc:,.-".contains(it));
+    (is_valid && level.starts_with('s')).then_some(level)
+}
+
+impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
+    pub(super) async fn start_helper(
+        &self,
+        job: Job<'_>,
+        selinux_level: Option<&str>,
+        mode: WriteMode,
+    ) -> Result<(), PortError> {
+        let task = HelperTask {
+            statefulset: job.view.observed.voters.known().map_or("", |set| &set.name),
+            volume: job.volume,
+            directory: &job.repair.directory(),
+            operation: job.operation,
+            image: self.settings.helper_image,
+            selinux_level,
+        };
+        self.api(self.kube.start_helper(&task, mode)).await
+    }
+
+    /// Runs an operation, unless `is_wanted` turns false before the helper starts. Returns `None`
+    /// if the claim has no volume.
+    pub(super) async fn run_helper(
+        &self,
+        job: Job<'_>,
+        is_wanted: &impl AsyncFn() -> bool,
+        lease: &Ownership,
+    ) -> Result<Option<Finished>, PortError> {
+        let (kube, Job { volume, view, .. }) = (self.kube, job);
+        let server = &volume.pod;
+        let outdated = || PortError::Conflict {
+            what: "the cluster".to_owned(),
+        };
+        let decided = self.clock.monotonic();
+        self.remove_earlier_helper(server, lease).await?;
+        let claim = self.api(kube.claim(&volume.claim)).await?;
+        let is_bound = check_claim(volume, claim.as_ref().map(|it| it.state))
+            .map_err(|it| PortError::Invalid(it.message))?;
+        let claim_uid = claim.filter(|_| is_bound).map(|it| it.uid);
+        if volume.claim_uid.is_some() && volume.claim_uid != claim_uid {
+            return Err(outdated());
+        }
+        let Some(claim_uid) = claim_uid else {
+            return Ok(None);
+        };
+        // A pod with another level would relabel the volume, and lock the running server out.
+        let label = if view.responds(server) || view.is_unreached(server) {
+            self.api(kube.process_label(server))
+                .await
+                .unwrap_or_default()
+        } else {
+            String::new()
+        };
+        if self.since(decided) > RECHECK && !is_wanted().await {
+            return Err(outdated());
+        }
+        self.guarded(
+            lease,
+            self.start_helper(job, selinux_level(&label), WriteMode::Real),
+        )
+        .await?;
+        tracing::debug!("wrote: the helper pod of {server}");
+        let failed = |why: String| PortError::Invalid(format!("the helper pod of {server} {why}"));
+        let began = self.clock.monotonic();
+        let (mut checked, mut is_outdated) = (began, false);
+        let result = loop {
+            self.clock.sleep(POLL / 2).await;
+            match self.api(kube.helper(server)).await? {
+                Some(HelperState::Succeeded(output)) => {
+                    break Ok(Some(Finished { output, claim_uid }));
+                }
+                Some(HelperState::Failed(why)) => return Err(failed(format!("failed: {why}"))),
+                Some(HelperState::Pending(_)) if is_outdated => break Err(outdated()),
+                Some(HelperState::Pending(why))
+                    if self.since(began) > HELPER_START.min(self.settings.step_timeout) =>
+                {
+                    break Err(failed(format!("did not start: {why}")));
+                }
+                Some(HelperState::Pending(_)) if self.since(checked) > RECHECK => {
+                    is_outdated = !is_wanted().await;
+                    checked = self.clock.monotonic();
+                }
+                Some(_) if self.since(began) > TRANSFER => {
+                    return Err(failed("did not finish".to_owned()));
+                }
+                Some(_) => {}
+                None => {
+                    return Err(PortError::Other(format!(
+                        "the helper pod of {server} was deleted"
+                    )));
+                }
+            }
+        };
+        self.guarded(lease, self.api(kube.delete_helper(server)))
+            .await?;
+        result
+    }
+
+    /// Lets a running helper finish first, so that no operation stops halfway.
+    async fn remove_earlier_helper(
+        &self,
+        server: &PodName,
+        lease: &Ownership,
+    ) -> Result<(), PortError> {
+        let began = self.clock.monotonic();
+        while let Some(state) = self.api(self.kube.helper(server)).await? {
+            if !matches!(state, HelperState::Running) {
+                self.guarded(lease, self.api(self.kube.delete_helper(server)))
+                    .await?;
+            }
+            if self.since(began) > HELPER_START {
+                return Err(PortError::Invalid(format!(
+                    "an earlier helper pod of {server} still exists. Check its node"
+                )));
+            }
+            self.clock.sleep(POLL / 2).await;
+        }
+        Ok(())
+    }
+
+    /// Deletes the helpers that have not started, because no process checks their preconditions
+    /// any longer. If this fails, their deadline stops them.
+    pub(super) async fn recall_helpers(&self, repair: &Repair, lease: &Ownership) {
+        for server in repair.volumes.iter().map(|it| &it.pod) {
+            match self.api(self.kube.helper(server)).await {
+                Ok(Some(HelperState::Pending(_))) => {
+                    let _ = self
+                        .guarded(lease, self.api(self.kube.delete_helper(server)))
+                        .await;
+                }
+                Ok(_) => {}
+                Err(_) => return,
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_selinux_label_has_a_level() {
+        assert_eq!(
+            selinux_level("system_u:system_r:container_t:s0:c12,c345\0"),
+            Some("s0:c12,c345")
+        );
+        for label in [
+            "",
+            "kernel\0",
+            "cri-containerd.apparmor.d (enforce)\n",
+            "a:b:c:s0 x",
+        ] {
+            assert_eq!(selinux_level(label), None, "{label}");
+        }
+    }
+}

@@ -1,0 +1,185 @@
+//! Measures the volumes and the connection before a repair's first change.
+
+use std::time::Duration;
+
+use futures::future::join_all;
+
+use super::{
+    Failure, Repairer,
+    helper::{Job, selinux_level},
+};
+use crate::{
+    decide::{
+        repair::{View, check_room, check_upload},
+        run_choice::Refusal,
+    },
+    engine::{Kube, lease::Ownership},
+    model::repair::{FileOperation, Repair, Usage, Volume},
+    ports::{
+        BaoNodes, Clock, PortError,
+        repair::{RepairKube, RepairNodes},
+        within,
+    },
+};
+
+/// The size of the request that measures the upload speed. A smaller snapshot is not measured.
+const SAMPLE_BYTES: u32 = 4 << 20;
+const SAMPLE_TIMEOUT: Duration = Duration::from_secs(25);
+
+/// What the checks found, apart from reasons to refuse.
+#[derive(Default)]
+pub(super) struct Findings {
+    pub(super) warnings: Vec<String>,
+    /// What could not be checked.
+    pub(super) unchecked: Vec<String>,
+}
+
+impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
+    /// Checks that the snapshot can be uploaded within the listener's timeout.
+    pub(super) async fn measure_upload(
+        &self,
+        view: &View,
+        findings: &mut Findings,
+    ) -> Result<(), Refusal> {
+        let request = self.settings.request;
+        let bytes = request.snapshot.as_ref().map_or(0, |it| it.record.bytes);
+        if bytes <= SAMPLE_BYTES.into() {
+            return Ok(());
+        }
+        let mut pods = view.observed.workloads().flat_map(|set| &set.pods);
+        let pod = view
+            .leader()
+            .or_else(|| pods.find(|it| view.responds(&it.pod.name)));
+        let estimate = async || {
+            let began = self.clock.monotonic();
+            let sent = within(
+                self.clock,
+                SAMPLE_TIMEOUT,
+                self.nodes.send_padding(pod?, SAMPLE_BYTES),
+            )
+            .await;
+            let time = self.since(began);
+            let kib = u32::try_from(bytes >> 10).unwrap_or(u32::MAX);
+            (sent.is_ok() || time >= SAMPLE_TIMEOUT)
+                .then(|| time.saturating_mul(kib) / (SAMPLE_BYTES >> 10))
+        };
+        // The first request also opens the connection and its congestion window.
+        match [estimate().await, estimate().await]
+            .into_iter()
+            .flatten()
+            .min()
+        {
+            Some(needed) => findings
+                .warnings
+                .extend(check_upload(needed, request, view)?),
+            None => findings.unchecked.push(
+                "whether the upload is fast enough for the listener's http_read_timeout".to_owned(),
+            ),
+        }
+        Ok(())
+    }
+
+    /// Checks the free space of each volume that needs no helper pod for that.
+    pub(super) async fn measure_volumes(
+        &self,
+        repair: &Repair,
+        view: &View,
+        findings: &mut Findings,
+    ) -> Result<(), Refusal> {
+        let usages = join_all(
+            repair
+                .volumes
+                .iter()
+                .map(|it| self.usage_in_server(it, view)),
+        )
+        .await;
+        for (volume, usage) in repair.volumes.iter().zip(usages) {
+            match usage {
+                Some(usage) => check_room(volume, &usage, self.settings.request)?,
+                None => findings
+                    .unchecked
+                    .push(format!("the free disk space of claim {}", volume.claim)),
+            }
+        }
+        Ok(())
+    }
+
+    async fn usage_in_server(&self, volume: &Volume, view: &View) -> Option<Usage> {
+        (view.responds(&volume.pod) || view.is_unreached(&volume.pod)).then_some(())?;
+        parse_usage(&self.api(self.kube.inspect_in_server(volume)).await.ok()?)
+    }
+
+    /// Checks a volume's free space, and that a helper pod can change it if the repair needs that.
+    /// Returns the volume with what was found on it.
+    pub(super) async fn inspected(
+        &self,
+        volume: &Volume,
+        repair: &Repair,
+        view: &View,
+        lease: &Ownership,
+    ) -> Result<Volume, Failure> {
+        let Volume { pod, claim, .. } = volume;
+        if volume.claim_uid.is_none() {
+            return Ok(volume.clone());
+        }
+        let run = async |operation| {
+            let job = Job {
+                volume,
+                operation,
+                repair,
+                view,
+            };
+            let result = Box::pin(self.run_helper(job, &async || true, lease)).await;
+            if result.is_err() {
+                // The repair has no record yet, so no later run would delete this pod.
+                let _ = self.api(self.kube.delete_helper(pod)).await;
+            }
+            Ok::<_, PortError>(result?.map(|it| it.output).unwrap_or_default())
+        };
+        let in_server = self.usage_in_server(volume, view).await;
+        let usage = async {
+            if in_server.is_some() && !repair.changes_files_of(pod) {
+                return Ok(in_server);
+            }
+            // Without a shell in a running server, its SELinux level is unknown. Mounting its
+            // volume is then safe only on a node without SELinux.
+            let is_level_unknown =
+                in_server.is_none() && (view.responds(pod) || view.is_unreached(pod));
+            if is_level_unknown && selinux_level(&run(&FileOperation::ProbeNode).await?).is_some() {
+                return Ok(None);
+            }
+            let output = run(&FileOperation::Inspect).await?;
+            let unexpected =
+                || PortError::Other(format!("cannot parse the helper pod's output {output:?}"));
+            parse_usage(&output).map(Some).ok_or_else(unexpected)
+        };
+        let why = match usage.await {
+            Ok(Some(usage)) => {
+                check_room(volume, &usage, self.settings.request)?;
+                return Ok(Volume {
+                    has_data: usage.used_kib > 0,
+                    node_id: volume.node_id.clone().or(usage.node_id),
+                    ..volume.clone()
+                });
+            }
+            Err(error) if repair.changes_files_of(pod) => return Err(Refusal::unreachable_volume(volume, &error.to_string()).into()),
+            Err(error) => error.to_string(),
+            Ok(None) => "on a node with SELinux, a helper pod could lock the running server out of its files".to_owned(),
+        };
+        // Such a cluster has no way to provide the figure, so a refusal would rule out any repair.
+        self.warn(format!("the free space of claim {claim} is unknown: {why}"));
+        Ok(Volume {
+            has_data: true,
+            ..volume.clone()
+        })
+    }
+}
+
+fn parse_usage(output: &str) -> Option<Usage> {
+    let mut words = output.split_whitespace();
+    Some(Usage {
+        used_kib: words.next()?.parse().ok()?,
+        free_kib: words.next()?.parse().ok()?,
+        node_id: words.next().map(str::to_owned),
+    })
+}

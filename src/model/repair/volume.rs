@@ -1,0 +1,69 @@
+//! A server's volume, and what a repair does with its files.
+
+use serde::{Deserialize, Serialize};
+
+use crate::model::names::PodName;
+
+/// Where one server keeps its Raft files.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Volume {
+    pub(crate) pod: PodName,
+    pub(crate) claim: String,
+    /// The UID of the claim when the repair first used it. `None` if it was not bound.
+    pub(crate) claim_uid: Option<String>,
+    /// The Raft path within the volume.
+    pub(crate) directory: String,
+    /// The Raft path within the server's container.
+    pub(crate) path: String,
+    /// The Raft node ID that the server had with its old files.
+    pub(crate) node_id: Option<String>,
+    /// Whether the volume had a database when the repair began.
+    pub(crate) has_data: bool,
+}
+
+/// An operation on the Raft files of a volume. Each is safe to repeat.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum FileOperation {
+    /// Reports whether the node uses SELinux, without mounting the volume.
+    ProbeNode,
+    /// Reports the sizes and the node ID, and changes nothing.
+    Inspect,
+    /// Moves the files into a subdirectory, and blocks the server from starting.
+    SetAside,
+    /// Like `SetAside`, for files that the repair itself created.
+    Discard,
+    /// Removes the block that `SetAside` added, so that the server starts without data.
+    Unblock,
+    /// Moves the files that were set aside back to their original place.
+    PutBack,
+    /// Keeps a copy of the Raft files, and writes this text to `peers.json`.
+    Recover(String),
+    /// Removes a `peers.json` that the server has not read, and reports whether it had.
+    Withdraw,
+}
+
+/// The result of [`FileOperation::Inspect`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Usage {
+    pub(crate) used_kib: u64,
+    pub(crate) free_kib: u64,
+    pub(crate) node_id: Option<String>,
+}
+
+/// A volume claim that exists.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Claim {
+    pub(crate) uid: String,
+    pub(crate) state: ClaimState,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ClaimState {
+    Bound,
+    /// The claim is not bound to a volume yet.
+    Pending,
+    Deleting,
+    /// The claim's access mode is `ReadWriteOncePod`, so a helper pod cannot mount it.
+    Exclusive,
+}
