@@ -36,6 +36,8 @@ pub use client::BaoClient;
 pub use security::{Identity, NoIdentity, Security};
 pub(crate) use snapshot::FIRST_BYTE;
 pub use tls::{ServerNames, TlsTransport};
+#[cfg(test)]
+pub(crate) use transport::PeerRoute;
 pub(crate) use transport::RepairTransport;
 pub use transport::{Chunks, Transport};
 pub(crate) use trust::CaReader;

@@ -41,6 +41,8 @@ impl Clock for VirtualClock {
     }
 
     async fn sleep(&self, duration: Duration) {
+        #[cfg(test)]
+        let duration = self.world.lock().repair.sleep_time(duration);
         let until = self.world.lock().now() + duration;
         Sleep {
             world: self.world.clone(),

@@ -34,6 +34,10 @@ impl World {
     }
 
     pub(super) fn arrive(&mut self, message: Message) {
+        #[cfg(test)]
+        if self.repair.is_enabled && !matches!(message, Message::Back { .. }) {
+            return self.deliver_repair_request(message);
+        }
         let now = self.now;
         match message {
             Message::ToApi {
@@ -133,7 +137,7 @@ impl World {
         self.rng.between(LATENCY.0, LATENCY.1) + self.link.far
     }
 
-    fn send_back(&mut self, left: SimTime, ticket: u64, reply: Reply) {
+    pub(super) fn send_back(&mut self, left: SimTime, ticket: u64, reply: Reply) {
         let arrives = left + self.latency();
         self.network.send(arrives, Message::Back { ticket, reply });
     }

@@ -34,6 +34,8 @@ pub mod nodes;
 pub mod operator;
 pub mod oracle;
 pub mod processes;
+#[cfg(test)]
+pub(crate) mod repair;
 pub mod rng;
 pub mod scenario;
 mod scenario_check;

@@ -67,8 +67,10 @@ pub struct World {
     /// Who waits for the process's death.
     pub(super) process_waker: Option<Waker>,
     /// No time passes after this.
-    horizon: SimTime,
+    pub(super) horizon: SimTime,
     pub(super) still: bool,
+    #[cfg(test)]
+    pub(crate) repair: super::repair::Environment,
 }
 
 /// Why a process ended that did not end by itself.
@@ -188,6 +190,8 @@ impl World {
             process_waker: None,
             horizon: SimTime::START + HORIZON,
             still: false,
+            #[cfg(test)]
+            repair: super::repair::Environment::default(),
         }
     }
 
@@ -302,6 +306,10 @@ impl World {
             self.end_fault(&end);
         }
         self.operator.notice(now, &self.kubernetes);
+        #[cfg(test)]
+        if self.repair.is_enabled {
+            return self.advance_repair_environment();
+        }
         self.judge();
     }
 

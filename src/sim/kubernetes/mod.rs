@@ -40,6 +40,8 @@ mod pod_status;
 mod pre_stop;
 mod read;
 mod refused_pods;
+#[cfg(test)]
+mod repair_hooks;
 mod retention;
 mod review;
 mod revision;

@@ -33,6 +33,10 @@ impl Kubernetes {
     /// Marks a pod as deleted, or shortens its grace; `None` when it is gone at
     /// once.
     pub(super) fn begin_deletion(&mut self, key: &Key, grace: Option<u64>) -> Option<Arc<Object>> {
+        #[cfg(test)]
+        if self.keeps_helper(key) {
+            return self.store.get(key).cloned();
+        }
         let object = self.store.get(key)?.clone();
         let uid = object.uid().to_owned();
         let Some(pod) = self.pods.get(&uid) else {

@@ -116,6 +116,10 @@ impl Servers {
         if refuses_namespaces(asked.path) && asked.header("x-vault-namespace").is_some() {
             return Outcome::quick(self.refuse(node, 400, refusal::NAMESPACED));
         }
+        #[cfg(test)]
+        if let Some(outcome) = self.answer_recovery(node, &asked) {
+            return outcome;
+        }
         let one = &self.nodes[node];
         let blocked = one.wedged || one.writer != Writer::None;
         match asked.path {

@@ -48,6 +48,8 @@ impl Servers {
                 voted_for: Some(formed.leader.clone()),
                 committed: log.last(),
                 log: log.clone(),
+                #[cfg(test)]
+                condition: super::recovery::Condition::Intact,
             });
             let volume = self.volumes.len() - 1;
             let mut node = Node::new(&server.pod, &server.uid, server.release, volume);

@@ -77,6 +77,16 @@ impl Servers {
             raft_applied_index: index,
             raft_committed_index: index,
         };
+        // Without a leader, the end of the log can be ahead of the applied index (O14).
+        #[cfg(test)]
+        let body = Body {
+            raft_committed_index: if self.recovery.is_enabled {
+                Some(self.volume(node).log.last())
+            } else {
+                index
+            },
+            ..body
+        };
         self.native(node, 200, &body)
     }
 
@@ -114,6 +124,11 @@ impl Servers {
             "storage_type": "raft",
         });
         body[built] = json!(one.release.built());
+        #[cfg(test)]
+        if self.recovery.is_enabled && initialized {
+            body["n"] = json!(one.loaded.shares.0);
+            body["t"] = json!(one.loaded.shares.1);
+        }
         if !by_people {
             body["recovery_seal_type"] = json!("shamir");
         }

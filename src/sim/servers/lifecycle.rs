@@ -53,6 +53,10 @@ impl Processes for Servers {
         node.say(now, "INFO", &format!("starting {image}"));
         self.nodes.push(node);
         let place = self.nodes.len() - 1;
+        #[cfg(test)]
+        if self.recovery.is_enabled {
+            self.open_files(place, now);
+        }
         if release.is_none() {
             // An image that is no server: its entry point fails.
             self.exit(place, 1, now);
@@ -65,6 +69,10 @@ impl Processes for Servers {
     fn wipe(&mut self, pod: &str, now: SimTime) {
         self.advance(now);
         self.settle(now);
+        #[cfg(test)]
+        if self.recovery.is_enabled {
+            return self.discard_files(pod);
+        }
         if self.running(pod).is_none()
             && let Some(volume) = self.volumes.iter_mut().find(|volume| volume.pod == pod)
         {
@@ -107,6 +115,11 @@ impl Processes for Servers {
 
 impl Servers {
     fn probed(&self, node: &Node) -> Probed {
+        // A server can become Ready while it restores a snapshot.
+        #[cfg(test)]
+        if self.recovery.is_enabled && node.listens() && node.takes_part() {
+            return Probed::Ready;
+        }
         if !node.listens() {
             Probed::NotReady
         } else if node.paused || self.health_hangs(node) {
@@ -131,6 +144,10 @@ impl Servers {
         }
         self.nodes[node].phase = Phase::Sealed;
         self.nodes[node].say(at, "INFO", "core: listening");
+        #[cfg(test)]
+        if self.recovery.is_enabled && !self.volume(node).initialized {
+            return self.retry_join(node, at);
+        }
         if self.volume(node).initialized {
             if !self.faults.stays_sealed(&self.nodes[node].pod) {
                 // Whoever has the keys gives one after the other.
@@ -153,6 +170,10 @@ impl Servers {
     /// It opens its seal and starts its raft.
     pub(super) fn unseal(&mut self, node: usize, at: SimTime) {
         if self.nodes[node].phase != Phase::Sealed || self.nodes[node].ending {
+            return;
+        }
+        #[cfg(test)]
+        if self.recovery.is_enabled && !self.load(node, at) {
             return;
         }
         let volume = self.volume(node);

@@ -39,6 +39,9 @@ pub(super) enum Entry {
     Wrapped,
     /// A token's end.
     Revoked { id: String },
+    /// The cluster's data after a change.
+    #[cfg(test)]
+    Data(std::sync::Arc<super::recovery::Data>),
 }
 
 /// A log.

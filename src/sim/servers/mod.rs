@@ -22,6 +22,8 @@ mod membership;
 mod mounts;
 mod node;
 mod operations;
+#[cfg(test)]
+pub(crate) mod recovery;
 mod refusal;
 mod release;
 mod replication;
@@ -109,6 +111,8 @@ enum Event {
     Batch(usize),
     /// A download ends.
     Downloaded(u64),
+    #[cfg(test)]
+    Recovery(usize, recovery::Task),
 }
 
 /// Why leadership is handed over.
@@ -140,6 +144,8 @@ pub struct Servers {
     /// Until when there is nothing to settle.
     quiet_until: SimTime,
     generation: u64,
+    #[cfg(test)]
+    recovery: recovery::Recovery,
 }
 
 impl Event {
@@ -159,6 +165,8 @@ impl Event {
             | Self::Unlock(node)
             | Self::Exit(node)
             | Self::Look(node, _) => Some(node),
+            #[cfg(test)]
+            Self::Recovery(node, _) => Some(node),
             Self::Reach(_)
             | Self::Election(..)
             | Self::Lease(..)
@@ -193,6 +201,8 @@ impl Servers {
             identities: 0,
             quiet_until: SimTime::START,
             generation: 0,
+            #[cfg(test)]
+            recovery: recovery::Recovery::default(),
         };
         servers.form();
         servers
@@ -266,6 +276,8 @@ impl Servers {
             Event::Look(node, term) => self.look(node, term, at),
             Event::Batch(volume) => self.batch(volume, at),
             Event::Downloaded(ticket) => self.downloaded(ticket, at),
+            #[cfg(test)]
+            Event::Recovery(node, task) => self.perform(node, task, at),
         }
     }
 
@@ -296,6 +308,12 @@ impl Servers {
 
     /// Id and name of the cluster a node belongs to.
     fn cluster_of(&self, node: usize) -> (&str, &str) {
+        #[cfg(test)]
+        if self.recovery.is_enabled
+            && let Some(data) = self.volume(node).applied_data()
+        {
+            return (&data.cluster_id, &self.shape.cluster_name);
+        }
         match &self.volume(node).cluster {
             Some(foreign) => (&foreign.id, &foreign.name),
             None => (&self.shape.cluster_id, &self.shape.cluster_name),

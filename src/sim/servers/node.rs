@@ -148,6 +148,8 @@ pub(super) struct Node {
     /// As leader: when it last appended.
     pub(super) appended: SimTime,
     pub(super) lines: Vec<String>,
+    #[cfg(test)]
+    pub(super) loaded: super::recovery::Loaded,
 }
 
 impl Node {
@@ -184,6 +186,8 @@ impl Node {
             forwards_to: None,
             appended: SimTime::START,
             lines: Vec::new(),
+            #[cfg(test)]
+            loaded: super::recovery::Loaded::default(),
         }
     }
 

@@ -44,6 +44,10 @@ impl Servers {
 
     /// Whether packets pass between two nodes whose raft takes part.
     pub(super) fn linked(&self, one: usize, other: usize) -> bool {
+        #[cfg(test)]
+        if self.nodes[one].loaded.tls_key != self.nodes[other].loaded.tls_key {
+            return false;
+        }
         one != other
             && self.nodes[one].takes_part()
             && self.nodes[other].takes_part()
@@ -204,6 +208,10 @@ impl Servers {
         self.quiet_until = at;
         self.generation += 1;
         for node in 0..self.nodes.len() {
+            #[cfg(test)]
+            if self.recovery.is_enabled && self.nodes[node].takes_part() {
+                self.notice_data(node, at);
+            }
             if self.nodes[node].phase != Phase::Unsealed || !self.nodes[node].takes_part() {
                 continue;
             }

@@ -17,6 +17,13 @@ const SEALED_SUMS: usize = 191;
 impl Servers {
     /// A snapshot of what a node has applied.
     pub(super) fn snapshot(&mut self, node: usize, at: SimTime) -> Bytes {
+        let size = self.shape.snapshot_bytes;
+        let state: Vec<u8> = (0..size.div_ceil(8))
+            .flat_map(|_| self.rng.number().to_le_bytes())
+            .take(size)
+            .collect();
+        #[cfg(test)]
+        let state = self.state_file(node).unwrap_or(state);
         let volume = self.volume(node);
         let index = volume.committed;
         let listed = volume.log.configuration_up_to(index);
@@ -32,7 +39,6 @@ impl Servers {
                 })
             })
             .collect();
-        let state = self.shape.snapshot_bytes;
         let meta = json!({
             "Version": 1,
             "ID": "bolt-snapshot",
@@ -41,13 +47,9 @@ impl Servers {
             "Peers": null,
             "Configuration": { "Servers": servers },
             "ConfigurationIndex": listed_at,
-            "Size": state,
+            "Size": state.len(),
         });
         let meta = format!("{meta}\n").into_bytes();
-        let state: Vec<u8> = (0..state.div_ceil(8))
-            .flat_map(|_| self.rng.number().to_le_bytes())
-            .take(state)
-            .collect();
         let sums = format!(
             "{}  meta.json\n{}  state.bin\n",
             hex(&Sha256::digest(&meta)),

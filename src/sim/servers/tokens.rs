@@ -76,15 +76,19 @@ impl Servers {
     /// Has an administrator make [`GIVEN`].
     pub fn give_token(&mut self, at: SimTime) {
         if let Some(node) = self.serving() {
-            let token = Token {
-                id: GIVEN.to_owned(),
-                accessor: "given".to_owned(),
-                entity: String::new(),
-                created: at,
-                ttl: GIVEN_TTL,
-            };
-            self.commit(node, Entry::Token(token), at);
+            self.give_token_on(node, at);
         }
+    }
+
+    pub(super) fn give_token_on(&mut self, node: usize, at: SimTime) {
+        let token = Token {
+            id: GIVEN.to_owned(),
+            accessor: "given".to_owned(),
+            entity: String::new(),
+            created: at,
+            ttl: GIVEN_TTL,
+        };
+        self.commit(node, Entry::Token(token), at);
     }
 
     /// The tokens that logins were given, as far as the active node knows, each
@@ -297,6 +301,12 @@ impl Servers {
     pub(super) fn capabilities(&self, path: &str) -> &'static [&'static str] {
         let rights = self.shape.rights;
         match path {
+            #[cfg(test)]
+            "sys/storage/raft/snapshot" | "sys/storage/raft/snapshot-force"
+                if self.recovery.is_enabled =>
+            {
+                &["read", "update"]
+            }
             "sys/step-down" if rights.steps_down => &["sudo", "update"],
             "sys/storage/raft/snapshot" if rights.takes_snapshots => &["read"],
             "sys/storage/raft/configuration" if rights.reads_configuration => &["read"],

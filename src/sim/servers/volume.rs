@@ -29,6 +29,8 @@ pub(super) struct Volume {
     pub(super) log: Log,
     /// The last entry known to be committed; applied at once.
     pub(super) committed: u64,
+    #[cfg(test)]
+    pub(super) condition: super::recovery::Condition,
 }
 
 impl Volume {

@@ -11,6 +11,7 @@ mod mounts;
 mod operator_role;
 mod outages;
 mod recent_operators;
+mod repair;
 mod stale_image;
 mod stuck_waits;
 mod take_over;

@@ -1,0 +1,8 @@
+//! Runs `repair` and `restore` against the simulated cluster, through their command lines.
+
+mod case;
+mod incidents;
+mod setups;
+mod sweep;
+mod terminal;
+mod user;

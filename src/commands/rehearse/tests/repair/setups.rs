@@ -1,0 +1,132 @@
+//! The damaged clusters that the tests start from, each with the command that repairs it.
+
+use crate::sim::repair::{Change, Damage, Installation};
+
+pub(super) struct Setup {
+    pub(super) name: &'static str,
+    /// `FILE` stands for the snapshot.
+    pub(super) command: &'static str,
+    pub(super) installation: Installation,
+}
+
+const MEMBER: &str = "baoctl repair member prod -n vault prod-2";
+const QUORUM: &str = "baoctl repair quorum prod -n vault --survivor prod-2 --lost prod-0,prod-1";
+const RESTORE: &str = "baoctl restore prod -n vault FILE";
+const REINITIALIZE: &str = "baoctl restore prod -n vault FILE --reinitialize";
+
+const PARALLEL: Installation = Installation {
+    shape: "strategy: chart, leader: 0",
+    pod_management: "Parallel",
+    retry_join: &[0, 1, 2],
+    damage: Damage::Changes(&[]),
+    edit_snapshot: |_| {},
+};
+const ORDERED: Installation = Installation {
+    pod_management: "OrderedReady",
+    ..PARALLEL
+};
+/// The chart's defaults: a Shamir seal, and no `retry_join`.
+const SHAMIR: Installation = Installation {
+    shape: "strategy: chart, leader: 0, keysAfter: 8s",
+    retry_join: &[],
+    ..ORDERED
+};
+const OPERATOR: Installation = Installation {
+    shape: "leader: 0",
+    ..ORDERED
+};
+
+const ONE_CORRUPT: Damage = Damage::Changes(&[Change::Corrupt(2)]);
+const TWO_CORRUPT: Damage = Damage::Changes(&[Change::Corrupt(0), Change::Corrupt(1)]);
+
+const fn setup(name: &'static str, command: &'static str, installation: Installation) -> Setup {
+    Setup {
+        name,
+        command,
+        installation,
+    }
+}
+
+const fn damaged(installation: Installation, damage: Damage) -> Installation {
+    Installation {
+        damage,
+        ..installation
+    }
+}
+
+/// One setup for each kind of repair.
+pub(super) const MAIN: &[Setup] = &[
+    setup("member", MEMBER, PARALLEL),
+    setup("quorum", QUORUM, damaged(PARALLEL, TWO_CORRUPT)),
+    setup("restore", RESTORE, PARALLEL),
+    setup("reinitialize", REINITIALIZE, PARALLEL),
+    setup(
+        "new-release",
+        REINITIALIZE,
+        damaged(ORDERED, Damage::LostClaims(&[0, 1, 2])),
+    ),
+];
+
+/// The same repairs with other seals, platforms and damage.
+pub(super) const VARIANTS: &[Setup] = &[
+    setup("member-shamir", MEMBER, damaged(SHAMIR, ONE_CORRUPT)),
+    setup("member-operator", MEMBER, damaged(OPERATOR, ONE_CORRUPT)),
+    setup("quorum-shamir", QUORUM, damaged(SHAMIR, TWO_CORRUPT)),
+    setup(
+        "quorum-lost-claims",
+        QUORUM,
+        damaged(ORDERED, Damage::LostClaims(&[0, 1])),
+    ),
+    setup("restore-shamir", RESTORE, SHAMIR),
+    setup("restore-operator", RESTORE, OPERATOR),
+    setup(
+        "restore-tls-key",
+        RESTORE,
+        Installation {
+            edit_snapshot: |data| data.tls_key = u32::MAX,
+            damage: Damage::Changes(&[Change::Writes]),
+            ..PARALLEL
+        },
+    ),
+    setup("reinitialize-shamir", REINITIALIZE, SHAMIR),
+    setup("reinitialize-operator", REINITIALIZE, OPERATOR),
+];
+
+/// Setups that only individual tests use.
+const OTHERS: &[Setup] = &[
+    setup(
+        "quorum-crashing",
+        QUORUM,
+        damaged(
+            PARALLEL,
+            Damage::Changes(&[Change::Crashing(0), Change::Crashing(1)]),
+        ),
+    ),
+    setup(
+        "quorum-partitioned",
+        QUORUM,
+        damaged(PARALLEL, Damage::Changes(&[Change::Minority(2)])),
+    ),
+    setup(
+        "quorum-unlisted",
+        QUORUM,
+        Installation {
+            retry_join: &[0, 1],
+            ..damaged(PARALLEL, TWO_CORRUPT)
+        },
+    ),
+    setup(
+        "reinitialize-seal-key",
+        REINITIALIZE,
+        Installation {
+            edit_snapshot: |data| data.seal_key = u32::MAX,
+            ..PARALLEL
+        },
+    ),
+];
+
+pub(super) fn named(name: &str) -> &'static Setup {
+    let mut all = MAIN.iter().chain(VARIANTS).chain(OTHERS);
+    all.find(|it| it.name == name)
+        .unwrap_or_else(|| panic!("unknown setup {name}"))
+}

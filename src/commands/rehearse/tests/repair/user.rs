@@ -1,0 +1,179 @@
+//! A user who runs the commands that baoctl prints until the cluster is healthy.
+
+use super::terminal::{Printed, Terminal, has, words};
+use crate::{
+    model::{exit_code::ExitCode, next_step::NextStep},
+    sim::repair::{Invariant, NEW_VERSION, OLD_VERSION, PODS, Violation},
+};
+
+const ACCEPT: &str = "--accept-data-loss";
+const MAX_COMMANDS: usize = 14;
+/// The longest restart backoff of a container, plus the time to join and be promoted.
+const BACKOFF_SECONDS: u64 = 360;
+
+pub(super) struct User<'a> {
+    terminal: &'a mut Terminal,
+    /// Whether the user prefers the commands with `--accept-data-loss`.
+    accepts_loss: bool,
+    /// The commands that were run since the cluster last changed for the better.
+    tried: Vec<Vec<String>>,
+}
+
+/// Follows the advice, starting with that of the last command.
+pub(super) fn follow_advice(terminal: &mut Terminal, accepts_loss: bool) -> Result<(), Violation> {
+    let mut user = User {
+        terminal,
+        accepts_loss,
+        tried: Vec::new(),
+    };
+    let mut has_waited = false;
+    for _ in 0..MAX_COMMANDS {
+        let last = user.terminal.history.last().cloned().unwrap_or_default();
+        if user.terminal.world.lock().heal() {
+            user.terminal.note("the network and the nodes recover");
+            user.terminal.wait(30);
+        }
+        if user.becomes_healthy(45) {
+            return user.terminal.check_data();
+        }
+        if let Some(command) = user.choose(&last) {
+            user.run(&command)?;
+        } else if std::mem::replace(&mut has_waited, true) {
+            break;
+        } else {
+            user.terminal.wait(BACKOFF_SECONDS);
+            user.tried.clear();
+        }
+    }
+    user.becomes_healthy(45);
+    user.terminal.check_data()?;
+    let health = user.terminal.world.lock().check_health();
+    let error = user.terminal.history.last().map_or("", |it| &it.error);
+    health.map_err(|why| {
+        Violation(
+            Invariant::AdviceWorks,
+            format!("{why}; the last error was: {error}"),
+        )
+    })
+}
+
+/// Whether the StatefulSet withholds a pod because one with a lower ordinal is not Ready.
+pub(super) fn has_withheld_pod(terminal: &Terminal) -> bool {
+    terminal.world.lock().kubernetes.pods().len() < PODS.len()
+}
+
+/// The commands among `steps` that change the cluster, as a shell would parse them.
+fn commands(steps: &[NextStep]) -> Vec<Vec<String>> {
+    let is_optional = |it: &NextStep| {
+        ["Only to return", "When you no longer"]
+            .iter()
+            .any(|start| it.description.starts_with(start))
+    };
+    let lines = steps
+        .iter()
+        .filter(|it| !is_optional(it))
+        .filter_map(|it| it.command.as_ref());
+    let changes = |it: &Vec<String>| match it[0].as_str() {
+        "baoctl" => matches!(it[1].as_str(), "repair" | "restore") && !has(it, "POD"),
+        // The simulated key holders unseal servers without being asked.
+        "kubectl" | "helm" => !["get", "describe", "logs", "history", "unseal"]
+            .iter()
+            .any(|verb| has(it, verb)),
+        _ => false,
+    };
+    lines
+        .map(|it| words(&it.to_string()))
+        .filter(changes)
+        .collect()
+}
+
+/// A command without its file names, which differ between equivalent commands.
+fn essence(command: &[String]) -> Vec<String> {
+    let words = command
+        .iter()
+        .filter(|it| !it.contains(".snap") && !matches!(it.as_str(), "FILE" | "--backup"));
+    words.cloned().collect()
+}
+
+impl User<'_> {
+    fn becomes_healthy(&self, seconds: u64) -> bool {
+        !self.terminal.has_record()
+            && (0..seconds / 3).any(|_| {
+                self.terminal.wait(3);
+                self.terminal.world.lock().check_health().is_ok()
+            })
+    }
+
+    fn choose(&self, last: &Printed) -> Option<Vec<String>> {
+        let mut printed = commands(&last.steps);
+        let is_refused = last.code == Some(ExitCode::PreflightFailed);
+        if is_refused && !self.terminal.has_record() && last.error.contains(NEW_VERSION) {
+            // Without a record, baoctl does not know the earlier image. The user does.
+            printed.extend([
+                words(&format!(
+                    "helm upgrade --set server.image.tag={OLD_VERSION}"
+                )),
+                last.command.clone(),
+            ]);
+        }
+        if is_refused
+            && !has(&last.command, ACCEPT)
+            && last.steps.iter().any(|it| it.description.contains(ACCEPT))
+        {
+            printed.push([&last.command[..], &[ACCEPT.to_owned()]].concat());
+        }
+        self.best(printed)
+            .or_else(|| self.best(commands(&self.terminal.status())))
+            .or_else(|| {
+                // A cancellation can print one command for each server.
+                let mut history = self.terminal.history.iter();
+                let cancelled = history
+                    .rfind(|it| it.code == Some(ExitCode::Ok) && has(&it.command, "cancel"))?;
+                let world = self.terminal.world.lock();
+                let blocked: Vec<&str> = PODS
+                    .into_iter()
+                    .filter(|pod| world.servers.is_blocked(pod))
+                    .collect();
+                drop(world);
+                let mut remaining = commands(&cancelled.steps);
+                remaining.retain(|it| blocked.iter().any(|pod| has(it, pod)));
+                self.best(remaining)
+            })
+    }
+
+    fn best(&self, commands: Vec<Vec<String>>) -> Option<Vec<String>> {
+        // A new restore would hide every dead end, so it is allowed only if no server has data.
+        let may_restore =
+            self.terminal.has_record() || !self.terminal.world.lock().servers.has_usable_data();
+        commands
+            .into_iter()
+            .filter(|it| !self.tried.contains(&essence(it)) && (may_restore || !has(it, "FILE")))
+            .min_by_key(|it| {
+                (
+                    it[0] == "baoctl",
+                    has(it, "--skip-unreachable"),
+                    has(it, ACCEPT) != self.accepts_loss,
+                )
+            })
+    }
+
+    fn run(&mut self, command: &[String]) -> Result<(), Violation> {
+        if command[0] == "baoctl" {
+            self.terminal.baoctl(command)?;
+            if self
+                .terminal
+                .history
+                .last()
+                .is_some_and(|it| it.code == Some(ExitCode::Ok))
+            {
+                self.tried.clear();
+            }
+        } else {
+            self.terminal.other(command)?;
+            self.terminal.wait(10);
+            self.tried.retain(|it| it[0] != "baoctl");
+        }
+        self.tried.push(essence(command));
+        Ok(())
+    }
+}

@@ -1,0 +1,242 @@
+//! Checks the invariants of repairs (`docs/invariants.md`). It reads command lines, exit codes and
+//! the actual state of the simulation, and shares no code with baoctl's rules.
+
+use std::{collections::BTreeSet, fs, path::Path};
+
+use super::{OLD_VERSION, PODS};
+use crate::sim::{
+    servers::recovery::{Data, Incident},
+    world::World,
+};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Invariant {
+    WritesKept,
+    VersionKept,
+    OldDataKept,
+    QuorumKept,
+    SuccessIsTrue,
+    RepairFinishes,
+    AdviceWorks,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Violation(pub(crate) Invariant, pub(crate) String);
+
+fn require(holds: bool, invariant: Invariant, otherwise: &str) -> Result<(), Violation> {
+    holds
+        .then_some(())
+        .ok_or_else(|| Violation(invariant, otherwise.to_owned()))
+}
+
+#[derive(Default)]
+pub(crate) struct Checker {
+    command: Vec<String>,
+    acknowledged: BTreeSet<u32>,
+    /// The writes that were acknowledged since the last command began.
+    recent: BTreeSet<u32>,
+    /// The writes that restored data may lack, because the user requested that restore.
+    replaced: BTreeSet<u32>,
+    /// The writes whose loss the user has accepted.
+    abandoned: BTreeSet<u32>,
+    /// The writes that may have arrived between a backup and the upload that follows it.
+    unsaved: BTreeSet<u32>,
+    /// Whether the user has requested a restore that has not been applied yet.
+    may_restore: bool,
+    /// Whether the user has confirmed a plan that warns of the new version.
+    pub(crate) may_upgrade: bool,
+}
+
+impl Checker {
+    fn has(&self, word: &str) -> bool {
+        self.command.iter().any(|it| it == word)
+    }
+
+    /// Records what a command line consents to.
+    pub(crate) fn before_command(
+        &mut self,
+        words: &[String],
+        world: &mut World,
+    ) -> Result<(), Violation> {
+        self.read_history(world)?;
+        self.command = words.to_vec();
+        self.recent.clear();
+        self.may_restore |= self.has("restore")
+            && (world.repair_record().is_none() || self.has("--accept-data-loss"));
+        Ok(())
+    }
+
+    /// Checks the state after a command. `snapshots` is the directory with all snapshot files.
+    pub(crate) fn after_command(
+        &mut self,
+        has_succeeded: bool,
+        world: &mut World,
+        snapshots: &Path,
+    ) -> Result<(), Violation> {
+        self.read_history(world)?;
+        if self.has("--accept-data-loss")
+            && (self.has("cancel") || self.has("quorum"))
+            && !world.repair.writes.is_empty()
+        {
+            self.abandoned.extend(&self.acknowledged);
+        }
+        if let Some(write) = std::mem::take(&mut world.repair.disruptions).first() {
+            require(
+                !self.has("member"),
+                Invariant::QuorumKept,
+                &format!("the other voters had no quorum at {write}"),
+            )?;
+        }
+        self.check_data(world, snapshots)?;
+        if has_succeeded {
+            self.check_success(world)
+        } else {
+            Ok(())
+        }
+    }
+
+    fn read_history(&mut self, world: &mut World) -> Result<(), Violation> {
+        for incident in world.servers.take_history() {
+            match incident {
+                Incident::Acknowledged(write) => {
+                    self.acknowledged.insert(write);
+                    self.recent.insert(write);
+                }
+                Incident::Restored => {
+                    if std::mem::take(&mut self.may_restore) {
+                        self.replaced.extend(&self.acknowledged);
+                        self.unsaved.extend(&self.recent);
+                    }
+                }
+                Incident::Unsealed { pod, release } => {
+                    let is_excused =
+                        self.may_upgrade || world.repair.starting_at_change.contains(&pod.as_str());
+                    require(
+                        is_excused || release.to_string() == OLD_VERSION,
+                        Invariant::VersionKept,
+                        &format!("{pod} was started with {release}"),
+                    )?;
+                }
+                Incident::Deleted(file) => {
+                    return Err(Violation(
+                        Invariant::OldDataKept,
+                        format!("{file} was deleted"),
+                    ));
+                }
+                Incident::SplitBrain(pod) => {
+                    return Err(Violation(
+                        Invariant::QuorumKept,
+                        format!(
+                            "{pod} read peers.json although the other voters can elect a leader"
+                        ),
+                    ));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    pub(crate) fn check_data(
+        &mut self,
+        world: &mut World,
+        snapshots: &Path,
+    ) -> Result<(), Violation> {
+        self.read_history(world)?;
+        let mut stored = world.servers.stored_writes(false);
+        // No repair can keep a write whose every copy is corrupt.
+        let destroyed = &stored - &world.servers.stored_writes(true);
+        for (_, data) in world.servers.live_data().filter(|it| it.1.has_clients) {
+            let is_excused = |write| {
+                self.abandoned.contains(write)
+                    || destroyed.contains(write)
+                    || data.restore != 0 && self.replaced.contains(write)
+            };
+            require(
+                self.acknowledged.difference(&data.writes).all(is_excused),
+                Invariant::WritesKept,
+                "the live cluster lacks acknowledged writes",
+            )?;
+        }
+        let files = fs::read_dir(snapshots).expect("a directory").flatten();
+        stored.extend(
+            files
+                .filter_map(|it| Data::of_snapshot(&fs::read(it.path()).ok()?))
+                .flat_map(|it| it.writes),
+        );
+        require(
+            (&self.acknowledged - &stored).is_subset(&self.unsaved),
+            Invariant::OldDataKept,
+            "acknowledged writes are on no volume and in no snapshot",
+        )
+    }
+
+    fn check_success(&self, world: &World) -> Result<(), Violation> {
+        require(
+            world.repair_record().is_none(),
+            Invariant::SuccessIsTrue,
+            "the record remains",
+        )?;
+        if self.has("cancel") {
+            let is_kept = self.has("--skip-unreachable") || !world.servers.needs_blocked_voters();
+            return require(
+                is_kept,
+                Invariant::QuorumKept,
+                "the cancellation left a voter blocked that would restore quorum",
+            );
+        }
+        // baoctl cannot notice a failure that follows its last observation.
+        if world.repair.is_change_late {
+            return Ok(());
+        }
+        let pods: Vec<&str> = PODS
+            .into_iter()
+            .filter(|pod| !self.has("member") || self.has(pod))
+            .collect();
+        let data = world
+            .common_data(&pods)
+            .map_err(|why| Violation(Invariant::SuccessIsTrue, why))?;
+        require(
+            !self.has("restore") || data.restore != 0,
+            Invariant::SuccessIsTrue,
+            "the snapshot was not restored",
+        )
+    }
+}
+
+impl World {
+    /// Returns the users' data if all of `pods` serve it.
+    pub(super) fn common_data(&self, pods: &[&str]) -> Result<&Data, String> {
+        let mut live = self.servers.live_data();
+        let (leader, data) = live
+            .find(|it| it.1.has_clients)
+            .ok_or("no leader serves the users' data")?;
+        for pod in pods {
+            self.servers
+                .serves_with(pod, leader)
+                .map_err(|why| format!("{pod} {why}"))?;
+        }
+        Ok(data)
+    }
+
+    /// Checks that all servers are Ready voters with the same data, and that no repair remains.
+    pub(crate) fn check_health(&self) -> Result<(), String> {
+        self.common_data(&PODS)?;
+        let ready = self
+            .kubernetes
+            .pods_of("prod")
+            .filter(|it| it.ready && !it.terminating);
+        let problem = if ready.count() < PODS.len() {
+            "a pod is not Ready"
+        } else if self.repair_record().is_some() {
+            "a repair is unfinished"
+        } else if self
+            .resource()
+            .is_some_and(|it| it["spec"]["paused"] == true)
+        {
+            "the operator is paused"
+        } else {
+            return Ok(());
+        };
+        Err(problem.to_owned())
+    }
+}

@@ -1,0 +1,102 @@
+//! Builds a cluster of three servers that needs a repair, and a snapshot of its earlier data.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::{Change, NAMESPACE, NEW_VERSION, OLD_VERSION, PODS, key};
+use crate::sim::{
+    fixture, kubernetes::Kind, scenario::Scenario, servers::recovery::Data, world::World,
+};
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Installation {
+    /// The `cluster` fields of a scenario file.
+    pub(crate) shape: &'static str,
+    pub(crate) pod_management: &'static str,
+    /// The ordinals that the `retry_join` stanzas list.
+    pub(crate) retry_join: &'static [usize],
+    pub(crate) damage: Damage,
+    /// Makes the snapshot differ from the cluster in more than its writes.
+    pub(crate) edit_snapshot: fn(&mut Data),
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Damage {
+    Changes(&'static [Change]),
+    /// The pods with these ordinals are deleted with their claims. With all pods, the result is a
+    /// new release.
+    LostClaims(&'static [usize]),
+}
+
+impl Installation {
+    pub(crate) fn scenario(&self) -> Scenario {
+        let text = format!(
+            "name: repair\nto: {NEW_VERSION}\ncluster: {{ version: {OLD_VERSION}, {} }}",
+            self.shape
+        );
+        Scenario::parse(&text).expect("a valid scenario")
+    }
+
+    pub(crate) fn build(&self) -> (World, Vec<u8>) {
+        let scenario = self.scenario();
+        let mut world = fixture::world(&scenario, 1);
+        let wait = |world: &mut World, seconds| {
+            world.go_on_alone(world.now + Duration::from_secs(seconds));
+        };
+        world.repair.is_enabled = true;
+        if scenario.cluster.is_chart() {
+            world.set_version(OLD_VERSION);
+            world
+                .kubernetes
+                .overwrite(&key(Kind::StatefulSet, "prod"), |set| {
+                    set["spec"]["podManagementPolicy"] = json!(self.pod_management);
+                });
+            world
+                .kubernetes
+                .overwrite(&key(Kind::ConfigMap, "prod-config"), |map| {
+                    self.set_retry_join(&mut map["data"]["extraconfig-from-values.hcl"]);
+                });
+        } else {
+            let account = json!({ "kind": "ServiceAccount", "metadata": { "name": "prod-upgrade-serviceaccount", "namespace": NAMESPACE } });
+            world
+                .kubernetes
+                .insert(account, "openbao-operator", world.now);
+        }
+        let targets = self.retry_join.iter().map(|it| PODS[*it].to_owned());
+        world.servers.enable_recovery(targets.collect(), world.now);
+        world.servers.write_as_client(world.now);
+        let snapshot = world.servers.edited_snapshot(self.edit_snapshot, world.now);
+        if !matches!(self.damage, Damage::LostClaims([_, _, _])) {
+            world.servers.write_as_client(world.now);
+        }
+        wait(&mut world, 2);
+        match self.damage {
+            Damage::Changes(changes) => changes.iter().for_each(|it| world.begin_change(*it)),
+            Damage::LostClaims(ordinals) => {
+                for pod in ordinals.iter().map(|it| PODS[*it]) {
+                    world.kubernetes.force_delete(&key(Kind::Pod, pod));
+                    world
+                        .kubernetes
+                        .force_delete(&key(Kind::PersistentVolumeClaim, &format!("data-{pod}")));
+                }
+            }
+        }
+        wait(&mut world, 60);
+        (world, snapshot)
+    }
+
+    fn set_retry_join(&self, config: &mut Value) {
+        let stanza = |ordinal: &usize| {
+            format!(
+                "  retry_join {{\n    leader_api_addr = \"https://prod-{ordinal}.prod.vault.svc:8200\"\n  }}\n"
+            )
+        };
+        let (before, after) = config
+            .as_str()
+            .and_then(|it| it.split_once(&stanza(&0)))
+            .expect("a retry_join stanza");
+        let stanzas: Vec<String> = self.retry_join.iter().map(stanza).collect();
+        *config = json!([before, &stanzas.concat(), after].concat());
+    }
+}

@@ -1,0 +1,108 @@
+//! The contents of a cluster's storage, and the parts of it that a process keeps in memory.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use crate::sim::{
+    servers::{Event, Role, Servers, log::Entry, node::Phase, volume::Volume},
+    sim_time::SimTime,
+};
+
+/// Everything that a snapshot replaces. Each change is a log entry with a complete copy.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Data {
+    pub(crate) cluster_id: String,
+    /// Whether the users' tokens are valid. This is false in a newly initialized cluster.
+    pub(crate) has_clients: bool,
+    pub(crate) writes: BTreeSet<u32>,
+    /// The restore that this data descends from, or 0.
+    pub(crate) restore: u32,
+    /// Identifies the seal key. The users have key 0.
+    pub(crate) seal_key: u32,
+    pub(crate) tls_key: u32,
+    /// The number of key shares, and the threshold.
+    pub(super) shares: (u64, u64),
+    pub(super) root_token: Option<String>,
+    /// The wrapping tokens, with their expiry in Unix seconds.
+    pub(super) markers: BTreeMap<String, i64>,
+}
+
+/// What a process has read from its storage. A restore does not update it (O35).
+#[derive(Debug, Clone, Default)]
+pub(in crate::sim::servers) struct Loaded {
+    /// All keyrings have the same term, so a running server never reloads this key.
+    pub(in crate::sim::servers) tls_key: u32,
+    pub(in crate::sim::servers) shares: (u64, u64),
+    pub(super) seal_key: u32,
+    /// The restore whose mounts and policies the process serves.
+    pub(super) restore: u32,
+    pub(super) given_shares: BTreeSet<String>,
+    pub(super) upload: Option<Data>,
+}
+
+impl Volume {
+    pub(in crate::sim::servers) fn applied_data(&self) -> Option<&Data> {
+        self.data_up_to(self.committed)
+    }
+
+    /// The data including the entries that are not applied yet.
+    pub(super) fn logged_data(&self) -> Option<&Data> {
+        self.data_up_to(u64::MAX)
+    }
+
+    fn data_up_to(&self, index: u64) -> Option<&Data> {
+        self.log.newest(index).find_map(|(_, entry)| match entry {
+            Entry::Data(data) => Some(&**data),
+            _ => None,
+        })
+    }
+}
+
+impl Servers {
+    /// Reads the storage as a server does when it unseals. Returns false if it stays sealed.
+    pub(in crate::sim::servers) fn load(&mut self, node: usize, at: SimTime) -> bool {
+        let Some(data) = self.volume(node).applied_data() else {
+            return false;
+        };
+        let given = self.nodes[node].loaded.given_shares.len() as u64;
+        if data.seal_key != 0 && given < data.shares.1 || !self.read_peers_file(node) {
+            self.nodes[node].say(at, "WARN", "failed to unseal core");
+            return false;
+        }
+        let data = self
+            .volume(node)
+            .applied_data()
+            .cloned()
+            .unwrap_or_default();
+        let loaded = &mut self.nodes[node].loaded;
+        (loaded.tls_key, loaded.seal_key, loaded.restore) =
+            (data.tls_key, data.seal_key, data.restore);
+        loaded.given_shares.clear();
+        self.note_unsealed(node);
+        true
+    }
+
+    /// Reacts to restored data. An active server reloads its mounts, and any server seals itself
+    /// if the data has another seal key.
+    pub(in crate::sim::servers) fn notice_data(&mut self, node: usize, at: SimTime) {
+        let Some(&Data {
+            seal_key, restore, ..
+        }) = self.volume(node).applied_data()
+        else {
+            return;
+        };
+        if self.nodes[node].active.is_some() {
+            self.nodes[node].loaded.restore = restore;
+        }
+        if seal_key != self.nodes[node].loaded.seal_key {
+            if self.nodes[node].role == Role::Leader {
+                self.lose(node, at);
+            }
+            self.nodes[node].phase = Phase::Sealed;
+            if let Some(delay) = self.shape.keys_after {
+                self.schedule(at + delay, Event::Unseal(node));
+            }
+        }
+    }
+}
