@@ -113,10 +113,26 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
     let mut leaders = leadership::claimants(&view.observed).map(|it| &it.pod.name);
     if let Some(leader) = leaders.find(|it| view.condition(it) != Some(ProblemId::SeveralClusters))
     {
-        let member = Command::baoctl("repair member", cluster).arg("POD");
-        return Refusal::new(format!("{leader} is the leader, so quorum is not lost"))
-            .run("To see the problems", status)
-            .run("To replace a server that is down", member);
+        let refusal = Refusal::new(format!("{leader} is the leader, so quorum is not lost"))
+            .run("To see the problems", status);
+        let is_damaged = |pod: &PodName| {
+            use ProblemId::{Blocked, CorruptData, Empty, SeveralClusters};
+            matches!(
+                view.condition(pod),
+                Some(Blocked | CorruptData | Empty | SeveralClusters)
+            )
+        };
+        let mut damaged: Vec<PodName> =
+            view.observed.possible_voters().filter(is_damaged).collect();
+        if damaged.is_empty() {
+            damaged.push(PodName("POD".to_owned()));
+        }
+        return damaged.into_iter().fold(refusal, |refusal, pod| {
+            refusal.run(
+                "To replace a server that is down",
+                Goal::Member { pod }.command(cluster, ""),
+            )
+        });
     }
     if let Err(refusal) = check_reached(view) {
         return refusal;
