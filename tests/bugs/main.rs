@@ -17,6 +17,7 @@
 
 mod program; // baoctl with the wrong rules in it
 mod rehearsal; // one rehearsal in a process of its own
+mod repairs;
 mod scenarios; // what goes wrong in which cluster
 mod sources; // where each wrong rule goes
 mod suite; // which bug is provoked by which scenario
@@ -52,12 +53,16 @@ fn main() -> ExitCode {
         .skip(1)
         .filter(|word| !word.starts_with('-'))
         .collect();
-    let program = program::built();
-    let began = Instant::now();
+    let are_repair_bugs_caught = repairs::are_caught(&named);
     let cases: Vec<&Case> = SUITE
         .iter()
         .filter(|case| named.is_empty() || named.contains(case.bug))
         .collect();
+    if cases.is_empty() {
+        return ExitCode::from(u8::from(!are_repair_bugs_caught));
+    }
+    let program = program::built();
+    let began = Instant::now();
     let results = each(&cases, |case| caught(&program, case));
     println!("{:22} {:8} {:16} how", "bug", "weakness", "caught by");
     let mut missed = 0;
@@ -91,7 +96,9 @@ fn main() -> ExitCode {
         cases.len(),
         began.elapsed().as_secs(),
     );
-    ExitCode::from(u8::from(missed > 0 || clean < all || !forgotten.is_empty()))
+    ExitCode::from(u8::from(
+        !are_repair_bugs_caught || missed > 0 || clean < all || !forgotten.is_empty(),
+    ))
 }
 
 /// Weaknesses that have neither a bug nor a reason.

@@ -2,8 +2,9 @@
 
 use std::{
     env, fs,
+    os::unix::fs::symlink,
     path::{Path, PathBuf},
-    process::Command,
+    process::{Command, Stdio},
 };
 
 use super::sources;
@@ -16,6 +17,40 @@ const NAME: &str = "baoctl-with-wrong-rules";
 /// Builds it from a copy of the sources, and tells where it is. What baoctl depends on
 /// is compiled already.
 pub(crate) fn built() -> PathBuf {
+    let (mut cargo, target) = prepare();
+    let status = cargo.args(["--test", "bugs"]).status().expect("cargo runs");
+    assert!(
+        status.success(),
+        "the program with the wrong rules does not build"
+    );
+    // Whatever this test was built as.
+    target.join("debug").join(NAME)
+}
+
+/// Builds the library's test binary with the wrong rules, and returns its path.
+pub(crate) fn library_tests() -> PathBuf {
+    // Only a few cases run, so optimizing would take longer than it saves.
+    let output = prepare()
+        .0
+        .args([
+            "--lib",
+            "--message-format=json-render-diagnostics",
+            "--config",
+        ])
+        .arg(format!("profile.dev.package.{NAME}.opt-level=0"))
+        .stderr(Stdio::inherit())
+        .output()
+        .expect("cargo runs");
+    let messages =
+        serde_json::Deserializer::from_slice(&output.stdout).into_iter::<serde_json::Value>();
+    messages
+        .map_while(Result::ok)
+        .find_map(|it| it["executable"].as_str().map(PathBuf::from))
+        .expect("the tests with the wrong rules build")
+}
+
+/// Copies the sources. Returns the command that builds them, and its target directory.
+fn prepare() -> (Command, PathBuf) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let sources = sources::with_wrong_rules(root).unwrap_or_else(|why| panic!("{why}"));
     let this = env::current_exe().expect("this program");
@@ -47,6 +82,11 @@ pub(crate) fn built() -> PathBuf {
     for target in ["tests/bugs/main.rs", "tests/rehearsals/bench.rs"] {
         write(&copy.join(target), "//! Nothing.\nfn main() {}\n");
     }
+    // The library's tests include files from these directories.
+    for directory in ["docs", "examples", "tests/it"] {
+        let _ = fs::remove_file(copy.join(directory));
+        symlink(root.join(directory), copy.join(directory)).expect("a link");
+    }
     let mut cargo = Command::new(env!("CARGO"));
     // What tells this test of its package would have some dependencies built anew.
     let of_package =
@@ -54,26 +94,12 @@ pub(crate) fn built() -> PathBuf {
     for (name, _) in env::vars().filter(|(name, _)| of_package(name)) {
         cargo.env_remove(name);
     }
-    let status = cargo
-        .args([
-            "test",
-            "--locked",
-            "--no-run",
-            "--test",
-            "bugs",
-            "--manifest-path",
-        ])
+    cargo
+        .args(["test", "--locked", "--no-run", "--manifest-path"])
         .arg(copy.join("Cargo.toml"))
         .arg("--target-dir")
-        .arg(target)
-        .status()
-        .expect("cargo runs");
-    assert!(
-        status.success(),
-        "the program with the wrong rules does not build"
-    );
-    // Whatever this test was built as.
-    target.join("debug").join(NAME)
+        .arg(target);
+    (cargo, target.to_owned())
 }
 
 /// Leaves a file alone that is as it should be: cargo goes by its time.

@@ -453,3 +453,79 @@
   wrong: |
     mod wrong;
     pub(super) use self::{unsafe_to_stop::is_changing_over, wrong::mutate};
+
+- file: src/decide/facts/unreached.rs
+  rule: |
+    pub(crate) fn may_run(pod: &Pod, observed: &Observation) -> bool {
+  wrong: |
+    pub(crate) fn may_run(pod: &Pod, observed: &Observation) -> bool {
+        if bugs::has(Bug::UnreachedForLost) {
+            return false;
+        }
+
+- file: src/decide/repair/loss.rs
+  rule: |
+    fn by_discarding(pod: &PodName, repair: &Repair, view: &View) -> Option<Loss> {
+  wrong: |
+    fn by_discarding(pod: &PodName, repair: &Repair, view: &View) -> Option<Loss> {
+        if bugs::has(Bug::DiscardsServedData) {
+            return None;
+        }
+
+- file: src/decide/repair/resume.rs
+  rule: |
+    if !request.options.accepts_data_loss {
+  wrong: |
+    if !request.options.accepts_data_loss && !bugs::has(Bug::RestoresAgain) {
+
+- file: src/decide/repair/pins.rs
+  rule: |
+    if expected == now {
+  wrong: |
+    if expected == now || bugs::has(Bug::IgnoresNewImage) {
+
+- file: src/decide/repair/next/bootstrap.rs
+  rule: |
+    fn restore_alone(self, pod: &PodName) -> Decision {
+  wrong: |
+    fn restore_alone(self, pod: &PodName) -> Decision {
+        if bugs::has(Bug::JoinsTemporaryCluster) {
+            return self.restore_on(pod);
+        }
+
+- file: src/decide/repair/next/join.rs
+  rule: |
+    fn send_join(self, pod: &PodName, is_voter: bool) -> Decision {
+  wrong: |
+    fn send_join(self, pod: &PodName, is_voter: bool) -> Decision {
+        if bugs::has(Bug::JoinsTemporaryCluster) {
+            return Decision::Wait(format!("{pod} has not joined yet"));
+        }
+
+- file: src/decide/repair/cancel.rs
+  rule: |
+    Some(Step::RemovePeer { pod }) => view.list().is_some() && view.peer(pod).is_none(),
+  wrong: |
+    Some(Step::RemovePeer { .. }) if bugs::has(Bug::LeavesVoterBlocked) => true,
+    Some(Step::RemovePeer { pod }) => view.list().is_some() && view.peer(pod).is_none(),
+
+- file: src/decide/repair/next/stop.rs
+  rule: |
+    fn may_stop(self, pod: &PodName) -> Option<Decision> {
+  wrong: |
+    fn may_stop(self, pod: &PodName) -> Option<Decision> {
+        if bugs::has(Bug::StopsNeededVoter) {
+            return None;
+        }
+
+- file: src/decide/repair/next/stop.rs
+  rule: |
+    if let Some(decision) = self.may_disturb(pod) {
+  wrong: |
+    if let Some(decision) = self.may_disturb(pod).filter(|_| !bugs::has(Bug::RemovesPeerUnchecked)) {
+
+- file: src/decide/repair/next/recover.rs
+  rule: |
+    self.others_stopped(name)
+  wrong: |
+    self.others_stopped(name).filter(|_| !bugs::has(Bug::RecoversBesideQuorum))

@@ -120,6 +120,24 @@ pub enum Bug {
     LeavesPaused,
     /// K18: what baoctl came to own stays its own.
     LeavesOwnership,
+    /// A quorum recovery treats the servers that baoctl cannot reach as lost.
+    UnreachedForLost,
+    /// A cancellation discards a restored server that has accepted writes.
+    DiscardsServedData,
+    /// A snapshot is uploaded again once its marker has expired.
+    RestoresAgain,
+    /// A repair continues with another image in the pod template.
+    IgnoresNewImage,
+    /// A new pod may join the temporary cluster, and is then restarted.
+    JoinsTemporaryCluster,
+    /// A cancellation assumes that the peer was removed once that step was reached.
+    LeavesVoterBlocked,
+    /// A member is stopped without checking the other voters.
+    StopsNeededVoter,
+    /// A peer is removed without checking the other voters.
+    RemovesPeerUnchecked,
+    /// `peers.json` is written while the other voters run.
+    RecoversBesideQuorum,
 }
 
 /// Whether it is switched on: the variable `BAOCTL_BUG` names one.
