@@ -6,7 +6,8 @@ from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candida
                claim_retention, claims, colours_killed, configurations, disturbed, fleet_jobs, fleet_terminal, going_back,
                green_broken, guarded, hook, hung_step_down, in_cluster_job, interrupted, killed, kubebao, leading,
                left_config, locked, mounts, none_can_lead, operated, operator_role, pinned, pinned_client, pod_trouble,
-               read_replicas, readme, repair, restarted, restore, restore_in_place,
+               read_replicas, readme, reinitialize, repair, repair_faults, restarted, restore, restore_faults,
+               restore_in_place,
                rights, rolling, shapes, shown, snapshots, stored_token,
                support_bundle, taken_over, unhealthy, voters, write_gap)
 
@@ -27,4 +28,5 @@ def all_scenarios():
             *hung_step_down.SCENARIOS, *kubebao.SCENARIOS, *chart_login.SCENARIOS, *in_cluster_job.SCENARIOS,
             *fleet_terminal.SCENARIOS, *fleet_jobs.SCENARIOS, *operator_role.SCENARIOS, *stored_token.SCENARIOS,
             *none_can_lead.SCENARIOS, *unhealthy.SCENARIOS, *ca_rotation.SCENARIOS, *mounts.SCENARIOS,
-            *configurations.SCENARIOS, *repair.SCENARIOS, *restore_in_place.SCENARIOS]
+            *configurations.SCENARIOS, *repair.SCENARIOS, *restore_in_place.SCENARIOS, *reinitialize.SCENARIOS,
+            *restore_faults.SCENARIOS, *repair_faults.SCENARIOS]

@@ -6,7 +6,6 @@ from functools import partial
 
 from fixture import Writer
 from fixture.key_holder import KeyHolder
-from fixture.waiting import until
 from stack.scenarios_run import Context
 
 from .base import ON, PLAIN_ADMIN, Audit, Scenario, built, check, entry
@@ -69,21 +68,13 @@ def member_killed(ctx: Context) -> Entry:
     return entry(VERSION, VERSION, case.runs, kills=case.kills)
 
 
-def _lose_quorum(case: Case, survivor: int) -> tuple[str, ...]:
-    """Damage the other two servers, and return the arguments of the recovery."""
-    lost = [ordinal for ordinal in range(3) if ordinal != survivor]
-    case.corrupt(*lost)
-    until(lambda: not case.cluster.node(survivor).leads(), 60, "the survivor steps down")
-    return "--survivor", f"prod-{survivor}", "--lost", ",".join(f"prod-{ordinal}" for ordinal in lost)
-
-
 def quorum(ctx: Context, is_killed: bool) -> Entry:
     """The last pod of an OrderedReady StatefulSet is the only survivor."""
     cluster = installed(ctx, VERSION, tls=True)
     case = Case(ctx, cluster)
     case.store(_TEXT)
     case.refused("repair quorum", "--survivor", "prod-2", "--lost", "prod-0,prod-1", saying="quorum is not lost")
-    arguments = _lose_quorum(case, 2)
+    arguments = case.lose_quorum(2)
     choice = case.refused("repair quorum", saying="name the survivor", expect=2)
     if is_killed:
         # Without a token, the node ID comes from the volume and the voters from the log.
@@ -117,7 +108,7 @@ def under_lock(ctx: Context) -> Entry:
             case.run("restore", file)
             case.check_whole(_TEXT, denied)
         case.kubeconfig, case.flags = ctx.stack.kubeconfig_for("master", ("system:masters",)), ()
-        arguments = _lose_quorum(case, 1)
+        arguments = case.lose_quorum(1)
         status = case.start("status", *ON).finish(expect=(0, 10)).result
         check("repair" in str(status["assessment"]["problems"]), f"status suggests no recovery: {status}")
         case.run_killed("repair quorum", *arguments, "--maintenance-override")

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import base64
-import os
 import subprocess
 import time
 from datetime import datetime
@@ -28,7 +26,7 @@ _TEXT, _LATER = "in the snapshot", "written later"
 _FOREIGN = Path(__file__).parents[2] / "it/fixtures/openbao"
 
 
-def _foreign(version: str) -> Path:
+def foreign_snapshot(version: str) -> Path:
     return _FOREIGN / version / "snapshot-leader.snap"
 
 
@@ -44,8 +42,8 @@ def running(ctx: Context) -> Entry:
     denied = case.store(_TEXT, "deny")
     file = case.save("before.snap")
     _diverge(case)
-    case.refused("restore", _foreign(NEW), saying="2.6.2 cannot use it")
-    case.refused("restore", _foreign(OLD), saying="--different-seal-key")
+    case.refused("restore", foreign_snapshot(NEW), saying="2.6.2 cannot use it")
+    case.refused("restore", foreign_snapshot(OLD), saying="--different-seal-key")
     case.check_whole(_LATER)
     with printed_role(ctx, "--for", "restore") as case.kubeconfig:
         result = case.run("restore", file)
@@ -144,8 +142,10 @@ def cancelled(ctx: Context) -> Entry:
     cluster = installed(ctx, OLD)
     case = Case(ctx, cluster)
     case.store(_TEXT)
-    run = case.start(*case.words("restore", _foreign(OLD), "--reinitialize"), output="human").finish(expect=6)
+    run = case.start(*case.words("restore", foreign_snapshot(OLD), "--reinitialize"), output="human").finish(expect=6)
     ctx.say(run.stderr)
+    serving = [node.name for node in cluster.nodes() if (node.health() or {}).get("initialized")]
+    check(not serving, f"the empty temporary cluster still runs on {serving}")
     for command in ("upgrade rolling --restart", "resume", "repair member"):
         error = case.run(command, *(["prod-1"] if "member" in command else []), expect=3)["error"]
         check("unfinished" in error["message"] and "annotate" not in str(error), f"{command}: {error}")
@@ -179,10 +179,8 @@ def transfers(ctx: Context) -> Entry:
         return round(time.monotonic() - began, 2)
 
     for megabytes in (20, 200):
-        for number in range(written, megabytes * 2):
-            text = base64.b64encode(os.urandom(375_000)).decode()
-            cluster.admin("POST", f"kv/data/filling/{number}", {"data": {"text": text}})
-        written = megabytes * 2
+        case.fill(megabytes - written)
+        written = megabytes
         by_bao = {"save": bao("save", ctx.workdir / "bao.snap")}
         file = case.save(f"{megabytes}.snap")
         save = case.runs[-1]

@@ -1,0 +1,122 @@
+"""`baoctl restore --reinitialize` into a new release, and with faults."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from fixture.transit import transit_seal
+from fixture.waiting import until
+from stack.scenarios_run import Context
+
+from .base import Scenario, check, entry, image_of
+from .chart_case import GROUP, Entry, installed
+from .repair_case import ACCEPT, HALTED, Case, advice, self_joining
+from .rest import pod_uids
+from .restore_in_place import foreign_snapshot
+
+VERSION = "2.6.2"
+_TEXT, _LATER = "in the snapshot", "written later"
+_FLAGS = ("--reinitialize", "--step-timeout", "2m")
+
+
+def new_release(ctx: Context, is_killed: bool) -> Entry:
+    """In a new OrderedReady release, pod 1 starts and tries to join once the temporary cluster is Ready."""
+    cluster = installed(ctx, VERSION, replicas=1, http_readiness=True)
+    # The snapshot carries this setting, which shortens each join.
+    cluster.admin("POST", "sys/storage/raft/autopilot/configuration", {"server_stabilization_time": "1s"})
+    case = Case(ctx, cluster)
+    denied = case.store(_TEXT, "deny")
+    file = case.save("before.snap")
+    cluster.reinstall(replicas=3, policy="OrderedReady", retry_join=(0, 1))
+    case.token = ""
+    if is_killed:
+        run = case.run_until("Initialize prod-0", "restore", file, *_FLAGS)
+        until(lambda: cluster.node(0).leads(), 90, "the temporary cluster has a leader", every=0.02)
+        case.kill(run)
+        until(lambda: cluster.node(1).health()["initialized"], 90, "prod-1 joins the temporary cluster")
+    case.run("restore", file, *_FLAGS)
+    case.check_whole(_TEXT, denied)
+    return entry(VERSION, VERSION, case.runs, kills=case.kills)
+
+
+def served(ctx: Context) -> Entry:
+    """After the restored server has accepted a write, cancelling needs consent, and continuing keeps the write."""
+    case, _ = self_joining(ctx, VERSION)
+    case.store(_TEXT)
+    case.interrupt(case.run_until("Wait until prod-0 is unsealed", "restore", case.save("before.snap"), *_FLAGS))
+    case.write(_LATER)
+    record = case.record()
+    refusal = case.run("repair cancel", expect=3)
+    check(case.record() == record, "the refused cancellation changed the record")
+    commands = [step["command"]["args"] for step in advice(refusal) if "command" in step]
+    check(any({"cancel", ACCEPT} <= set(words) for words in commands), f"no command gives consent: {commands}")
+    case.follow(refusal, "restore")
+    case.check_whole(_LATER)
+    return entry(VERSION, VERSION, case.runs)
+
+
+def foreign_init(ctx: Context) -> Entry:
+    """Another client initializes the emptied server first. Discarding its cluster needs consent."""
+    case, cluster = self_joining(ctx, VERSION)
+    case.store(_TEXT)
+    file = case.save("before.snap")
+    case.store(_LATER)
+    run = case.run_until("Start prod-0 without data", "restore", file, *_FLAGS)
+    shares = {"recovery_shares": 5, "recovery_threshold": 3}
+
+    def initialize() -> str:
+        return str(cluster.node(0).ask("PUT", "sys/init", shares, timeout=60).body["root_token"])
+
+    token = until(initialize, 90, "the other client initializes prod-0", every=0.01)
+    run.finish(expect=HALTED)
+    halt = case.run("restore", file, *_FLAGS, expect=HALTED)
+    case.run("repair cancel", expect=3)
+    until(lambda: cluster.node(0).ask("GET", "sys/mounts", token=token).status == 200, 15, "its cluster still serves")
+    case.follow(halt, "restore", accepting_loss=True)
+    case.check_whole(_TEXT)
+    return entry(VERSION, VERSION, case.runs)
+
+
+def other_seal(ctx: Context) -> Entry:
+    """A cluster with a transit seal keeps running if the snapshot has a static seal."""
+    with transit_seal(ctx.stack, image_of(VERSION)) as seal:
+        case, cluster = self_joining(ctx, VERSION, seal=seal)
+        case.store(_LATER)
+        pods = pod_uids(cluster)
+        case.refused("restore", foreign_snapshot(VERSION), *_FLAGS, saying="transit")
+        check(pod_uids(cluster) == pods, "a pod was replaced")
+        case.check_whole(_LATER)
+    return entry(VERSION, VERSION, case.runs)
+
+
+def json_logs(ctx: Context) -> Entry:
+    """Without a token, baoctl reads the voters from the leader's log, which is in JSON."""
+    case, _ = self_joining(ctx, VERSION, log_format="json")
+    case.store(_TEXT)
+    file = case.save("before.snap")
+    case.store(_LATER)
+    case.token = ""
+    case.run("restore", file, *_FLAGS)
+    case.check_whole(_TEXT)
+    return entry(VERSION, VERSION, case.runs)
+
+
+SCENARIOS = [
+    Scenario(
+        "reinitialize-new-release",
+        GROUP,
+        "disaster recovery into a new OrderedReady release",
+        partial(new_release, is_killed=False),
+        ci=True,
+    ),
+    Scenario(
+        "reinitialize-new-release-killed",
+        GROUP,
+        "the same, killed after the initialization",
+        partial(new_release, is_killed=True),
+    ),
+    Scenario("reinitialize-served", GROUP, "a cancellation after the restored server accepted a write", served),
+    Scenario("reinitialize-foreign-init", GROUP, "another client initializes the emptied server", foreign_init),
+    Scenario("reinitialize-other-seal", GROUP, "the snapshot has another type of seal", other_seal),
+    Scenario("reinitialize-json-logs", GROUP, "a restore with JSON logs and no token", json_logs),
+]
