@@ -67,8 +67,10 @@ fn quorum() -> Case {
         survivor: pod(2),
         lost: vec![pod(0), pod(1)],
     });
-    case.world.down(0);
-    case.world.down(1);
+    for ordinal in [0, 1] {
+        case.world.down(ordinal);
+        case.world.voters_mut().pods[ordinal as usize].container = ContainerState::Absent;
+    }
     case
 }
 
@@ -570,7 +572,6 @@ fn a_cancellation_restarts_only_servers_that_are_down() {
     let mut case = quorum();
     let stored = case.at(|it| matches!(it, Step::Replace { .. }));
     case.returns(1);
-    case.world.voters_mut().pods[0].container = ContainerState::Absent;
     let mut repair = case.cancelled(&stored).expect("a plan");
     let pods = vec![pod(0), pod(1)];
     let expected = [
