@@ -85,6 +85,12 @@ fn undo(stored: &Repair, view: &View, warnings: &mut Vec<String>) -> Vec<Step> {
         // A server whose files were just moved must not keep running on them.
         return match (stored.completed().last(), stored.step()) {
             (_, Some(Step::Discard { pod })) => temporary::discards(vec![pod.clone()]),
+            // Another client has initialized the emptied server, which must not keep serving.
+            (_, Some(Step::Unblock { pod } | Step::Join { pod, .. }))
+                if view.foreign.contains(pod) =>
+            {
+                temporary::discards(vec![pod.clone()])
+            }
             (Some(Step::Discard { pod }), _) => vec![Step::replace(pod)],
             _ => Vec::new(),
         };

@@ -125,6 +125,14 @@ fn a_recovery_halts_if_the_lost_voters_return() {
 }
 
 #[test]
+fn cancelling_does_not_leave_a_server_that_a_job_initialized() {
+    exits(
+        "member-shamir start:after:unblock-prod-2#1:init-job cancel",
+        REFUSED,
+    );
+}
+
+#[test]
 fn servers_join_a_survivor_that_retry_join_omits() {
     exits("quorum-unlisted start", OK);
 }
