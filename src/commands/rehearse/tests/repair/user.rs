@@ -139,6 +139,12 @@ impl User<'_> {
                 remaining.retain(|it| blocked.iter().any(|pod| has(it, pod)));
                 self.best(remaining)
             })
+            .or_else(|| {
+                // Cancelling a restore into a new release leaves it without data, as it was before.
+                let first = &self.terminal.history.first()?.command;
+                self.best(vec![first.clone()])
+                    .filter(|it| has(it, "--reinitialize") && !self.terminal.has_record())
+            })
     }
 
     fn best(&self, commands: Vec<Vec<String>>) -> Option<Vec<String>> {
