@@ -26,7 +26,7 @@ const SUITE: &[(&str, &str, &str)] = &[
     (
         "JoinsTemporaryCluster",
         "RepairFinishes",
-        "new-release start succeeds",
+        "new-release start:after:init#1:none continue succeeds",
     ),
     (
         "LeavesVoterBlocked",
@@ -41,7 +41,7 @@ const SUITE: &[(&str, &str, &str)] = &[
     (
         "RemovesPeerUnchecked",
         "QuorumKept",
-        "member start:lost:record#4:dead-node-1",
+        "member start:lost:record#5:corrupt-1",
     ),
     (
         "RecoversBesideQuorum",

@@ -529,3 +529,12 @@
     self.others_stopped(name)
   wrong: |
     self.others_stopped(name).filter(|_| !bugs::has(Bug::RecoversBesideQuorum))
+
+- file: src/decide/repair/temporary.rs
+  rule: |
+    pub(super) fn latecomers(repair: &Repair, view: &View) -> Vec<PodName> {
+  wrong: |
+    pub(super) fn latecomers(repair: &Repair, view: &View) -> Vec<PodName> {
+        if bugs::has(Bug::JoinsTemporaryCluster) {
+            return Vec::new();
+        }
