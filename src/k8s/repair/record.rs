@@ -180,6 +180,34 @@ mod tests {
         assert!(write(&begun, None, RecordWrite::Store(&second)).is_err());
     }
 
+    /// Whether `outer` has every value of `inner`.
+    fn includes(outer: &serde_json::Value, inner: &serde_json::Value) -> bool {
+        match (inner.as_object(), inner.as_array()) {
+            (Some(fields), _) => fields.iter().all(|(name, it)| includes(&outer[name], it)),
+            (_, Some(items)) => items
+                .iter()
+                .enumerate()
+                .all(|(at, it)| includes(&outer[at], it)),
+            _ => outer == inner,
+        }
+    }
+
+    #[test]
+    fn released_records_keep_every_field_when_they_are_rewritten() {
+        let root = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/fixtures/released");
+        for kind in ["member", "quorum", "restore", "reinitialize", "cancel"] {
+            let text =
+                std::fs::read_to_string(format!("{root}/dbdf47b/repairs/{kind}.json")).expect(kind);
+            let envelope = stored(&text).expect(kind);
+            let repair = envelope.repair.clone().expect(kind);
+            let written = envelope.after(Some(&repair), RecordWrite::Store(&repair));
+            let [old, new] = [text, written.expect(kind).expect(kind)]
+                .map(|it| serde_json::from_str::<serde_json::Value>(&it).expect(kind));
+            assert!(includes(&new["repair"], &old["repair"]), "{kind}: {new}");
+            assert_eq!(new["v"], Repair::FORMAT);
+        }
+    }
+
     #[test]
     fn a_record_with_an_unsafe_name_is_refused() {
         for (good, bad) in [
