@@ -124,7 +124,11 @@ fn continuation(
             seal: SealKey::Different,
             ..
         }
-    ) || stored.reinitializes() && is_upload_ahead && stored.marker.is_none();
+    ) || is_upload_ahead
+        && stored.marker.is_none()
+        && stored
+            .reached()
+            .any(|it| matches!(it, Step::Unblock { .. }));
     pins::members(stored, set, view)?;
     match stored.pins {
         Some(_) => pins::image(pins::expected_image(stored, view), set, view)?,

@@ -1,6 +1,8 @@
 //! The refusals and single decisions. Whole repairs run against the simulated cluster, and in the
 //! real scenarios.
 
+mod guards;
+
 use std::time::Duration;
 
 use super::*;

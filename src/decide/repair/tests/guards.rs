@@ -1,0 +1,159 @@
+//! The checks before the first write, and the changes that halt a repair.
+
+use super::*;
+use crate::model::{repair::Claim, server_details::PodScript};
+
+#[test]
+fn a_restore_is_refused_if_the_liveness_probe_or_the_seal_type_would_fail_it() {
+    let with_probe: Change = |it| {
+        it.contents().bytes = 289 << 20;
+        it.details[0].next.liveness_limit = Some(Duration::from_secs(8));
+        it.details[0].running = Some(it.details[0].next.clone());
+    };
+    for case in [running, reinitialize] {
+        let with_transit: Change = |it| it.contents().seal = Some("transit".to_owned());
+        assert_refusals(
+            case,
+            &[
+                ("liveness probe", with_probe),
+                ("needs a transit seal", with_transit),
+            ],
+        );
+        let remedies: [Change; 2] = [
+            |it| it.request.options.allows_slow_restore = true,
+            |it| it.contents().bytes = 1 << 20,
+        ];
+        for remedy in remedies {
+            let mut case = case();
+            with_probe(&mut case);
+            remedy(&mut case);
+            assert_eq!(case.plan(None).map(drop), Ok(()));
+        }
+    }
+}
+
+#[test]
+fn an_upload_must_fit_the_timeout_of_the_server_that_receives_it() {
+    for (mut case, fits) in [(running(), false), (reinitialize(), true)] {
+        for details in &mut case.details {
+            details.next.read_timeout = Some(Duration::from_secs(300));
+        }
+        let check = |seconds| {
+            check_upload(Duration::from_secs(seconds), &case.request, &case.view().0).is_ok()
+        };
+        assert_eq!([check(30), check(31), check(301)], [true, fits, false]);
+    }
+}
+
+#[test]
+fn a_script_that_initializes_servers_needs_a_waiver() {
+    for mut case in [member(), quorum(), reinitialize()] {
+        for details in &mut case.details {
+            details.next.scripts.push(PodScript {
+                place: "container setup".to_owned(),
+                initializes: true,
+            });
+        }
+        assert!(
+            case.plan(None)
+                .is_err_and(|it| it.message.contains("container setup"))
+        );
+        case.request.options.allows_init_script = true;
+        assert_eq!(case.plan(None).map(drop), Ok(()));
+    }
+}
+
+#[test]
+fn every_change_halts_a_repair_and_only_a_harmless_one_lets_it_continue() {
+    let rows: [(Change, bool); 6] = [
+        (
+            |it| it.world.voters_mut().image = Some(image("2.7.2")),
+            false,
+        ),
+        (
+            |it| it.servers[2].next.path = Some("/data/new".to_owned()),
+            false,
+        ),
+        (
+            |it| {
+                drop(
+                    it.details[0]
+                        .next
+                        .seal
+                        .insert("key_id", SealSetting::Name("new".to_owned())),
+                )
+            },
+            false,
+        ),
+        (|it| it.world.voters_mut().replicas = 5, false),
+        (
+            |it| it.world.voters_mut().update_revision = "new".to_owned(),
+            true,
+        ),
+        (|it| it.world.voters_mut().uid = "new".to_owned(), true),
+    ];
+    for case in [member, running, reinitialize, quorum] {
+        for (row, (change, may_continue)) in rows.into_iter().enumerate() {
+            let mut case = case();
+            let stored = case.at(|_| true);
+            let halts = |case: &Case, repair: &Repair| {
+                matches!(case.next(repair, &Memory::default()), Decision::Fail(_))
+            };
+            assert!(!halts(&case, &stored));
+            change(&mut case);
+            assert!(halts(&case, &stored), "row {row}");
+            let continued = case.plan(Some(&stored)).ok();
+            assert_eq!(
+                continued.map(|it| halts(&case, &it)),
+                may_continue.then_some(false),
+                "row {row}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_replaced_claim_halts_a_repair_and_its_cancellation_leaves_the_claim_unchanged() {
+    let mut case = member();
+    let mut stored = case.at(|it| matches!(it, Step::SetAside { .. }));
+    stored.volumes[0].claim_uid = Some("old".to_owned());
+    let cancelled = case.cancelled(&stored).expect("a plan");
+    for uid in ["old", "new"] {
+        let mut view = case.view().0;
+        let claim = Claim {
+            uid: uid.to_owned(),
+            state: ClaimState::Bound,
+        };
+        view.claims.insert(pod(2), Fact::Known(Some(claim)));
+        for repair in [&stored, &cancelled] {
+            let decision = next(
+                repair.step().expect("a step"),
+                repair,
+                &view,
+                &Memory::default(),
+            );
+            assert_eq!(
+                matches!(decision, Decision::Finish(Act::Files(..))),
+                uid == "old",
+                "{decision:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_survivor_that_receives_entries_needs_new_consent() {
+    let mut case = quorum();
+    let stored = case.at(|it| matches!(it, Step::SetAside { .. }));
+    assert_eq!(check_standstill(&stored, &case.view().0), Ok(()));
+    case.raft(2).committed_index = Some(9000);
+    assert!(
+        case.plan(Some(&stored))
+            .is_err_and(|it| it.message.contains("has advanced"))
+    );
+    case.request.options.accepts_data_loss = true;
+    assert_eq!(
+        case.plan(Some(&stored)).map(|it| it.survivor_index),
+        Ok(Some(9000))
+    );
+}
