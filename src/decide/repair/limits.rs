@@ -92,6 +92,7 @@ pub(super) fn check_liveness(request: &Request, view: &View) -> Result<Option<St
     too_slow(
         Refusal::new(why),
         "set server.livenessProbe.enabled=false",
+        None,
         request,
         view,
     )
@@ -121,14 +122,18 @@ pub(crate) fn check_upload(
     too_slow(
         refusal,
         "you can also raise the listener's http_read_timeout",
+        Some("--restart"),
         request,
         view,
     )
 }
 
+/// `flag` is what `upgrade rolling` needs to apply `change`. It takes `--restart` only for a change
+/// that leaves the pod template as it is.
 fn too_slow(
     mut refusal: Refusal,
     change: &str,
+    flag: Option<&str>,
     request: &Request,
     view: &View,
 ) -> Result<Option<String>, Refusal> {
@@ -144,7 +149,7 @@ fn too_slow(
     {
         refusal = refusal.hint(format!("In the chart's values, {change}"));
         if uses_running_servers(request) {
-            let restart = Command::baoctl("upgrade rolling", &cluster.reference).arg("--restart");
+            let restart = Command::baoctl("upgrade rolling", &cluster.reference).args(flag);
             refusal = refusal.run(
                 "After helm upgrade, apply that change to the servers",
                 restart,
