@@ -134,6 +134,12 @@ fn continuation(
         Some(_) => pins::image(pins::expected_image(stored, view), set, view)?,
         None => warnings.extend(unpinned_image(request, stored, set, view)?),
     }
+    let pinned = stored.pins.as_ref().and_then(|it| it.image.as_ref());
+    if let Some((before, now)) = pinned.zip(set.image.as_ref()).filter(|(a, b)| a != b) {
+        warnings.push(format!(
+            "The plan was made for {before}, but the leader now runs {now}, and may have upgraded the data irreversibly. Restarted servers also get that image"
+        ));
+    }
     pins::paths(stored, view)?;
     match pins::seal(stored, set, view) {
         Err(refusal) if may_change_seal => warnings.push(refusal.message),
