@@ -47,7 +47,8 @@ fn an_upload_must_fit_the_timeout_of_the_server_that_receives_it() {
 
 #[test]
 fn a_script_that_initializes_servers_needs_a_waiver() {
-    for mut case in [member(), quorum(), reinitialize()] {
+    for case in [member, quorum, reinitialize] {
+        let mut case = case();
         for details in &mut case.details {
             details.next.scripts.push(PodScript {
                 place: "container setup".to_owned(),
@@ -76,12 +77,8 @@ fn every_change_halts_a_repair_and_only_a_harmless_one_lets_it_continue() {
         ),
         (
             |it| {
-                drop(
-                    it.details[0]
-                        .next
-                        .seal
-                        .insert("key_id", SealSetting::Name("new".to_owned())),
-                )
+                let key = SealSetting::Name("new".to_owned());
+                it.details[0].next.seal.insert("key_id", key);
             },
             false,
         ),
