@@ -175,6 +175,7 @@ const WRITERS: &[&str] = &[
     "src/engine/execute_blue_green.rs",
     "src/engine/lease.rs",
     "src/engine/repair/act.rs",
+    "src/engine/repair/helper.rs",
     // Only dry runs.
     "src/engine/repair/prepare.rs",
     "src/engine/survey.rs",
