@@ -1,13 +1,14 @@
 //! The losses that the confirmed plan does not cover. Each needs `--accept-data-loss`.
 
 use super::{
-    View, plan, survivor,
+    View, steps, survivor,
     temporary::{self, Data},
 };
 use crate::{
     decide::run_choice::Refusal,
     model::{
         names::{ClusterRef, PodName},
+        raft::quorum,
         repair::{Goal, Repair, Step},
     },
 };
@@ -87,7 +88,7 @@ pub(super) fn pending(repair: &Repair, view: &View) -> Option<Loss> {
             Some(loss.replanned(temporary::emptied(pod, repair, view)))
         }
         Step::Join { pod, .. } if view.foreign.contains(pod) => {
-            Some(initialized_by_another(pod).replanned(repair.preceded_by(plan::rejoin(pod))))
+            Some(initialized_by_another(pod).replanned(repair.preceded_by(steps::rejoin(pod))))
         }
         _ => by_recovering(repair, view).or_else(|| by_uploading_again(repair, view)),
     }
@@ -152,7 +153,7 @@ fn by_recovering(repair: &Repair, view: &View) -> Option<Loss> {
             .as_ref()
             .is_some_and(|old| pod.is_none_or(|it| it.terminating || !old.contains(&it.pod)))
     };
-    let losses = survivor::losses(survivor, lost, view);
+    let losses = by_choosing(survivor, lost, view);
     losses
         .into_iter()
         .next()
@@ -173,7 +174,7 @@ fn by_uploading_again(repair: &Repair, view: &View) -> Option<Loss> {
     let past: Vec<Step> = repair.completed().cloned().chain(first).collect();
     let again = Repair {
         done: past.len(),
-        steps: [past, plan::upload_steps(leader, view)].concat(),
+        steps: [past, steps::upload_steps(leader, view)].concat(),
         replacing: None,
         marker: None,
         ..repair.clone()
@@ -181,4 +182,57 @@ fn by_uploading_again(repair: &Repair, view: &View) -> Option<Loss> {
     let why = "the marker has expired, so it is unknown whether the snapshot was restored. Restoring it now would discard what clients wrote since the first attempt";
     let remedy = "Check which data the cluster serves. To keep that data, cancel the restore";
     Some(Loss::new(why.to_owned()).remedy(remedy).replanned(again))
+}
+
+/// The reasons to expect that the `lost` servers have data that the survivor lacks, or that they
+/// can restore the quorum.
+pub(super) fn by_choosing(survivor: &PodName, lost: &[PodName], view: &View) -> Vec<Loss> {
+    let mut all: Vec<Loss> = lost
+        .iter()
+        .filter_map(|pod| compare(pod, survivor, view))
+        .collect();
+    let unsealed = 1 + lost.iter().filter(|pod| view.is_unsealed(pod)).count();
+    let voters = lost.len() + 1;
+    if unsealed >= quorum(voters) {
+        let why =
+            format!("{unsealed} of {voters} voters are unsealed, which is enough for an election");
+        all.push(
+            Loss::new(why).remedy(
+                "An election can take 20 seconds. If it takes longer, read the servers' logs",
+            ),
+        );
+    }
+    all
+}
+
+fn compare(pod: &PodName, survivor: &PodName, view: &View) -> Option<Loss> {
+    // Applied entries are committed, so they count first. A longer log alone can hold either
+    // acknowledged writes or the uncommitted entries of a former leader.
+    let (applied, log_end) = (view.index(survivor), view.last_index(survivor));
+    let longer = view.last_index(pod).filter(|it| Some(*it) > log_end);
+    let ahead = match view.index(pod) {
+        other if other > applied => other,
+        other => longer.filter(|_| other == applied),
+    };
+    Some(if let Some(ahead) = ahead {
+        Loss::new(format!(
+            "{pod} is at Raft index {ahead}, ahead of {survivor}"
+        ))
+        .remedy(format!("Name {pod} as the survivor"))
+    } else if longer.is_some() {
+        Loss::new(format!(
+            "{pod} has applied less than {survivor} but has a longer log, so their logs may have diverged"
+        ))
+    } else if view.is_sealed(pod) {
+        Loss::new(format!("{pod} is sealed, so it may be ahead of {survivor}")).remedy(format!(
+            "Unseal {pod}, which can also bring the quorum back"
+        ))
+    } else if view.is_unreached(pod) {
+        Loss::new(format!(
+            "{pod} does not respond but may be running, so it may be ahead of {survivor}"
+        ))
+        .remedy(format!("Check the node of {pod}, and the connection to it"))
+    } else {
+        return None;
+    })
 }

@@ -10,6 +10,7 @@ mod next;
 mod pins;
 mod plan;
 mod resume;
+mod steps;
 mod survivor;
 mod temporary;
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Whether a recorded repair may continue in the cluster as it is now.
 
-use super::{Plan, View, cancel, checks, limits, loss, pins, plan};
+use super::{Plan, View, cancel, checks, limits, loss, pins, steps};
 use crate::{
     decide::{facts::versions, run_choice::Refusal},
     model::{
@@ -170,7 +170,7 @@ fn continuation(
             warnings.push(format!("StatefulSet {} or its configuration has changed. Restarted servers get that change", set.name));
         }
     }
-    warnings.extend(plan::consequences(&repair, view));
+    warnings.extend(steps::consequences(&repair, view));
     Ok(Plan { repair, warnings })
 }
 

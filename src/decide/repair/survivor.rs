@@ -1,6 +1,6 @@
 //! Whether quorum is lost, and which server a recovery may continue from.
 
-use super::{View, loss::Loss};
+use super::View;
 use crate::{
     decide::{
         facts::{leadership, unreached},
@@ -11,7 +11,6 @@ use crate::{
         assessment::ProblemId,
         command::Command,
         names::{ClusterRef, PodName},
-        raft::quorum,
         repair::{Goal, Repair},
     },
 };
@@ -50,59 +49,6 @@ pub(crate) fn check_standstill(repair: &Repair, view: &View) -> Result<(), Refus
         .hint(CHECK_CONNECTION)),
         _ => Ok(()),
     }
-}
-
-/// The reasons to expect that the `lost` servers have data that the survivor lacks, or that they
-/// can restore the quorum.
-pub(super) fn losses(survivor: &PodName, lost: &[PodName], view: &View) -> Vec<Loss> {
-    let mut all: Vec<Loss> = lost
-        .iter()
-        .filter_map(|pod| compare(pod, survivor, view))
-        .collect();
-    let unsealed = 1 + lost.iter().filter(|pod| view.is_unsealed(pod)).count();
-    let voters = lost.len() + 1;
-    if unsealed >= quorum(voters) {
-        let why =
-            format!("{unsealed} of {voters} voters are unsealed, which is enough for an election");
-        all.push(
-            Loss::new(why).remedy(
-                "An election can take 20 seconds. If it takes longer, read the servers' logs",
-            ),
-        );
-    }
-    all
-}
-
-fn compare(pod: &PodName, survivor: &PodName, view: &View) -> Option<Loss> {
-    // Applied entries are committed, so they count first. A longer log alone can hold either
-    // acknowledged writes or the uncommitted entries of a former leader.
-    let (applied, log_end) = (view.index(survivor), view.last_index(survivor));
-    let longer = view.last_index(pod).filter(|it| Some(*it) > log_end);
-    let ahead = match view.index(pod) {
-        other if other > applied => other,
-        other => longer.filter(|_| other == applied),
-    };
-    Some(if let Some(ahead) = ahead {
-        Loss::new(format!(
-            "{pod} is at Raft index {ahead}, ahead of {survivor}"
-        ))
-        .remedy(format!("Name {pod} as the survivor"))
-    } else if longer.is_some() {
-        Loss::new(format!(
-            "{pod} has applied less than {survivor} but has a longer log, so their logs may have diverged"
-        ))
-    } else if view.is_sealed(pod) {
-        Loss::new(format!("{pod} is sealed, so it may be ahead of {survivor}")).remedy(format!(
-            "Unseal {pod}, which can also bring the quorum back"
-        ))
-    } else if view.is_unreached(pod) {
-        Loss::new(format!(
-            "{pod} does not respond but may be running, so it may be ahead of {survivor}"
-        ))
-        .remedy(format!("Check the node of {pod}, and the connection to it"))
-    } else {
-        return None;
-    })
 }
 
 /// Builds the error for `repair quorum` without `--survivor`, the flag that names the server whose

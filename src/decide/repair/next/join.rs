@@ -2,7 +2,7 @@
 
 use super::{Act, Decision, Grace, Pass, SETTLE, files, store};
 use crate::{
-    decide::repair::{checks, pins, plan},
+    decide::repair::{checks, pins, steps},
     model::{
         names::PodName,
         repair::{FileOperation, Step},
@@ -68,7 +68,7 @@ impl Pass<'_> {
             None if joins_itself => self.after(Grace::RetryJoin, waiting.clone(), send),
             // The server may have begun to join the temporary cluster, and then rejects any other.
             Some(age) if age > SETTLE && self.repair.was_never_blocked(pod) => {
-                store(self.repair.preceded_by(plan::rejoin(pod)))
+                store(self.repair.preceded_by(steps::rejoin(pod)))
             }
             _ => send(),
         }

@@ -4,7 +4,7 @@ use super::{Act, Decision, Pass, files, store};
 use crate::{
     decide::{
         facts::pod_failure,
-        repair::{plan, survivor},
+        repair::{plan, steps, survivor},
     },
     model::{
         names::{PodName, PodRef},
@@ -77,7 +77,7 @@ impl Pass<'_> {
             return files(pod, FileOperation::Discard);
         }
         // The server has joined after all, and the quorum may depend on it.
-        let (mut repair, needless) = (self.repair.clone(), plan::rejoin(pod));
+        let (mut repair, needless) = (self.repair.clone(), steps::rejoin(pod));
         while repair.step().is_some_and(|it| needless.contains(it)) {
             repair = repair.skipped();
         }
