@@ -201,7 +201,6 @@ impl Servers {
         let leader = (0..self.nodes.len()).find(|&it| {
             self.nodes[it].leads()
                 && self.linked_pods(it, node)
-                && self.nodes[it].loaded.tls_key == joining.loaded.tls_key
                 && self.volume(it).cluster == self.volume(node).cluster
                 && self
                     .volume(it)
@@ -212,6 +211,11 @@ impl Servers {
         let Some(leader) = leader else {
             return self.after(at, RETRY_MS, node, Task::Receive);
         };
+        // The join fails, and the server's Raft state makes every later attempt fail too.
+        if self.nodes[leader].loaded.tls_key != joining.loaded.tls_key {
+            self.volume_mut(node).initialized = false;
+            return self.after(at, RETRY_MS, node, Task::RetryJoin);
+        }
         self.copy(leader, node);
         self.volume_mut(node).committed = self.volume(leader).committed;
         self.volume_mut(node).condition = Condition::Intact;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::sim::{
-    servers::{Event, Role, Servers, log::Entry, node::Phase, volume::Volume},
+    servers::{Role, Servers, log::Entry, node::Phase, volume::Volume},
     sim_time::SimTime,
 };
 
@@ -84,7 +84,7 @@ impl Servers {
     }
 
     /// Reacts to restored data. An active server reloads its mounts, and any server seals itself
-    /// if the data has another seal key.
+    /// if the data has another seal key. It accepts that key only after a restart (O42).
     pub(in crate::sim::servers) fn notice_data(&mut self, node: usize, at: SimTime) {
         let Some(&Data {
             seal_key, restore, ..
@@ -100,9 +100,6 @@ impl Servers {
                 self.lose(node, at);
             }
             self.nodes[node].phase = Phase::Sealed;
-            if let Some(delay) = self.shape.keys_after {
-                self.schedule(at + delay, Event::Unseal(node));
-            }
         }
     }
 }
