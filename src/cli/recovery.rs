@@ -218,6 +218,10 @@ pub(crate) struct RepairArgs {
     /// Skip the confirmation prompt
     #[arg(short, long)]
     pub(crate) yes: bool,
+    /// Continue or cancel an unfinished repair although a server with another image has become
+    /// the leader. Restarted servers get that image
+    #[arg(long, hide_short_help = true)]
+    accept_new_version: bool,
     /// Maximum time for one step. Waiting for unseal keys extends it by up to 90 minutes
     #[arg(long, value_name = "DURATION", value_parser = duration::parse, default_value = "12m")]
     pub(crate) step_timeout: Duration,
@@ -377,6 +381,7 @@ impl RecoveryCommand {
                 }
             },
         };
+        options.accepts_new_version = arguments.accept_new_version;
         Task::Repair {
             cluster: cluster.as_deref(),
             wish,

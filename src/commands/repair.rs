@@ -363,6 +363,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
                 .first()
                 .is_some_and(|it| it == "repair" || it == "restore");
         let flags = [
+            ("--accept-new-version", options.accepts_new_version),
             ("--allow-unread-config", options.allows_unread_config),
             ("--allow-init-script", options.allows_init_script),
             ("--allow-slow-restore", options.allows_slow_restore),

@@ -97,15 +97,18 @@ pub(super) fn is_replaced(volume: &Volume, view: &View) -> bool {
     pair.is_some_and(|(uid, now)| now.as_ref().is_none_or(|it| it.uid != *uid))
 }
 
+pub(super) const fn confirmed_image(repair: &Repair) -> Option<&String> {
+    match &repair.pins {
+        Some(pins) => pins.image.as_ref(),
+        None => repair.image.as_ref(),
+    }
+}
+
 /// The image with which the repair may start servers.
 pub(super) fn expected_image<'a>(repair: &'a Repair, view: &'a View) -> Option<&'a String> {
     let is_upgrading = view.observed.cluster.known().is_some_and(|it| {
         it.operator_upgrade().is_some() || view.observed.recorded_run().is_some()
     });
-    let pinned = match &repair.pins {
-        Some(pins) => pins.image.as_ref(),
-        None => repair.image.as_ref(),
-    };
     // If another image has taken the lead in the meantime, it may have upgraded the data. A return
     // to the pinned image would then leave the cluster without a leader.
     let leader_has_the_data = !repair.reinitializes()
@@ -120,7 +123,7 @@ pub(super) fn expected_image<'a>(repair: &'a Repair, view: &'a View) -> Option<&
                 .as_ref()
                 .is_none_or(|pins| pins.revision != it.revision)
     });
-    leader.map_or(pinned, |it| it.image.as_ref())
+    leader.map_or(confirmed_image(repair), |it| it.image.as_ref())
 }
 
 /// Refuses if the pod template does not have the `expected` image.

@@ -45,6 +45,16 @@ pub(super) fn resumption(
         Goal::Cancel => cancel::cancellation(request, &stored, set, view)?,
         _ => continuation(request, &stored, set, view)?,
     };
+    if let Some(why) = version_change(request, &stored, &plan.repair, set, view) {
+        if !request.options.accepts_new_version {
+            let command = plan.repair.command(&cluster.reference);
+            return Err(Refusal::new(why).run(
+                "To start the servers with that image",
+                command.arg("--accept-new-version"),
+            ));
+        }
+        plan.warnings.push(why);
+    }
     if let Some(loss) = loss::pending(&plan.repair, view) {
         if !request.options.accepts_data_loss {
             return Err(loss.halt(&plan.repair, &cluster.reference));
@@ -130,15 +140,8 @@ fn continuation(
             .reached()
             .any(|it| matches!(it, Step::Unblock { .. }));
     pins::members(stored, set, view)?;
-    match stored.pins {
-        Some(_) => pins::image(pins::expected_image(stored, view), set, view)?,
-        None => warnings.extend(unpinned_image(request, stored, set, view)?),
-    }
-    let pinned = stored.pins.as_ref().and_then(|it| it.image.as_ref());
-    if let Some((before, now)) = pinned.zip(set.image.as_ref()).filter(|(a, b)| a != b) {
-        warnings.push(format!(
-            "The plan was made for {before}, but the leader now runs {now}, and may have upgraded the data irreversibly. Restarted servers also get that image"
-        ));
+    if knows_image(request, stored, set, view) {
+        pins::image(pins::expected_image(stored, view), set, view)?;
     }
     pins::paths(stored, view)?;
     match pins::seal(stored, set, view) {
@@ -174,36 +177,44 @@ fn continuation(
     Ok(Plan { repair, warnings })
 }
 
-/// Checks the template's image for a record of format 3, which names only the image of the old
-/// data. Returns a warning if the user has accepted another version.
-fn unpinned_image(
+/// Whether the record shows the image that the user confirmed. Format 3 names only the image of the
+/// old data, which an upgrade or `--reinitialize` can be meant to replace.
+fn knows_image(request: &Request, stored: &Repair, set: &Workload, view: &View) -> bool {
+    let is_upgrading =
+        checks::belongs_to_upgrade(set.image.as_ref(), set, view) && request.snapshot.is_none();
+    stored.pins.is_some() || !is_upgrading && stored.temporary_server().is_none()
+}
+
+/// Describes a change of version that `planned` would make, and that the user has not confirmed.
+fn version_change(
     request: &Request,
     stored: &Repair,
+    planned: &Repair,
     set: &Workload,
     view: &View,
-) -> Result<Option<String>, Refusal> {
-    if checks::belongs_to_upgrade(set.image.as_ref(), set, view) && request.snapshot.is_none() {
-        return Ok(None);
+) -> Option<String> {
+    let now = set.image.as_ref()?;
+    let puts_back = || {
+        planned
+            .remaining()
+            .any(|it| matches!(it, Step::PutBack { .. }))
+    };
+    if planned.goal == Goal::Cancel && (planned.reinitializes() || !puts_back()) {
+        return None;
     }
-    if stored.temporary_server().is_none() {
-        return pins::image(pins::expected_image(stored, view), set, view).map(|()| None);
+    if knows_image(request, stored, set, view) {
+        let before = pins::confirmed_image(stored).filter(|it| *it != now)?;
+        return (pins::expected_image(stored, view) == Some(now)).then(|| format!(
+            "the plan was made for {before}, but the leader now runs {now}, and may have upgraded the data irreversibly"
+        ));
     }
-    let snapshot = request
-        .snapshot
-        .as_ref()
-        .and_then(|it| it.contents.version.as_ref());
     let next = checks::next_version(set, view);
+    let snapshot = request.snapshot.as_ref()?.contents.version.as_ref();
     let pair = snapshot.zip(next.as_ref());
     let is_one_way = pair.is_some_and(|(from, to)| versions::is_one_way(from, to));
-    if pair.is_some_and(|(from, to)| from == to) || set.image == stored.image && !is_one_way {
-        return Ok(None);
-    }
-    let image = set.image.as_deref().unwrap_or_default();
-    let why = format!(
-        "the pod template has {image}, which may upgrade the snapshot's data, and the record does not show that this was intended"
-    );
-    if request.options.accepts_data_loss {
-        return Ok(Some(why));
-    }
-    Err(Refusal::new(why).hint("Set the image of the snapshot's version. To restore with this image instead, pass --accept-data-loss"))
+    let is_kept =
+        pair.is_some_and(|(from, to)| from == to) || set.image == stored.image && !is_one_way;
+    (!is_kept).then(|| format!(
+        "the pod template has {now}, which may upgrade the snapshot's data, and the record does not show that this was intended"
+    ))
 }

@@ -117,6 +117,7 @@ pub(crate) struct Options {
     /// The path given with `--backup`, if any.
     pub(crate) backup: Option<String>,
     pub(crate) accepts_data_loss: bool,
+    pub(crate) accepts_new_version: bool,
     pub(crate) allows_unread_config: bool,
     pub(crate) allows_init_script: bool,
     pub(crate) allows_slow_restore: bool,

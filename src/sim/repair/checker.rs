@@ -43,7 +43,7 @@ pub(crate) struct Checker {
     unsaved: BTreeSet<u32>,
     /// Whether the user has requested a restore that has not been applied yet.
     may_restore: bool,
-    /// Whether the user has confirmed a plan that warns of the new version.
+    /// Whether the user has accepted the new version, with a flag or in the plan of a new repair.
     pub(crate) may_upgrade: bool,
 }
 
@@ -61,6 +61,7 @@ impl Checker {
         self.read_history(world)?;
         self.command = words.to_vec();
         self.recent.clear();
+        self.may_upgrade |= self.has("--accept-new-version");
         self.may_restore |= self.has("restore")
             && (world.repair_record().is_none() || self.has("--accept-data-loss"));
         Ok(())

@@ -78,6 +78,19 @@ fn a_restore_halts_if_the_image_changes() {
 }
 
 #[test]
+fn following_a_leader_with_a_new_image_needs_consent() {
+    let case = "reinitialize start:after:delete-prod-0#2:image continue";
+    let terminal = exits(case, HALTED);
+    let accepted = &terminal.history[2];
+    assert!(
+        has(&accepted.command, "--accept-new-version"),
+        "{}",
+        transcript(&terminal)
+    );
+    assert_eq!(accepted.code, Some(ExitCode::Ok));
+}
+
+#[test]
 fn a_snapshot_is_restored_into_a_new_ordered_release() {
     exits("new-release start", OK);
     exits("new-release start:after:init#1:none continue", OK);
