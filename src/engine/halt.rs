@@ -82,9 +82,15 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             held.candidates.clone_from(&observed.candidates);
         }
         let observed = held.as_ref().unwrap_or(observed);
-        let evidence = Box::pin(halt_report::evidence(self.ports, halt.clone(), observed));
+        let evidence = Box::pin(halt_report::evidence(
+            self.ports,
+            halt.clone(),
+            run_state.cause,
+            observed,
+        ));
         let evidence = unless(evidence, cutoff.clone()).await;
-        let (halt, halted_on) = evidence.unwrap_or_else(|| (halt, HaltedOn::new(observed)));
+        let (halt, halted_on) =
+            evidence.unwrap_or_else(|| (halt, HaltedOn::new(observed, run_state.cause)));
         run_state.halted_on = Some(halted_on);
         let last_word = async {
             if !run_state.history.begun || halt.is_by_another() {
@@ -114,7 +120,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             }
             Some(Ok(())) => End::Halted(halt),
             Some(Err(another)) => {
-                let (another, _) = halt_report::evidence(self.ports, another, observed).await;
+                let (another, _) = halt_report::evidence(self.ports, another, None, observed).await;
                 End::Halted(another)
             }
         }

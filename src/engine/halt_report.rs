@@ -14,6 +14,7 @@ use crate::{
     model::{
         assessment::Problem,
         halt::{Halt, HaltReason, log_evidence},
+        halt_cause::HaltCause,
         names::PodName,
         observation::Observation,
         record::RunRecord,
@@ -39,16 +40,18 @@ pub(super) struct HaltedOn {
     /// server's environment.
     image_in_question: bool,
     /// The diagnosed cluster problem that explains the halt, if there is one.
-    cause: Option<Problem>,
+    problem: Option<Problem>,
+    pub(super) cause: Option<HaltCause>,
 }
 
 impl HaltedOn {
     /// For a halt whose evidence could not be collected.
-    pub(super) fn new(observed: &Observation) -> Self {
+    pub(super) fn new(observed: &Observation, cause: Option<HaltCause>) -> Self {
         Self {
             observed: observed.clone(),
             image_in_question: true,
-            cause: None,
+            problem: None,
+            cause,
         }
     }
 }
@@ -58,8 +61,13 @@ impl HaltedOn {
 pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     mut halt: Halt,
+    cause: Option<HaltCause>,
     observed: &Observation,
 ) -> (Halt, HaltedOn) {
+    // The check that knows the cause has already added its evidence.
+    if cause.is_some() {
+        return (halt, HaltedOn::new(observed, cause));
+    }
     let kube = ports.kube;
     if advice::may_be_explained(halt.reason) {
         let evidence = Box::pin(gather_evidence(ports, observed)).await;
@@ -67,8 +75,8 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
             halt.message = format!("{}; {}", halt.message, cause.message);
             halt.evidence.extend(cause.evidence.iter().cloned());
             let halted_on = HaltedOn {
-                cause: Some(cause),
-                ..HaltedOn::new(observed)
+                problem: Some(cause),
+                ..HaltedOn::new(observed, None)
             };
             return (halt, halted_on);
         }
@@ -130,6 +138,7 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
     let halted_on = HaltedOn {
         observed: observed.clone(),
         image_in_question,
+        problem: None,
         cause: None,
     };
     (halt, halted_on)
@@ -166,10 +175,14 @@ pub(super) fn advise(
         // Do not suggest the repair if the leader was lost since the halt: a repair that was safe
         // with a leader may not be safe without one.
         let has_leader = leadership::followed(&observed).is_some();
-        halt.advise(match on.cause.filter(|_| has_leader || !was_led) {
-            Some(cause) => halted.after_repair(cause),
-            None => halted.next_steps(start_timeout),
-        });
+        let problem = on.problem.filter(|_| has_leader || !was_led);
+        halt.advise(
+            match (problem, on.cause.filter(|_| !halt.is_by_another())) {
+                (Some(problem), _) => halted.after_repair(problem),
+                (None, Some(cause)) => halted.after_cause(cause, start_timeout),
+                (None, None) => halted.next_steps(start_timeout),
+            },
+        );
     }
 }
 

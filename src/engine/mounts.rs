@@ -16,6 +16,7 @@ use crate::{
     model::{
         backends::{Backends, MountState},
         check_id,
+        halt_cause::HaltCause,
         observation::Observation,
         workload::Pod,
     },
@@ -120,7 +121,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 "some mounts were not checked: they could not be requested from a new server, and its log does not show them".to_owned()
             }
             Ok(Outcome::Broken(broken)) if is_waived => broken.message(name, &leader.pod.name),
-            Ok(Outcome::Broken(broken)) => return Some(Decision::Halt(broken.halt(name, &leader.pod.name))),
+            Ok(Outcome::Broken(broken)) => {
+                run_state.cause = Some(HaltCause::Mount);
+                return Some(Decision::Halt(broken.halt(name, &leader.pod.name)));
+            }
             Ok(Outcome::Sealed(path)) if now.saturating_sub(since) < NAMESPACE_KEYS => {
                 let why = format!("the namespace of {path} is still sealed there");
                 return Some(Decision::unseen(&what, &why));

@@ -223,6 +223,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         mounts: Option<&dyn MountProbe>,
         observed: &mut Observation,
     ) -> Decision {
+        run_state.cause = None;
         if no_old_leader::needs_logs(&self.world(run_state, observed)) {
             let lines = Box::pin(log_lines(&self.ports.kube, observed)).await;
             let now = self.ports.clock.monotonic();

@@ -23,6 +23,7 @@ use crate::{
     model::{
         dead_servers::Cleanup,
         fact::Fact,
+        halt_cause::HaltCause,
         intent::{DriverChange, StepDownVia},
         pause::PauseRequest,
         record::RunRecord,
@@ -65,6 +66,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         let supplement = SharedSupplement::default();
         self.run_with(None, None, None, STEP_DOWN_TIMEOUT, supplement)
             .await
+            .0
     }
 
     /// Like `run`, with extra inputs. They are parameters because adding fields to the public
@@ -76,7 +78,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         cleanup: Option<Cleanup>,
         step_down_timeout: Duration,
         supplement: SharedSupplement,
-    ) -> Outcome {
+    ) -> (Outcome, Option<HaltCause>) {
         let Ports { kube, clock, .. } = self.ports;
         let began = clock.monotonic();
         self.emit(EventKind::RunStarted {
@@ -142,7 +144,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             Some(seen) => seen,
             None => not_looked(clock, &run_state),
         };
+        let mut cause = None;
         if let (End::Halted(halt), Some(on)) = (&mut end, run_state.halted_on.take()) {
+            cause = on.cause.filter(|_| !halt.is_by_another());
             let run = restore_path::restorable(&self.run, &run_state.supplement.borrow());
             advise(halt, on, last, &run, self.start_timeout);
         }
@@ -174,7 +178,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             }
             End::Stopped { .. } => {}
         }
-        outcome
+        (outcome, cause)
     }
 
     async fn passes(

@@ -13,7 +13,8 @@ use crate::{
     event::PodTimings,
     model::{
         blocker::Blocker, cluster_health::ClusterHealth, colour_parts::ColourParts,
-        dead_servers::Cleanup, fact::Fact, names::PodName, record_supplement::SharedSupplement,
+        dead_servers::Cleanup, fact::Fact, halt_cause::HaltCause, names::PodName,
+        record_supplement::SharedSupplement,
     },
 };
 
@@ -59,6 +60,8 @@ pub(super) struct RunState {
     pub(super) last_seen: Option<(Timestamp, ClusterHealth)>,
     /// The blockers and the time of the last decision, if that decision was to wait.
     pub(super) last_wait: Option<(Vec<Blocker>, Duration)>,
+    /// The cause of the last decision, if a check of the engine made that a halt.
+    pub(super) cause: Option<HaltCause>,
     /// The context of the halt, if the run has halted.
     pub(super) halted_on: Option<HaltedOn>,
     /// Whether the run's final steps use short timeouts. Set if handling a halt took too long, or

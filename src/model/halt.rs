@@ -12,6 +12,7 @@ use super::{
 /// still controls an OpenBaoCluster, baoctl also writes the reason to its Degraded condition.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(transform = super::halt_cause::add_to_schema))]
 #[serde(rename_all = "camelCase")]
 pub struct Halt {
     /// The stable code for the cause of the halt.

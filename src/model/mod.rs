@@ -30,6 +30,7 @@ pub mod finding;
 pub mod fleet;
 pub mod green;
 pub mod halt;
+pub(crate) mod halt_cause;
 pub(crate) mod health_fields;
 pub mod hook;
 pub mod image;

@@ -43,7 +43,7 @@ use std::io::{self, Write};
 
 use crate::{
     event::{Event, EventKind},
-    model::json_template::JsonTemplate,
+    model::{halt_cause::SharedCause, json_template::JsonTemplate},
 };
 
 use self::{
@@ -131,15 +131,22 @@ impl Screen {
     /// The renderer for the process's own stdout and stderr.
     #[must_use]
     pub fn renderer(self) -> Box<dyn Renderer + Send> {
+        self.renderer_with(SharedCause::default())
+    }
+
+    /// Like [`Self::renderer`], and adds `cause` to the halt of a machine-readable result.
+    pub(crate) fn renderer_with(self, cause: SharedCause) -> Box<dyn Renderer + Send> {
         let progress = self.progress();
         match self.format {
             Format::Ndjson => Box::new(Streamed {
                 progress,
                 stream: Ndjson::new(io::stdout()),
+                cause,
             }),
             _ => Box::new(Presented {
                 progress,
                 screen: self,
+                cause,
             }),
         }
     }
@@ -226,14 +233,34 @@ impl Screen {
 
 /// The last line of an event stream.
 #[derive(serde::Serialize)]
-struct Closing<'a> {
-    result: &'a SupplementedDocument<'a>,
+struct Closing<T> {
+    result: T,
+}
+
+/// A result, with the cause of its halt if there is one.
+#[derive(serde::Serialize)]
+#[serde(untagged)]
+enum Caused<'a> {
+    Without(&'a Document),
+    With(serde_json::Value),
+}
+
+impl<'a> Caused<'a> {
+    fn of(result: &'a Document, cause: &SharedCause) -> Self {
+        let Some(cause) = result.halt().and(cause.get()) else {
+            return Self::Without(result);
+        };
+        let mut value = serde_json::json!(result);
+        value["halt"]["cause"] = serde_json::json!(cause);
+        Self::With(value)
+    }
 }
 
 /// Writes an event stream to stdout, and plain progress to stderr if requested.
 struct Streamed {
     progress: Option<Plain<io::Stderr>>,
     stream: Ndjson<io::Stdout>,
+    cause: SharedCause,
 }
 
 impl Renderer for Streamed {
@@ -248,7 +275,8 @@ impl Renderer for Streamed {
         if let Some(progress) = &mut self.progress {
             progress.close(result)?;
         }
-        self.stream.close(result)
+        let result = Caused::of(result, &self.cause);
+        self.stream.write(&Closing { result })
     }
 }
 
@@ -256,6 +284,7 @@ impl Renderer for Streamed {
 struct Presented {
     progress: Option<Plain<io::Stderr>>,
     screen: Screen,
+    cause: SharedCause,
 }
 
 impl Renderer for Presented {
@@ -285,14 +314,41 @@ impl Renderer for Presented {
             outcome::failure(&mut io::stderr().lock(), screen.err, shown)?;
         }
         let mut out = io::stdout().lock();
+        let caused = Caused::of(result, &self.cause);
         match screen.format {
-            Format::Json => write::json(&mut out, result)?,
-            Format::Yaml => write::yaml(&mut out, result)?,
-            Format::JsonPath(template) => write::filled(&mut out, template, result)?,
+            Format::Json => write::json_of(&mut out, &caused)?,
+            Format::Yaml => write::yaml_of(&mut out, &caused)?,
+            Format::JsonPath(template) => write::filled_from(&mut out, template, &caused)?,
             Format::Human | Format::Ndjson | Format::Name if result.is_failure() => {}
             Format::Name => write::names(&mut out, result)?,
             Format::Human | Format::Ndjson => outcome::success(&mut out, screen.out, result)?,
         }
         out.flush()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::{
+        exit_code::ExitCode,
+        halt::{Halt, HaltReason},
+        halt_cause::HaltCause,
+    };
+
+    #[test]
+    fn the_cause_is_printed_beside_the_halt_reason() {
+        let mut result = document::UpgradeResult::new(ExitCode::Halted);
+        result.halt = Some(Halt::new(HaltReason::CannotLead, ""));
+        let result = Document::UpgradeResult(Box::new(result));
+        let value = serde_json::json!(Caused::of(
+            &result,
+            &SharedCause::new(HaltCause::Mount.into())
+        ));
+        assert_eq!(
+            [&value["halt"]["reason"], &value["halt"]["cause"]],
+            ["CannotLead", "Mount"]
+        );
+        assert_eq!(serde_json::from_value(value).ok(), Some(result));
     }
 }

@@ -17,7 +17,7 @@ use crate::{
     commands::process::run_id::nonce,
     error::Error,
     event::Event,
-    model::exit_code::ExitCode,
+    model::{exit_code::ExitCode, halt_cause::SharedCause},
     ui::{
         Renderer, Screen, document::Document, junit, outcome, report::Report, style::Look, summary,
     },
@@ -75,9 +75,13 @@ pub(crate) fn check(files: &ReportArgs) -> Result<(), Error> {
 }
 
 /// Returns a renderer that writes to both the screen and the report files.
-pub(crate) fn beside(screen: Screen, files: &ReportArgs) -> Box<dyn Renderer + Send> {
+pub(crate) fn beside(
+    screen: Screen,
+    files: &ReportArgs,
+    cause: SharedCause,
+) -> Box<dyn Renderer + Send> {
     Box::new(Reported {
-        screen: screen.renderer(),
+        screen: screen.renderer_with(cause),
         look: screen.err,
         files: files.clone(),
         report: Report::default(),

@@ -11,7 +11,7 @@ use crate::{
     commands::{connect::session::Session, shown},
     error::Error,
     event::Event,
-    model::exit_code::ExitCode,
+    model::{exit_code::ExitCode, halt_cause::SharedCause},
     ports::Clock,
     ui::{
         Renderer,
@@ -26,6 +26,7 @@ pub(crate) struct Show {
     carried_flags: CarriedFlags,
     /// The result accumulated so far.
     pub(crate) result: UpgradeResult,
+    pub(crate) cause: SharedCause,
 }
 
 impl Show {
@@ -39,6 +40,7 @@ impl Show {
             receiver: Some(receiver),
             carried_flags,
             result: UpgradeResult::new(ExitCode::Ok),
+            cause: SharedCause::default(),
         }
     }
 

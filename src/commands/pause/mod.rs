@@ -23,8 +23,9 @@ use crate::{
     decide::run_choice::{Goal, pause_to_end},
     error::Error,
     model::{
-        cluster::Cluster, command::Command, exit_code::ExitCode, fact::Fact, intent::DriverChange,
-        next_step::NextStep, pause::PauseRequest, repair::Repair,
+        cluster::Cluster, command::Command, exit_code::ExitCode, fact::Fact,
+        halt_cause::SharedCause, intent::DriverChange, next_step::NextStep, pause::PauseRequest,
+        repair::Repair,
     },
     ports::{Checkpoints as _, Clock, PortError},
     ui::{
@@ -180,7 +181,11 @@ pub(super) async fn end_lone_pause(
     result.message = Some(Conventions::of(&cluster).pause.ended.to_owned());
     result.cluster = Some(cluster.reference);
     let document = Document::UpgradeResult(Box::new(result));
-    let mut shows = reports::beside(request.screen.quiet(), &request.change.reports);
+    let mut shows = reports::beside(
+        request.screen.quiet(),
+        &request.change.reports,
+        SharedCause::default(),
+    );
     shown(shows.close(&document), ExitCode::Ok).map(Some)
 }
 

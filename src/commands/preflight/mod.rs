@@ -45,6 +45,7 @@ use crate::{
         exit_code::ExitCode,
         finding::Finding,
         fleet::FleetStrategy,
+        halt_cause::SharedCause,
         intent::{Intent, OrderChoice, StepDownVia},
         run_kind::RunKind,
         version_data::VersionData,
@@ -97,7 +98,7 @@ pub(super) async fn run(
         // With `--quiet`, print the short form of the report, as on a terminal.
         let mut quiet = screen.quiet();
         quiet.out.terminal |= is_quiet;
-        let mut shows = reports::beside(quiet, &arguments.reports);
+        let mut shows = reports::beside(quiet, &arguments.reports, SharedCause::default());
         shown(shows.close(&document), document.exit_code())
     });
     session

@@ -34,7 +34,7 @@ use crate::{
     engine,
     engine::{End, Engine, Events, Outcome, Stop, Verifier},
     error::Error,
-    model::exit_code::ExitCode,
+    model::{exit_code::ExitCode, halt_cause::SharedCause},
     ports::Clock,
     ports::Freshness,
     ui::{Renderer, background::Background, document::Document},
@@ -48,10 +48,12 @@ pub(super) async fn run(request: Request) -> Result<ExitCode, Error> {
     }
     let session = open_session(&request, kubernetes).await?;
     let begun = Arc::new(Notify::new());
-    let screen = reports::beside(request.screen, &request.change.reports);
+    let cause = SharedCause::default();
+    let screen = reports::beside(request.screen, &request.change.reports, cause.clone());
     let (screen, read) = Background::new(screen)?;
     let stop = signals::listen_from(Arc::clone(&begun), request.change.run.timeout)?;
-    let invocation = Invocation::new(&request, &session, Box::new(screen), stop.clone(), begun);
+    let mut invocation = Invocation::new(&request, &session, Box::new(screen), stop.clone(), begun);
+    invocation.show.cause = cause;
     let ended = Box::pin(execute(&request, &session, invocation)).await;
     let ended = ended.map(|result| result.exit_code());
     match read_out(read, &stop, &session.kubernetes.clock).await {
@@ -209,7 +211,10 @@ async fn run_upgrade<T: Transport, C: Clock + Clone + 'static>(
         step_down_timeout,
         supplement,
     );
-    let outcome = show.during(Box::pin(run)).await;
+    let (outcome, cause) = show.during(Box::pin(run)).await;
+    if let Some(cause) = cause {
+        show.cause.get_or_init(|| cause);
+    }
     if outcome.end == End::Finished && session.nodes.may_have_namespaces() {
         let observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
         let namespaces = Box::pin(super::evidence::namespace_seals(session, &observed)).await;

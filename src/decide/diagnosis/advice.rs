@@ -20,10 +20,12 @@ use crate::{
     model::{
         action::Action,
         assessment::{Assessment, Problem, ProblemId},
+        check_id,
         command::Command,
         connection_failure::ConnectionFailure,
         fact::Fact,
         halt::{Halt, HaltReason},
+        halt_cause::HaltCause,
         hook::HookJob,
         names::{ClusterRef, PodName},
         next_step::NextStep,
@@ -92,6 +94,41 @@ impl Halted<'_> {
         // Also offer the blue/green rollback, because removing green removes a problem in green.
         if self.run.kind().changes_membership() {
             steps.extend(self.rollback());
+        }
+        steps
+    }
+
+    /// The next steps after a halt whose cause is known. The usual steps for its reason are added
+    /// only if a pod does not start, because they would otherwise restart a working server.
+    pub(crate) fn after_cause(&self, cause: HaltCause, start_timeout: Duration) -> Vec<NextStep> {
+        let waive =
+            |description, id| NextStep::run(description, self.resume().flag("--ignore-check", id));
+        let is_about_a_start = matches!(
+            self.halt.reason,
+            HaltReason::CrashLoop | HaltReason::PodNotReady | HaltReason::Sealed
+        );
+        let mut steps = Vec::from_iter(cause.remedy());
+        match cause {
+            HaltCause::Plugin | HaltCause::Seal if is_about_a_start => {
+                steps.extend(self.next_steps(start_timeout));
+            }
+            HaltCause::Plugin | HaltCause::Seal => steps.push(self.to_resume(THEN)),
+            HaltCause::Mount => {
+                steps.push(self.to_resume("When the mounts work, run"));
+                steps.extend(self.rollback());
+                steps.push(waive(
+                    "To continue without checking the mounts",
+                    check_id::VERSION_REMOVED_PLUGINS,
+                ));
+                steps.extend(self.diagnosis());
+            }
+            HaltCause::OwnRequest => steps.extend([
+                self.to_resume(AFTER_THE_FIX),
+                NextStep::run(
+                    "To continue with another OpenBao token",
+                    self.resume().words("--token-file FILE"),
+                ),
+            ]),
         }
         steps
     }

@@ -131,15 +131,10 @@ impl Broken {
     }
 
     pub(crate) fn halt(&self, pod: &PodName, leader: &PodName) -> Halt {
-        let then = match self {
-            Self::ByRequest(_) => "To upgrade without these mounts,",
-            Self::ByLog(_) => "The log does not show that change, so then",
-        };
         let mut halt = Halt::new(HaltReason::CannotLead, self.message(pod, leader)).about(pod);
         halt.advise([NextStep::note(format!(
-            "Install the plugin of each mount, or disable the mount. {then} resume with --ignore-check {}",
-            check_id::VERSION_REMOVED_PLUGINS
-        ))]);
+    "Give {pod} the plugin version that each mount uses and recreate the pod, or disable the mount. To replace a built-in plugin, roll back first: docs/upgrade-to-2.7.md has the order"
+))]);
         halt
     }
 }

@@ -26,6 +26,11 @@ fn halted(strategy: &str) -> Cluster {
     );
     let halt = cluster.result().halt.expect("a halt");
     assert_eq!(halt.reason, HaltReason::CannotLead);
+    let mut commands = halt.next_steps.iter().filter_map(|it| it.command.as_ref());
+    assert!(
+        !commands.any(|it| it.args.contains(&"delete".to_owned())),
+        "{halt:?}"
+    );
     assert!(halt.message.ends_with("serves: auth/corp/"), "{halt:?}");
     cluster
 }

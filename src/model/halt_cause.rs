@@ -1,0 +1,49 @@
+//! What caused a halt, if the public `HaltReason` names only the symptom.
+
+use std::sync::{Arc, OnceLock};
+
+use serde::Serialize;
+
+use super::next_step::NextStep;
+
+/// The cause of a halt, if it is more specific than the reason.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) enum HaltCause {
+    /// A new server cannot load an auth method or secrets engine.
+    Mount,
+    /// A server cannot download or start a plugin.
+    Plugin,
+    /// A server cannot use its seal.
+    Seal,
+    /// The leader rejects the request with which baoctl commits a Raft entry.
+    OwnRequest,
+}
+
+impl HaltCause {
+    /// What to fix outside baoctl, unless that depends on the halt.
+    pub(crate) fn remedy(self) -> Option<NextStep> {
+        let text = match self {
+            Self::Plugin => {
+                "Check the plugin stanzas, the files in plugin_directory, and the pod's access to the plugin registry"
+            }
+            Self::Seal => {
+                "Check the seal's settings, and the pods' network access and permissions to its service. Restart no unsealed server until the seal works"
+            }
+            Self::Mount | Self::OwnRequest => return None,
+        };
+        Some(NextStep::note(text))
+    }
+}
+
+/// Passes the cause from a run to its renderer, whose public interface has no place for it.
+pub(crate) type SharedCause = Arc<OnceLock<HaltCause>>;
+
+/// Adds the field `cause` to the schema of a halt.
+#[cfg(test)]
+pub(super) fn add_to_schema(schema: &mut schemars::Schema) {
+    let settings = schemars::generate::SchemaSettings::draft2020_12();
+    let settings = settings.with(|it| it.inline_subschemas = true);
+    let field = settings.into_generator().subschema_for::<HaltCause>();
+    schema.get_mut("properties").expect("fields")["cause"] = field.into();
+}
