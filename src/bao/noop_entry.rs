@@ -1,6 +1,6 @@
 //! Commits a Raft entry that changes no data.
 
-use http::{Response, StatusCode};
+use http::Response;
 use hyper::body::Bytes;
 
 use crate::{
@@ -19,16 +19,28 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
     /// OpenBao refuses for this token.
     pub(super) async fn commit_entry(&self, leader: &Pod) -> Result<(), PortError> {
         let mut session = self.tokens.session(&self.caller, leader).await?;
+        let mut first_failure = None;
         loop {
             let method = session.entry_method.get();
             let answer;
             (answer, session) = self.send(leader, request(&session)?).await?;
-            // A token that is not renewable gets 400, and one that lacks the permission gets 403.
-            let refused = [StatusCode::BAD_REQUEST, StatusCode::FORBIDDEN];
-            match method.next().filter(|_| refused.contains(&answer.status())) {
-                Some(next) => session.entry_method.set(next),
-                None => return accepted(&answer),
-            }
+            // A token that is not renewable gets 400, and one that lacks the permission gets 403. If
+            // its auth method cannot renew it, the status is 500 (`docs/facts/openbao.md` O44).
+            let error = match accepted(&answer) {
+                Err(error @ (PortError::Invalid(_) | PortError::Forbidden(_))) => error,
+                Err(error @ PortError::Other(_)) => {
+                    first_failure.get_or_insert((method, error.clone()));
+                    error
+                }
+                result => return result,
+            };
+            let Some(next) = method.next() else {
+                // A server error may be temporary, so the next call starts with that method again.
+                let (method, error) = first_failure.unwrap_or((method, error));
+                session.entry_method.set(method);
+                return Err(error);
+            };
+            session.entry_method.set(next);
         }
     }
 

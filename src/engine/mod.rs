@@ -25,6 +25,7 @@ mod new_pods;
 mod observe;
 mod observe_run;
 mod outcome;
+mod own_entries;
 mod pass;
 mod progress;
 mod reconcile;

@@ -130,7 +130,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                     .chain(removal)
                     .min();
                 let ends_in_release = requeue::ends_in_release(&blockers, &world);
-                self.tell_wait(run_state, &blockers, left).await;
+                let own = self.own_failure(run_state, &blockers, &observed);
+                let shown = own.as_ref().map_or(&blockers[..], std::slice::from_ref);
+                self.tell_wait(run_state, shown, left).await;
                 self.touch(run_state, ownership, &blockers, &observed).await;
                 self.pause(recheck).await;
                 let since = clock.monotonic().saturating_sub(run_state.last_fresh);
@@ -244,6 +246,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 decision = self.apply_rules(run_state, observed);
             }
         }
+        decision = self.with_own_failure(run_state, observed, decision);
         if let Some(probe) = mounts {
             decision =
                 Box::pin(self.with_mounts_compared(probe, run_state, observed, decision)).await;

@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
-use super::{Kube, lease::Ownership, reconcile::Engine, run_state::RunState};
+use super::{Kube, reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
-        facts::{leadership, limits::STEP_DOWN_IS_SLOW},
+        facts::limits::STEP_DOWN_IS_SLOW,
         observed::operator_idle,
         operator::{operation_lock, rollout_hold},
         steps::statefulset_step,
     },
     event::EventKind,
-    model::{action::Action, blocker::Blocker, names::Pool, observation::Observation},
-    ports::{BaoNodes, Clock, WriteMode},
+    model::{blocker::Blocker, names::Pool, observation::Observation},
+    ports::{BaoNodes, Clock},
 };
 
 /// How often an ongoing wait is reported again.
@@ -177,39 +177,6 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if !run_state.warnings.contains(&message) {
             run_state.warnings.push(message.clone());
             self.emit(EventKind::Warning { message }).await;
-        }
-    }
-
-    /// Commits a Raft entry, at most once a second, while the run waits for a server to catch up.
-    /// On an idle cluster, nothing else shows whether a server receives entries.
-    pub(super) async fn touch(
-        &self,
-        run_state: &mut RunState,
-        ownership: &Ownership,
-        blockers: &[Blocker],
-        observed: &Observation,
-    ) {
-        let clock = self.ports.clock;
-        if ownership.fenced(clock).is_some() || !self.is_recorded(observed) {
-            return;
-        }
-        let waits = |blocker: &Blocker| matches!(blocker, Blocker::NotCaughtUp { applied, wanted, .. } if applied < wanted);
-        if !blockers.iter().any(waits)
-            || clock.monotonic().saturating_sub(run_state.last_touch) < Duration::from_secs(1)
-        {
-            return;
-        }
-        if let Ok(leader) = leadership::leader(observed) {
-            run_state.last_touch = clock.monotonic();
-            let node = leader.pod.pod.clone();
-            let (act, action) = (
-                self.under(ownership, run_state.supplement.clone()),
-                Action::CommitEntry { node },
-            );
-            let made = act.perform(&action, observed, &self.run, WriteMode::Real);
-            if let Err(error) = made.await {
-                tracing::debug!(%error, "could not commit a Raft entry");
-            }
         }
     }
 

@@ -37,6 +37,7 @@ pub(super) struct RunState {
     pub(super) last_heartbeat: Duration,
     pub(super) last_fresh: Duration,
     pub(super) last_touch: Duration,
+    pub(super) failed_entry: Option<super::own_entries::FailedEntry>,
     pub(super) services_read: Duration,
     pub(super) action_limits: ActionLimits,
     pub(super) conflicts: u32,

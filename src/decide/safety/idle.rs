@@ -1,4 +1,4 @@
-//! Detects a run that is stalled because it has no token and no client writes to the cluster.
+//! Detects a run that is stalled because neither baoctl nor a client writes to the cluster.
 
 use std::time::Duration;
 
@@ -23,10 +23,14 @@ pub(crate) fn cannot_write(observed: &Observation) -> bool {
     observed.membership.known().is_some_and(|it| it.assumed)
 }
 
-/// Returns true if this blocker cannot clear until a client writes to the cluster. The standby has
-/// applied every committed entry, and needs a new entry to show that it follows the leader. No new
-/// entry is expected, because the run has no token and the cluster is idle.
+/// Returns true if this blocker cannot clear until a client writes, because the run has no token.
 pub(crate) fn needs_write(blocker: &Blocker, world: &World<'_>) -> bool {
+    cannot_write(world.observed) && needs_entry(blocker, world)
+}
+
+/// Returns true if the cluster is idle, and the standby has applied every committed entry. It needs
+/// a new entry to show that it follows the leader.
+pub(crate) fn needs_entry(blocker: &Blocker, world: &World<'_>) -> bool {
     let Blocker::NotCaughtUp {
         applied, wanted, ..
     } = blocker
@@ -35,8 +39,7 @@ pub(crate) fn needs_write(blocker: &Blocker, world: &World<'_>) -> bool {
     };
     let leader = leadership::leader(world.observed).ok();
     let committed = leader.and_then(|leader| leader.node.leader.known()?.committed_index);
-    cannot_write(world.observed)
-        && committed.is_some_and(|committed| *applied >= committed && *wanted > committed)
+    committed.is_some_and(|committed| *applied >= committed && *wanted > committed)
         && world.now.saturating_sub(world.history.last_commit_at) >= QUIET
 }
 

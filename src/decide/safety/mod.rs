@@ -2,7 +2,7 @@
 
 pub mod cluster_health;
 pub mod gates;
-pub(super) mod idle;
+pub(crate) mod idle;
 pub mod irreversible;
 pub mod leader_candidates;
 pub mod leaderless;

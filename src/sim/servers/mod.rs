@@ -27,6 +27,8 @@ pub(crate) mod recovery;
 mod refusal;
 mod release;
 mod replication;
+#[cfg(test)]
+pub(crate) mod scripted;
 mod shape;
 mod snapshot;
 mod termination;
@@ -146,6 +148,8 @@ pub struct Servers {
     generation: u64,
     #[cfg(test)]
     recovery: recovery::Recovery,
+    #[cfg(test)]
+    scripted: Option<scripted::Scripted>,
 }
 
 impl Event {
@@ -203,6 +207,8 @@ impl Servers {
             generation: 0,
             #[cfg(test)]
             recovery: recovery::Recovery::default(),
+            #[cfg(test)]
+            scripted: None,
         };
         servers.form();
         servers

@@ -28,6 +28,10 @@ struct ServerId {
 impl Servers {
     /// Answers a logical path at the node that is to act.
     pub(super) fn operate(&mut self, node: usize, asked: &Asked<'_>) -> Outcome {
+        #[cfg(test)]
+        if let Some(outcome) = self.scripted_failure(node, asked) {
+            return outcome;
+        }
         if let Some(rest) = asked.path.strip_prefix("auth/")
             && let Some(mount) = rest.strip_suffix("/login")
         {

@@ -131,6 +131,18 @@ impl Cluster {
         self.run(line.split_whitespace().map(str::to_owned).collect())
     }
 
+    /// Runs the first baoctl command that the last halt printed.
+    pub(super) fn follow_halt(&mut self) -> Ended<ExitCode> {
+        let steps = self.result().halt.expect("a halt").next_steps;
+        let mut commands = steps.iter().filter_map(|it| it.command.as_ref());
+        self.paste(
+            &commands
+                .find(|it| it.program == "baoctl")
+                .expect("a command")
+                .to_string(),
+        )
+    }
+
     /// The plan of a command that has `--dry-run`.
     pub(super) fn plan(&mut self, line: &str) -> Plan {
         self.paste(&format!("{line} --dry-run"));

@@ -10,6 +10,7 @@ mod least_role;
 mod mounts;
 mod operator_role;
 mod outages;
+mod own_entries;
 mod recent_operators;
 mod repair;
 mod stale_image;
