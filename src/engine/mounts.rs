@@ -159,7 +159,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 .backends
                 .insert(self.ports.nodes.backends(leader).await?),
         };
-        let is_list_complete = backends.denied.is_empty() && backends.unavailable.is_empty();
+        let is_list_complete = backends.is_complete();
         let mut is_partial = !is_list_complete;
         let (mut broken, mut sealed, mut requests) = (Vec::new(), None, 0);
         for mount in backends.mounted.iter().filter(|it| mounts::is_compared(it)) {

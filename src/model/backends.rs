@@ -18,6 +18,13 @@ pub struct Backends {
     pub unavailable: Vec<(String, String)>,
 }
 
+impl Backends {
+    /// Whether everything was read, in every namespace.
+    pub(crate) const fn is_complete(&self) -> bool {
+        self.denied.is_empty() && self.unavailable.is_empty()
+    }
+}
+
 /// A mounted auth method or secrets engine.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]

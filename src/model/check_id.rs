@@ -31,6 +31,7 @@ pub(crate) const VERSION_REMOVED_SEAL: &str = "version.removed-seal";
 pub(crate) const VERSION_REMOVED_STORAGE: &str = "version.removed-storage";
 pub(crate) const VERSION_REMOVED_AUDIT: &str = "version.removed-audit";
 pub(crate) const VERSION_REMOVED_PLUGINS: &str = "version.removed-plugins";
+pub(crate) const VERSION_BEHAVIOR: &str = "version.behavior";
 pub(crate) const VERSION_VULNERABLE: &str = "version.vulnerable";
 pub(crate) const VERSION_SKIPPED_MINOR: &str = "version.skipped-minor";
 pub(crate) const VERSION_MAJOR: &str = "version.major";

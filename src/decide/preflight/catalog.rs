@@ -51,6 +51,7 @@ const CATALOG: &[(&str, Scope, &str)] = &[
     (check_id::VERSION_REMOVED_STORAGE, All, "the target version supports the cluster's storage type"),
     (check_id::VERSION_REMOVED_PLUGINS, All, "no auth method or secrets engine depends on a removed built-in plugin"),
     (check_id::VERSION_REMOVED_AUDIT, All, "the target version supports the format of every audit device"),
+    (check_id::VERSION_BEHAVIOR, All, "no known change in behavior affects clients"),
     (check_id::VERSION_VULNERABLE, All, "the target version has no known vulnerability that a later release fixes"),
     (check_id::VERSION_SKIPPED_MINOR, All, "no minor version is skipped"),
     (check_id::VERSION_MAJOR, All, "the major version does not change"),

@@ -15,6 +15,7 @@ use crate::{
     },
     model::{
         check_id,
+        fact::Fact,
         finding::{Finding, Verdict},
         next_step::NextStep,
         record_supplement::RecordSupplement,
@@ -26,13 +27,14 @@ use crate::{
 };
 
 /// The checks whose messages end with the date of the version data.
-const BASED_ON_DATA: [&str; 7] = [
+const BASED_ON_DATA: [&str; 8] = [
     check_id::VERSION_KNOWN_BAD_PAIR,
     check_id::VERSION_ONE_WAY_PAIR,
     check_id::VERSION_REMOVED_SEAL,
     check_id::VERSION_REMOVED_STORAGE,
     check_id::VERSION_REMOVED_PLUGINS,
     check_id::VERSION_REMOVED_AUDIT,
+    check_id::VERSION_BEHAVIOR,
     check_id::VERSION_VULNERABLE,
 ];
 
@@ -93,6 +95,7 @@ pub(super) fn check(
     findings.push(storage(preflight, data));
     findings.push(plugins::check(preflight, data));
     findings.push(audit);
+    findings.push(behavior(preflight, data));
     findings.push(vulnerable(data, to, back));
     for finding in &mut findings[first..] {
         if BASED_ON_DATA.contains(&finding.id.as_str()) {
@@ -123,6 +126,25 @@ pub(super) fn check(
     } else {
         Finding::pass(check_id::VERSION_MAJOR, "unchanged")
     });
+}
+
+/// Warns about changes in behavior, except those of a type of mount that is known to be unused.
+fn behavior(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
+    const ID: &str = check_id::VERSION_BEHAVIOR;
+    let backends = preflight.survey.backends.as_ref().and_then(Fact::known);
+    let all = backends.filter(|it| it.is_complete());
+    let may_use =
+        |kind: &str| all.is_none_or(|all| all.mounted.iter().any(|it| it.plugin.name == kind));
+    let rows = data.behavior_changes(&preflight.run.from, &preflight.run.target.version);
+    let relevant = rows
+        .iter()
+        .filter(|it| it.mount_type.as_deref().is_none_or(may_use));
+    let changes: Vec<&str> = relevant.map(|it| &*it.change).collect();
+    if changes.is_empty() {
+        Finding::pass(ID, "no known change")
+    } else {
+        Finding::warn(ID, changes.join("; "))
+    }
 }
 
 /// Warns about known vulnerabilities in the target. A rollback passes, but its message still lists

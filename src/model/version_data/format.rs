@@ -30,6 +30,8 @@ pub(crate) struct Facts {
     pub(super) discontinued_images: Vec<DiscontinuedImages>,
     #[serde(default)]
     pub(super) advisories: Vec<Advisories>,
+    #[serde(default)]
+    pub(super) behavior_changes: Vec<BehaviorChange>,
 }
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
@@ -203,6 +205,22 @@ pub(super) struct Advisories {
     source: Text,
 }
 
+/// A change that can affect clients although the upgrade succeeds.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(crate) struct BehaviorChange {
+    /// The first release with the change, for each minor version that received it.
+    pub(super) since: List<Version>,
+    /// The first releases without it, if the change was a defect.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) fixed_in: Vec<Version>,
+    /// The type of auth method or secrets engine that is affected, if only one is.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) mount_type: Option<Text>,
+    pub(crate) change: Text,
+    source: Text,
+}
+
 impl Facts {
     pub(super) fn parse(text: &str) -> Result<Self, YamlError> {
         let facts: Self = yaml::read(text)?;
@@ -230,5 +248,6 @@ impl Facts {
         add(&mut self.removals, other.removals);
         add(&mut self.discontinued_images, other.discontinued_images);
         add(&mut self.advisories, other.advisories);
+        add(&mut self.behavior_changes, other.behavior_changes);
     }
 }

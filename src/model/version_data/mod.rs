@@ -13,7 +13,7 @@ use std::{
 use jiff::civil::Date;
 
 pub(crate) use self::format::Feature;
-use self::format::{Advisories, DiscontinuedImages, Facts, Removal};
+use self::format::{Advisories, BehaviorChange, DiscontinuedImages, Facts, Removal};
 use super::{image, version::Version, yaml::YamlError};
 
 static BUILT_IN: LazyLock<VersionData> = LazyLock::new(|| {
@@ -53,13 +53,20 @@ fn crosses(from: &Version, to: &Version, since: &Version) -> bool {
     from.release() < since && since <= to.release()
 }
 
+/// Returns true if `version` lacks a change that first appeared in `releases`. If its minor version
+/// is not among them, it lacks the change unless it is newer than all of them.
+fn predates(version: &Version, releases: &[Version]) -> bool {
+    let own = releases
+        .iter()
+        .filter(|it| it.line() == version.line())
+        .min();
+    own.or_else(|| releases.iter().max())
+        .is_none_or(|it| version < it)
+}
+
 impl Advisories {
-    /// Returns true if `version` lacks the fix. If its minor version received no fix, `version` is
-    /// affected unless it is newer than every fixed release.
     fn affect(&self, version: &Version) -> bool {
-        let fixes = self.fixed_in.iter();
-        let own = fixes.clone().filter(|it| it.line() == version.line()).min();
-        own.or_else(|| fixes.max()).is_some_and(|it| version < it)
+        predates(version, &self.fixed_in)
     }
 }
 
@@ -173,6 +180,15 @@ impl VersionData {
                 || row.tag_suffixes.iter().any(|it| suffix == Some(&**it));
             matches && crosses(from, to, &row.since)
         })
+    }
+
+    /// The changes that `to` has and `from` lacks.
+    pub(crate) fn behavior_changes(&self, from: &Version, to: &Version) -> Vec<&BehaviorChange> {
+        let rows = self.facts.behavior_changes.iter();
+        rows.filter(|it| {
+            predates(from, &it.since) && !predates(to, &it.since) && predates(to, &it.fixed_in)
+        })
+        .collect()
     }
 
     /// The advisories whose fixes a version lacks.

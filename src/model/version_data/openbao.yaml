@@ -60,6 +60,23 @@ discontinuedImages:
     instead: Use the openbao or openbao-ubi image, and install the PKCS#11 KMS plugin
     source: Release notes of 2.7.0, GH-3337; the names are from goreleaser.hsm.yaml at v2.5.5
 
+behaviorChanges:
+  - since: [2.6.4, 2.7.1]
+    mountType: kubernetes
+    change: existing tokens from Kubernetes auth stop renewing, so applications must log in again
+    source: GHSA-gf3j-hm38-jhh5; docs/facts/openbao.md, O44
+  - since: [2.6.0]
+    change: existing backups of key shares can become unreadable, so retrieve them first
+    source: GH-3863
+  - since: [2.7.0]
+    fixedIn: [2.7.2]
+    change: deleting a namespace fails until you upgrade to 2.7.2
+    source: GH-4201
+  - since: [2.7.0]
+    mountType: pki
+    change: PKI rejects names that end in a dot
+    source: Release notes of 2.7.0
+
 # Security fixes that have a GHSA or CVE identifier, except updates of dependencies. The sources
 # name the releases that fix an advisory, but not the first release that has the flaw.
 advisories:

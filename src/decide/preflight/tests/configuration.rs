@@ -484,3 +484,23 @@ fn a_removed_audit_format_is_refused_if_a_stanza_shows_it() {
         ],
     );
 }
+
+#[test]
+fn a_change_in_behavior_is_reported_if_the_upgrade_brings_it_to_a_mount() {
+    for (from, to, mount, verdict) in [
+        ("2.6.2", "2.7.2", "kubernetes", Warn),
+        ("2.6.2", "2.6.4", "kubernetes", Warn),
+        ("2.7.0", "2.7.1", "kubernetes", Warn),
+        ("2.6.4", "2.7.2", "kubernetes", Pass),
+        ("2.6.2", "2.6.3", "kubernetes", Pass),
+        ("2.6.2", "2.7.2", "oidc", Pass),
+        ("2.6.2", "2.7.1", "oidc", Warn),
+    ] {
+        let found = Fine::new().verdict("version.behavior", |f| {
+            [f.run.from, f.run.target.version] =
+                [from, to].map(|it| it.parse().expect("a version"));
+            f.with_mount("auth", mount, |_| ());
+        });
+        assert_eq!(found, verdict, "{from} to {to} with {mount}");
+    }
+}
