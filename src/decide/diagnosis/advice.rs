@@ -263,6 +263,9 @@ impl Halted<'_> {
                 vec![self.baoctl("Nothing was started. To see the cluster's state", "status")]
             }
             HaltReason::TargetChanged => {
+                if let Some(step) = another_target::to_corrected_spec(run, observed) {
+                    return vec![step];
+                }
                 let steps = another_target::as_asked_for(run, observed, cluster);
                 then(
                     steps.into_iter().collect(),

@@ -1,7 +1,10 @@
 //! The next steps that change the target of an unfinished run.
 
 use crate::{
-    decide::{facts::versions::is, safety::irreversible},
+    decide::{
+        facts::{image_version, pod_failure, versions::is},
+        safety::irreversible,
+    },
     model::{
         command::Command, names::ClusterRef, next_step::NextStep, observation::Observation,
         record::RunRecord, run_kind::TargetSource, version::Version,
@@ -14,10 +17,66 @@ pub(crate) fn newest(run: &RunRecord) -> &Version {
     run.abandoned.as_ref().map_or(to, |left| left.max(to))
 }
 
-/// Whether an unfinished run may switch to `version`. It must be the run's original version, or at
-/// least the newest version that pods may run. Any other would be a downgrade.
-pub(crate) fn is_on_the_way(run: &RunRecord, version: &Version) -> bool {
-    version >= newest(run) || *version == run.from
+/// Whether an unfinished run may switch to `version` without downgrading a server, or as a rollback.
+pub(crate) fn is_on_the_way(run: &RunRecord, version: &Version, observed: &Observation) -> bool {
+    version >= newest(run)
+        || *version == run.from
+        || *version > run.from && has_run_nothing_after(version, run, observed)
+}
+
+/// Whether no version newer than `version` has led, or has started in any of the pods.
+fn has_run_nothing_after(version: &Version, run: &RunRecord, observed: &Observation) -> bool {
+    let mut pods = observed.workloads().flat_map(|set| &set.pods);
+    observed.voters.known().is_some()
+        && irreversible::newest_led(run, observed).is_none_or(|it| it <= version)
+        && pods.all(|pod| {
+            if pod_failure::never_ran(pod) {
+                // A pod with a third image may have replaced one that ran the target.
+                run.target.is_image(pod.image.as_deref())
+            } else {
+                image_version::of_pod(pod, observed).is_some_and(|it| it <= *version)
+            }
+        })
+}
+
+/// The version in the spec, if the spec was changed after the run's image failed to pull. The run
+/// then follows the spec, because setting it back would only bring back the wrong image.
+pub(crate) fn corrected_spec(run: &RunRecord, observed: &Observation) -> Option<Version> {
+    let spec = &observed.cluster.known()?.spec;
+    let version: Version = spec.version.parse().ok()?;
+    let is_changed = version != run.target.version
+        || spec
+            .image
+            .as_ref()
+            .is_some_and(|it| *it != run.target.image);
+    let pods = observed.workloads().flat_map(|set| &set.pods);
+    let mut new = pods
+        .filter(|pod| run.target.is_image(pod.image.as_deref()))
+        .peekable();
+    let never_ran = new.peek().is_some()
+        && new.all(pod_failure::never_ran)
+        && has_run_nothing_after(&run.from, run, observed);
+    let is_upgrade = run.kind().target_source() == TargetSource::Spec
+        && run.abandoned.is_none()
+        && !run.is_restart();
+    (is_upgrade && is_changed && never_ran && version >= run.from).then_some(version)
+}
+
+/// The next step if there is a [`corrected_spec`].
+pub(crate) fn to_corrected_spec(run: &RunRecord, observed: &Observation) -> Option<NextStep> {
+    corrected_spec(run, observed)?;
+    let cluster = &observed.cluster.known()?.reference;
+    Some(if run.kind().changes_membership() {
+        NextStep::run(
+            "Green's image cannot be pulled. To remove green before you upgrade again",
+            Command::baoctl("upgrade abort", cluster),
+        )
+    } else {
+        NextStep::run(
+            "To continue with the corrected spec",
+            Command::baoctl("upgrade rolling", cluster).words(run.verify_flag()),
+        )
+    })
 }
 
 /// The `upgrade rolling --to` command for `version`, with `--set-image` if the run uses it.
@@ -104,7 +163,7 @@ pub(crate) fn when_to_go_on(run: &RunRecord, observed: &Observation) -> String {
     let asked = asked.and_then(|cluster| cluster.spec.version.parse().ok());
     if run.kind().target_source() == TargetSource::Spec {
         "Then run".to_owned()
-    } else if asked.is_none_or(|asked| is_on_the_way(run, &asked)) {
+    } else if asked.is_none_or(|asked| is_on_the_way(run, &asked, observed)) {
         "To continue with the current template".to_owned()
     } else {
         let (newest, from) = (newest(run), &run.from);

@@ -32,6 +32,7 @@ pub(crate) fn obstacles(
     // instead.
     if run.kind().target_source() == TargetSource::Spec
         && pinned_target::asks_for_another(run, cluster)
+        && super::another_target::corrected_spec(run, observed).is_none()
     {
         lines.push(NextStep::run(
             format!(

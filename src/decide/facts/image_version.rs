@@ -1,5 +1,6 @@
 //! Which OpenBao version an image contains. The tag is only a hint.
 
+use super::pod_failure;
 use crate::model::{
     image::{repository, tag},
     node::NodeView,
@@ -79,7 +80,11 @@ pub(crate) fn downgraded_from(observed: &Observation) -> Option<Version> {
     observed.cluster.known()?.chart.as_ref()?;
     let voters = observed.voters.known()?;
     let template = by_tag(voters.image.as_deref()?, observed)?;
-    let versions = voters.pods.iter().filter_map(|pod| of_pod(pod, observed));
+    let started = voters
+        .pods
+        .iter()
+        .filter(|pod| !pod_failure::never_ran(pod));
+    let versions = started.filter_map(|pod| of_pod(pod, observed));
     versions.max().filter(|newest| *newest > template)
 }
 

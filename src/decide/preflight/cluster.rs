@@ -2,7 +2,10 @@
 
 use super::{Preflight, judge, of_cluster};
 use crate::{
-    decide::operator::{at_rest::asks_for_target, pinned_target},
+    decide::{
+        diagnosis::another_target,
+        operator::{at_rest::asks_for_target, pinned_target},
+    },
     model::{
         check_id, cluster::Cluster, command::Command, fact::Fact, finding::Finding,
         next_step::NextStep, node::NodeView,
@@ -251,6 +254,9 @@ fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
         && let Some(what) = pinned_target::version_changed(run, cluster)
             .or_else(|| pinned_target::taken_back(run, cluster))
     {
+        if let Some(step) = another_target::to_corrected_spec(run, &preflight.survey.observed) {
+            return Finding::fail(ID, what).steps([step]);
+        }
         let patch = pinned_target::patch_to_target(run, &cluster.reference);
         return Finding::fail(ID, what)
             .run("To continue, restore the target version", patch)

@@ -84,9 +84,13 @@ impl RunChoice {
         let accepted = [&stored.from, &stored.target.version];
         if !accepted.contains(&to) && stored.abandoned.as_ref() != Some(to) {
             let is_irreversible = is_one_way(&run.from, to);
+            // An earlier patch release takes the same irreversible step.
+            let is_covered = stored.abandoned.is_none()
+                && *to < stored.target.version
+                && to.line() == stored.target.version.line();
             run.waivers.retain(|waiver| match waiver {
-                Waiver::AcceptOneWay => false,
-                Waiver::AllowNoSnapshot => !is_irreversible,
+                Waiver::AcceptOneWay => is_covered,
+                Waiver::AllowNoSnapshot => is_covered || !is_irreversible,
                 // Match by prefix, because a later baoctl release may have stored a check ID that
                 // this one does not know.
                 Waiver::IgnoreCheck(id) => !id.starts_with("version."),

@@ -30,7 +30,7 @@ pub(crate) use self::{
     blue_green::has_votes as green_has_votes, new_run::upgrade_subcommand, target_image::swap_tag,
 };
 
-use super::facts::storage_type;
+use super::{diagnosis::another_target, facts::storage_type};
 use crate::model::{
     command::Command, fact::Fact, intent::DriverChange, next_step::NextStep, platform::Platform,
     record::RunRecord,
@@ -118,8 +118,19 @@ fn for_goal(
             },
             _,
         ) => {
-            let version = beginning.declared_version(stored)?;
-            rolling::chosen(&version, image.as_deref(), stored, beginning)?.or_end_pause(beginning)
+            let corrected =
+                stored.and_then(|run| another_target::corrected_spec(run, beginning.observed));
+            let declared_image = corrected
+                .as_ref()
+                .and(beginning.cluster.spec.image.as_deref());
+            let version = corrected.map_or_else(|| beginning.declared_version(stored), Ok)?;
+            rolling::chosen(
+                &version,
+                image.as_deref().or(declared_image),
+                stored,
+                beginning,
+            )?
+            .or_end_pause(beginning)
         }
         (
             Goal::To {

@@ -6,8 +6,10 @@ use std::collections::BTreeSet;
 use super::{choice::RunChoice, new_run::Beginning, refusal::Refusal};
 use crate::{
     decide::{
-        diagnosis::another_target, facts::image_version,
-        facts::start_steps_done::has_set_its_image, safety::irreversible,
+        diagnosis::another_target,
+        facts::start_steps_done::has_set_its_image,
+        facts::{image_version, pod_failure},
+        safety::irreversible,
     },
     model::{
         command::Command,
@@ -205,6 +207,10 @@ pub(super) fn leaves<'a>(
         })?;
         Ok((version, pod.image.clone()))
     };
+    // The tag of a pod that never ran says nothing about the data, unless no pod has run.
+    let mut all = beginning.observed.workloads().flat_map(|set| &set.pods);
+    let none_ran = all.all(pod_failure::never_ran);
+    let pods = pods.filter(|pod| none_ran || !pod_failure::never_ran(pod));
     let versions = pods.map(runs).collect::<Result<BTreeSet<_>, _>>()?;
     let newest = versions.last().filter(|(newest, _)| newest > to);
     Ok(newest.or_else(|| versions.first()).cloned())
@@ -229,7 +235,7 @@ pub(super) fn aimed_at(
 ) -> Result<RunRecord, Refusal> {
     let newest = another_target::newest(run);
     let mut changed = run.clone();
-    if !another_target::is_on_the_way(run, &target.version) {
+    if !another_target::is_on_the_way(run, &target.version, beginning.observed) {
         let refusal = Refusal::new(format!(
             "run {} from {} to {newest} is unfinished, but the template now has {}, and pods may already run {newest}",
             run.id, run.from, target.version
@@ -245,7 +251,7 @@ pub(super) fn aimed_at(
             ))
         });
     }
-    changed.abandoned = (target.version < *newest).then(|| newest.clone());
+    changed.abandoned = (target.version == run.from && run.from < *newest).then(|| newest.clone());
     // Keep `template_image` only if the template still has the run's image. Otherwise another
     // client has changed the image, and the run no longer manages it.
     let is_its_own = run.target.is_image(Some(&target.image));

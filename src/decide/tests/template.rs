@@ -243,12 +243,14 @@ fn a_cluster_is_not_done_while_a_pod_is_away() {
 }
 
 #[test]
-fn an_unfinished_run_follows_the_template_but_never_to_a_version_between() {
-    let world = begun();
+fn an_unfinished_run_follows_the_template_unless_that_downgrades_a_pod() {
+    let mut world = begun();
     let between = |from: &str, to: &str| Ok((from.to_owned(), to.to_owned()));
     assert_eq!(chosen(&world, "2.7.2"), between("2.6.2", "2.7.2"));
     assert_eq!(chosen(&world, "2.7.3"), between("2.6.2", "2.7.3"));
     assert_eq!(chosen(&world, "2.6.2"), between("2.7.2", "2.6.2"));
+    assert_eq!(chosen(&world, "2.7.1"), between("2.6.2", "2.7.1"));
+    world.replace(2);
     let refused = chosen(&world, "2.7.1").expect_err("pods run 2.7.2");
     assert!(refused.contains("2.7.1"), "{refused}");
 }

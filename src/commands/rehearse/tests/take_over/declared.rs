@@ -217,7 +217,7 @@ fn the_chart_hook_replaces_a_broken_pod_after_a_commit_corrects_or_reverts_the_i
 }
 
 #[test]
-fn the_operator_hook_needs_the_image_flag_to_correct_a_halted_run() {
+fn the_operator_hook_follows_a_commit_that_corrects_an_image_that_never_ran() {
     on_a_thread(|| {
         let example = include_str!("../../../../../examples/pipelines/argo-cd-operator.yaml");
         let upgrade = upgrade_command(example);
@@ -229,10 +229,7 @@ fn the_operator_hook_needs_the_image_flag_to_correct_a_halted_run() {
         let spec = json!({ "spec": { "image": corrected } });
         pause(&cluster, USER);
         cluster.patch(RESOURCE, spec, "argocd-controller");
-        assert_eq!(cluster.paste(&upgrade), HALTED, "{}", cluster.report());
-        pause(&cluster, USER);
-        let command = format!("{upgrade} --to={NEW} --image={corrected}");
-        assert_eq!(cluster.paste(&command), DONE, "{}", cluster.report());
+        assert_eq!(cluster.paste(&upgrade), DONE, "{}", cluster.report());
         for pod in cluster.status().pods {
             assert!(
                 pod.ready && pod.image.as_ref() == Some(&corrected),
@@ -240,5 +237,44 @@ fn the_operator_hook_needs_the_image_flag_to_correct_a_halted_run() {
             );
         }
         assert!(!is_paused(&cluster));
+    });
+}
+
+#[test]
+fn a_lower_version_replaces_the_target_only_if_that_never_ran() {
+    on_a_thread(|| {
+        for (strategy, fault, version) in [
+            ("chart", "imageMissing", "2.7.2"),
+            ("rollingUpdate", "imageMissing", "2.7.2"),
+            ("chart", "crashLoop", "2.6.2"),
+            ("rollingUpdate", "crashLoop", "2.6.2"),
+        ] {
+            let mut cluster = super::between(
+                &format!("strategy: {strategy}"),
+                ("2.6.2", "2.7.3"),
+                Some(fault),
+            );
+            let first = "baoctl upgrade rolling prod -n vault --to 2.7.3 --accept-one-way --allow-no-snapshot";
+            assert_eq!(cluster.paste(first), HALTED, "{}", cluster.report());
+            let ended = if strategy == "chart" {
+                set_template_image(&cluster, &image("2.7.2"));
+                cluster.follow_halt()
+            } else {
+                cluster.declare("2.7.2");
+                cluster.resume("");
+                let next = "baoctl upgrade rolling prod -n vault";
+                let steps = cluster.finding("cluster.unfinished-upgrade").next_steps;
+                let printed = steps[0].command.as_ref().expect("a command").to_string();
+                assert_eq!(printed == next, fault == "imageMissing", "{printed}");
+                cluster.paste(next)
+            };
+            assert_eq!(
+                ended == DONE,
+                fault == "imageMissing",
+                "{strategy}: {}",
+                cluster.report()
+            );
+            assert_eq!(cluster.status().pods[0].image, Some(image(version)));
+        }
     });
 }
