@@ -81,7 +81,7 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
             return (halt, halted_on);
         }
     }
-    let mut image_in_question = true;
+    let (mut image_in_question, mut origin) = (true, None);
     // Skip the pod's evidence if `--verify` failed: the pod is healthy, and the halt already has
     // the command's output.
     if let Some(name) = halt
@@ -112,6 +112,7 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
                 halt.message = format!("{}; by its log, {}", halt.message, cause.what);
             }
             image_in_question = blamed.is_none() && cause.is_none();
+            origin = cause.as_ref().and_then(server_log::origin);
             // Omit the lines that list Raft members: only the newest across all pods is reliable,
             // and this pod's may be outdated.
             let is_news = |line: &&String| !line.contains(LISTS_MEMBERS);
@@ -139,7 +140,7 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
         observed: observed.clone(),
         image_in_question,
         problem: None,
-        cause: None,
+        cause: origin,
     };
     (halt, halted_on)
 }
@@ -234,6 +235,10 @@ fn telling<'l>(log: &'l [String], cause: Option<&'l str>) -> impl Iterator<Item 
     let mut shown: Vec<&str> = errors().skip(skipped).collect();
     let unseen = cause.filter(|cause| early().any(|line| line == *cause));
     shown.extend(unseen.filter(|cause| !errors().skip(skipped).any(|line| line == *cause)));
+    let messages = shown
+        .iter()
+        .flat_map(|line| server_log::message_of(&log[..last], line));
+    let mut shown: Vec<&str> = messages.map(String::as_str).collect();
     shown.extend(log[last..].iter().map(String::as_str));
     shown.into_iter()
 }

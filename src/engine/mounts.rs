@@ -16,6 +16,7 @@ use crate::{
     model::{
         backends::{Backends, MountState},
         check_id,
+        halt::Halt,
         halt_cause::HaltCause,
         observation::Observation,
         workload::Pod,
@@ -122,8 +123,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             }
             Ok(Outcome::Broken(broken)) if is_waived => broken.message(name, &leader.pod.name),
             Ok(Outcome::Broken(broken)) => {
-                run_state.cause = Some(HaltCause::Mount);
-                return Some(Decision::Halt(broken.halt(name, &leader.pod.name)));
+                return Some(self.halt_for_mounts(run_state, broken.halt(name, &leader.pod.name), pod).await);
             }
             Ok(Outcome::Sealed(path)) if now.saturating_sub(since) < NAMESPACE_KEYS => {
                 let why = format!("the namespace of {path} is still sealed there");
@@ -141,6 +141,17 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         };
         self.warn_once(run_state, warning).await;
         None
+    }
+
+    async fn halt_for_mounts(
+        &self,
+        run_state: &mut RunState,
+        mut halt: Halt,
+        pod: &Pod,
+    ) -> Decision {
+        halt.evidence = mounts::errors(&self.ports.kube.evidence(pod, None).await.log);
+        run_state.cause = Some(HaltCause::Mount);
+        Decision::Halt(halt)
     }
 
     async fn compare(

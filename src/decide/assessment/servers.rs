@@ -14,11 +14,12 @@ use crate::{
         command::Command,
         fact::Fact,
         halt::log_evidence,
+        halt_cause::HaltCause,
         names::{PodName, Pool},
         next_step::NextStep,
         node::{Health, NodeView},
         observation::Observation,
-        workload::Pod,
+        workload::{ContainerState, Pod},
     },
 };
 
@@ -46,7 +47,7 @@ fn committed(observed: &Observation) -> Option<u64> {
 pub(crate) fn shows_symptom(pod: &Pod, observed: &Observation, evidence: &Evidence) -> bool {
     let name = &pod.pod.name;
     match observed.node(name).and_then(|node| node.health.known()) {
-        None => pod_failure::own(pod) == Some(Class::CrashLoop),
+        None => pod_failure::own(pod) == Some(Class::CrashLoop) || pod_failure::has_exited(pod),
         Some(health) if health.sealed => health.initialized && health.keys.is_none(),
         Some(_) => evidence
             .reads
@@ -67,6 +68,9 @@ impl<'a> Context<'a> {
         let pod = self.observed.pod(name).filter(|pod| !pod.terminating);
         match (pod, node.and_then(|node| node.health.known())) {
             (Some(pod), None) if pod_failure::class(pod).is_some() => Some(self.failing(pod)),
+            (Some(pod), None) if pod_failure::has_exited(pod) && self.origin(name).is_some() => {
+                Some(self.exiting(name, &format!("{name} has exited")))
+            }
             (Some(_), Some(health)) if !health.initialized => Some(empty(name)),
             (Some(_), Some(health)) if health.sealed => Some(self.sealed(name, health)),
             (Some(pod), Some(_)) => self
@@ -127,6 +131,15 @@ impl<'a> Context<'a> {
         if pod_failure::own(pod) != Some(Class::CrashLoop) {
             return Problem::new(ProblemId::StartFailing, message).steps([self.details(name)]);
         }
+        self.exiting(name, &message)
+    }
+
+    /// Whether the server's log shows a failure of its seal or of a plugin.
+    pub(super) fn origin(self, name: &PodName) -> Option<HaltCause> {
+        server_log::origin(&server_log::cause(self.log(name))?)
+    }
+
+    fn exiting(self, name: &PodName, message: &str) -> Problem {
         let cause = server_log::cause(self.log(name));
         let problem = match cause.map(|cause| cause.what) {
             Some(what @ server_log::CORRUPT) => Problem::new(
@@ -138,8 +151,14 @@ impl<'a> Context<'a> {
             }
             what => {
                 let what = what.unwrap_or("baoctl does not know the cause");
-                let logs = self.logs(name).arg("--previous");
+                // The kubelet keeps one stopped container, which is the current one until it restarts.
+                let is_current = self
+                    .observed
+                    .pod(name)
+                    .is_some_and(|it| matches!(it.container, ContainerState::Terminated { .. }));
+                let logs = self.logs(name).args((!is_current).then_some("--previous"));
                 Problem::new(ProblemId::StartFailing, format!("{message}; {what}"))
+                    .steps(self.origin(name).and_then(HaltCause::remedy))
                     .steps([NextStep::run("To read the whole log", logs)])
             }
         };

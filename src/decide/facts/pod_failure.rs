@@ -83,6 +83,14 @@ pub(crate) fn never_ran(pod: &Pod) -> bool {
     own(pod) == Some(Class::Image) && pod.restarts == 0
 }
 
+/// Whether a server has exited in this pod and is not ready again. Kubernetes reports a crash loop
+/// only later, and not while a slow start is being repeated.
+pub(crate) const fn has_exited(pod: &Pod) -> bool {
+    !pod.terminating
+        && !pod.container_ready
+        && (pod.restarts > 0 || matches!(pod.container, ContainerState::Terminated { .. }))
+}
+
 /// Classifies a failure of the OpenBao container only.
 #[must_use]
 pub fn own(pod: &Pod) -> Option<Class> {

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::model::halt::HaltReason;
+use crate::model::{halt::HaltReason, halt_cause::HaltCause};
 
 /// Why a server exited or cannot lead, with the log line that shows it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -28,6 +28,13 @@ pub(crate) const AUDIT_WRITE_FAILED: &str = "it cannot write to its audit device
 pub(crate) const TOO_OLD_TO_LEAD: &str =
     "a newer version has been leader, so this version can no longer become leader";
 const AUDIT_SETUP_FAILED: &str = "an audit device cannot be initialized";
+const SEAL_NOT_BUILT_IN: &str = "this version has no built-in seal of that type (since 2.7, the seals of cloud providers are plugins)";
+const PLUGIN_CHECKSUM: &str = "the sha256sum of its seal plugin is missing or does not match";
+const PLUGIN_UNUSABLE: &str = "its seal plugin cannot be started";
+/// The beginnings of the errors with which a server exits. Before 2.6, it prints the second one.
+const SEAL_ERRORS: [&str; 2] = ["Error configuring seal", "Error parsing Seal configuration"];
+const DOWNLOAD_ERROR: &str = "Error downloading plugins";
+const CATALOG_ERROR: &str = "Error creating KMS plugin catalog";
 const SETUP_FAILED: &str = "its setup after unsealing failed";
 /// Part of the error with which an old server fails to become active.
 pub(crate) const NEWER_HAS_LED: &str = "failed to load response wrapping policy";
@@ -91,7 +98,7 @@ pub(crate) fn causes(log: &[String]) -> impl Iterator<Item = Cause<'_>> {
         }
         // Ignore a startup error or corruption if the server started successfully afterwards.
         let is_resolved = started.is_some_and(|started| index < started);
-        let what = startup_error(text).filter(|_| !is_resolved);
+        let what = startup_error(text, &log[index..]).filter(|_| !is_resolved);
         let is_corrupt = is_crash(text)
             && !text.contains("out of memory")
             && !is_resolved
@@ -102,13 +109,56 @@ pub(crate) fn causes(log: &[String]) -> impl Iterator<Item = Cause<'_>> {
     })
 }
 
-/// Describes the error in this line, if it is one that makes a server exit during startup.
-fn startup_error(line: &str) -> Option<&'static str> {
-    let says = |text: &str| line.contains(text);
-    let any = |texts: &[&str]| texts.iter().any(|text| line.contains(text));
+/// The first line of `log`, and the following lines that belong to the same message.
+pub(crate) fn message(log: &[String]) -> &[String] {
+    const MOST_LINES: usize = 10;
+    let Some((first, rest)) = log.split_first() else {
+        return log;
+    };
+    let continues = |line: &&String| {
+        let text = line.strip_prefix(PREVIOUS).unwrap_or(line);
+        line.starts_with(PREVIOUS) == first.starts_with(PREVIOUS)
+            && level(text).is_none()
+            && !text.starts_with('{')
+            && !text.starts_with("==>")
+    };
+    let more = if is_crash(first) {
+        0
+    } else {
+        rest.iter().take(MOST_LINES).take_while(continues).count()
+    };
+    &log[..=more]
+}
+
+/// The lines of the message that names a cause.
+pub(crate) fn message_of<'a>(log: &'a [String], line: &str) -> &'a [String] {
+    let at = log.iter().rposition(|it| it == line);
+    message(&log[at.unwrap_or(log.len())..])
+}
+
+/// Whether a cause lies in the seal or in a plugin. The server's data is then not at fault.
+pub(crate) fn origin(cause: &Cause<'_>) -> Option<HaltCause> {
+    let any = |texts: [&str; 2]| texts.iter().any(|it| cause.line.contains(it));
+    if [SEAL_NOT_BUILT_IN, PLUGIN_CHECKSUM, PLUGIN_UNUSABLE].contains(&cause.what)
+        || any([DOWNLOAD_ERROR, CATALOG_ERROR])
+    {
+        Some(HaltCause::Plugin)
+    } else {
+        (any(SEAL_ERRORS) || cause.what == UNSEAL_FAILED).then_some(HaltCause::Seal)
+    }
+}
+
+/// Describes the error that begins in `line`, if it makes a server exit during startup. `log`
+/// starts with that line.
+fn startup_error(line: &str, log: &[String]) -> Option<&'static str> {
+    let begins = |text: &str| line.contains(text);
+    let says = |text: &str| message(log).iter().any(|it| it.contains(text));
+    let any = |texts: &[&str]| texts.iter().any(|text| says(text));
     let unreachable = || {
         any(&[
             "connection refused",
+            "connection reset",
+            "send request failed",
             "no such host",
             "i/o timeout",
             "Client.Timeout",
@@ -116,9 +166,17 @@ fn startup_error(line: &str) -> Option<&'static str> {
             "context deadline exceeded",
         ])
     };
-    Some(if says("Error configuring seal") {
+    Some(if SEAL_ERRORS.into_iter().any(begins) {
         if says("unknown wrapper") {
-            "this version has no built-in seal of that type (since 2.7, the seals of cloud providers are plugins)"
+            SEAL_NOT_BUILT_IN
+        } else if any(&[
+            "checksums did not match",
+            "no checksum provided",
+            "invalid plugin sha256",
+        ]) {
+            PLUGIN_CHECKSUM
+        } else if any(&["plugin directory", "plugin client", "command path"]) {
+            PLUGIN_UNUSABLE
         } else if says("no such file") {
             "a file that its seal requires does not exist"
         } else if unreachable() {
@@ -130,9 +188,21 @@ fn startup_error(line: &str) -> Option<&'static str> {
         } else {
             "its seal cannot be configured"
         }
-    } else if says("unknown storage type") {
+    } else if begins(DOWNLOAD_ERROR) {
+        if any(&["read-only file system", "permission denied"]) {
+            "it cannot write a downloaded plugin to plugin_directory"
+        } else if says("config not valid") {
+            "this version does not accept a plugin stanza"
+        } else if unreachable() {
+            "the registry of a plugin is unreachable"
+        } else {
+            "it cannot download a plugin"
+        }
+    } else if begins("Error initializing core") {
+        "its core cannot be initialized"
+    } else if begins("unknown storage type") || begins("Unknown storage type") {
         "this version does not support the configured storage type"
-    } else if says("error initializing storage") {
+    } else if begins("error initializing storage") || begins("Error initializing storage") {
         if says("invalid database") {
             CORRUPT
         } else if says("vault.db: is a directory") {
@@ -144,7 +214,7 @@ fn startup_error(line: &str) -> Option<&'static str> {
         } else {
             "its storage cannot be opened"
         }
-    } else if says("Error initializing listener") {
+    } else if begins("Error initializing listener") {
         if says("loading TLS cert") {
             "its listener's TLS certificate cannot be loaded"
         } else if says("address already in use") {
@@ -152,9 +222,9 @@ fn startup_error(line: &str) -> Option<&'static str> {
         } else {
             "its listener cannot be initialized"
         }
-    } else if says("error loading configuration") {
+    } else if begins("error loading configuration") {
         "its configuration cannot be loaded"
-    } else if says("Error creating KMS plugin catalog") {
+    } else if begins(CATALOG_ERROR) {
         if says("plugin directory") && says("no such file") {
             "its plugin directory does not exist"
         } else {
@@ -203,7 +273,11 @@ pub(crate) fn quotable<'a>(log: &'a [String], cause: Option<Cause<'a>>) -> Vec<&
         let before = lines().rev().skip_while(|line| *line != cause.line).skip(1);
         let detail = before.take(10).find(|line| is_error(line));
         let detail = detail.filter(|it| is_setup_failure(&cause) && !it.contains("storage.raft"));
-        return detail.into_iter().chain([cause.line]).collect();
+        let messages = detail
+            .into_iter()
+            .chain([cause.line])
+            .flat_map(|it| message_of(log, it));
+        return messages.map(String::as_str).collect();
     }
     let mut errors = BTreeMap::<String, (usize, &str)>::new();
     for line in lines().filter(|line| is_error(line)) {
@@ -254,6 +328,54 @@ mod tests {
     }
 
     /// Each line as a real server wrote it.
+    #[test]
+    fn a_startup_error_is_recognized_and_quoted_with_all_of_its_lines() {
+        let (seal, plugin) = (Some(HaltCause::Seal), Some(HaltCause::Plugin));
+        for (text, what, expected) in [
+            (
+                "Error configuring seal \"awskms\": RequestError\ncaused by: dial tcp: i/o timeout",
+                "unreachable",
+                seal,
+            ),
+            (
+                "Error parsing Seal configuration: Error making API request.\nURL: PUT\nCode: 403. Errors:",
+                "rejects",
+                seal,
+            ),
+            (
+                "Error configuring seal \"awskms\": checksums did not match",
+                "sha256sum",
+                plugin,
+            ),
+            (
+                "Error downloading plugins: mkdir /plugins/.oci-cache: read-only file system",
+                "cannot write",
+                plugin,
+            ),
+            (
+                "Error downloading plugins: dial tcp: connection refused",
+                "registry",
+                plugin,
+            ),
+            (
+                "Error initializing storage of type raft: invalid database",
+                CORRUPT,
+                None,
+            ),
+            ("Unknown storage type pebbledb", "storage type", None),
+            ("Error initializing core: no such file", "core", None),
+        ] {
+            let lines = text
+                .lines()
+                .chain(["2026-01-01T00:00:00.000Z [INFO] proxy environment"]);
+            let log: Vec<String> = lines.map(|it| format!("{PREVIOUS}{it}")).collect();
+            let found = cause(&log).expect(text);
+            assert!(found.what.contains(what), "{found:?}");
+            assert_eq!(origin(&found), expected, "{text}");
+            assert_eq!(quotable(&log, Some(found)), log[..log.len() - 1]);
+        }
+    }
+
     #[test]
     fn a_server_that_ends_says_why() {
         for (line, expected) in [

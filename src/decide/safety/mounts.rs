@@ -5,11 +5,16 @@ use std::collections::BTreeSet;
 
 use super::verification;
 use crate::{
-    decide::{Decision, facts::leadership, safety::gates, world::World},
+    decide::{
+        Decision,
+        facts::{leadership, server_log},
+        safety::gates,
+        world::World,
+    },
     model::{
         backends::{Backend, MountState},
         check_id,
-        halt::{Halt, HaltReason},
+        halt::{Halt, HaltReason, log_evidence},
         names::PodName,
         next_step::NextStep,
         record::RunRecord,
@@ -61,6 +66,18 @@ pub(crate) fn shows_setup(log: &[String]) -> bool {
 /// The mounts that a log reports as not loaded. The log omits their namespace.
 pub(crate) fn failed_mounts(log: &[String]) -> BTreeSet<String> {
     log.iter().filter_map(|line| failed_mount(line)).collect()
+}
+
+/// The last errors with which mounts failed to load, as evidence for a halt.
+pub(crate) fn errors(log: &[String]) -> Vec<String> {
+    const SHOWN: usize = 3;
+    let starts = (0..log.len())
+        .rev()
+        .filter(|at| failed_mount(&log[*at]).is_some());
+    let lines = starts
+        .take(SHOWN)
+        .flat_map(|at| server_log::message(&log[at..]));
+    lines.map(|line| log_evidence(None, line)).collect()
 }
 
 fn failed_mount(line: &str) -> Option<String> {

@@ -28,6 +28,7 @@ const BYTES: i64 = 16 * 1024;
 const NO_LOG: &str = "unable to retrieve container logs";
 /// The maximum length of a displayed line.
 const WIDTH: usize = 300;
+const ERROR_WIDTH: usize = 1200;
 /// How many lines and bytes of the server's log to read. This covers several hours of a verbose
 /// server.
 const SEARCHED: (i64, i64) = (10_000, 4 << 20);
@@ -47,11 +48,19 @@ impl<C: Clock + 'static> Kube<C> {
         let name = pod.pod.name.as_str();
         // Read much more of the server's log than of another container's, because the server prints
         // hundreds of lines after a panic message.
-        let (container, restarts, size) = match container {
-            None => (CONTAINER, pod.restarts, SEARCHED),
-            Some(other) => (other.name.as_str(), other.restarts, (LINES, BYTES)),
+        let (container, restarts, state, size) = match container {
+            None => (CONTAINER, pod.restarts, &pod.container, SEARCHED),
+            Some(other) => (
+                other.name.as_str(),
+                other.restarts,
+                &other.state,
+                (LINES, BYTES),
+            ),
         };
-        if restarts > 0 {
+        // The restart count is still 0 during the backoff after the first exit.
+        if restarts > 0
+            || matches!(state, workload::ContainerState::Waiting { reason, .. } if reason == "CrashLoopBackOff")
+        {
             let lines = self.lines(name, container, true, size).await;
             log.extend(lines.into_iter().map(|line| format!("previous: {line}")));
         }
@@ -109,7 +118,15 @@ impl<C: Clock + 'static> Kube<C> {
         let log = self.read_log(pod, container, previous, size);
         // Redact before splitting, because a private key spans several lines.
         let log = without_escapes(&redacted(&without_audit_entries(&log.await)));
-        let lines = log.lines().map(|line| one_line(line, WIDTH));
+        // An error names its cause at the end.
+        let width = |line: &str| {
+            if line.contains("error") || line.contains("Error") {
+                ERROR_WIDTH
+            } else {
+                WIDTH
+            }
+        };
+        let lines = log.lines().map(|line| one_line(line, width(line)));
         // Drop empty lines, and the message that the kubelet returns in place of a removed log.
         lines
             .filter(|line| !line.is_empty() && !line.starts_with(NO_LOG))
