@@ -2,7 +2,6 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use futures::{FutureExt as _, future::LocalBoxFuture};
 use http::{Response, StatusCode, header::RETRY_AFTER};
 use hyper::body::Bytes;
 use serde::{Deserialize, de::DeserializeOwned};
@@ -20,7 +19,7 @@ use crate::{
         server_config::Plugin,
         workload::Pod,
     },
-    ports::{Clock, MountProbe, PortError, within},
+    ports::{Clock, PortError, within},
 };
 
 /// The timeout for one request. A rate-limited request is repeated up to `RETRIES` times.
@@ -194,7 +193,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         }
     }
 
-    async fn read_mount(&self, pod: &Pod, path: &str) -> Result<MountState, PortError> {
+    pub(super) async fn read_mount(&self, pod: &Pod, path: &str) -> Result<MountState, PortError> {
         // The namespaces in the path may already be percent-encoded, so undo the double encoding.
         let path = format!("{}?help=1", encoded_path(path).replace("%25", "%"));
         let response = self.read_patiently(pod, &path).await?;
@@ -257,17 +256,6 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             }
             result => result.map(Some),
         }
-    }
-}
-
-impl<T: Transport, J: Jwt, C: Clock> MountProbe for BaoClient<T, J, C> {
-    fn mount_state<'a>(
-        &'a self,
-        pod: &'a Pod,
-        path: &'a str,
-    ) -> LocalBoxFuture<'a, Result<MountState, PortError>> {
-        self.keeping_leader(self.read_mount(pod, path))
-            .boxed_local()
     }
 }
 

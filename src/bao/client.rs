@@ -57,6 +57,8 @@ pub struct BaoClient<T, J, C> {
     /// then not repeated, because each attempt could add a denial to the audit log.
     pub(super) lacks_namespaces: Cell<bool>,
     pub(super) cleanup: Cell<Option<Cleanup>>,
+    /// The seal type that a server last reported.
+    pub(super) seal_type: RefCell<Option<String>>,
 }
 
 impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
@@ -69,6 +71,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             overwrites: Cell::new(false),
             lacks_namespaces: Cell::new(false),
             cleanup: Cell::new(None),
+            seal_type: RefCell::default(),
         }
     }
 
@@ -128,7 +131,9 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
 
     pub(super) async fn seal(&self, pod: &Pod) -> Result<SealBody, PortError> {
         let call = Call::read("sys/seal-status");
-        whole(&self.caller.send(pod, call, None).await?)
+        let body: SealBody = whole(&self.caller.send(pod, call, None).await?)?;
+        self.seal_type.replace(Some(clean(&body.kind)));
+        Ok(body)
     }
 
     /// Adds the unseal progress and the storage type. A failure is ignored, because no safety check
@@ -352,6 +357,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
         at_least: u64,
         progress: &dyn Fn(u64),
     ) -> Result<SnapshotRecord, PortError> {
+        self.check_seal_for_snapshot(leader).await?;
         let partial = snapshot::create(file, self.overwrites.get())?;
         let clock = self.tokens.clock();
         let opened = self.open(leader, Call::read(SNAPSHOT));
@@ -361,7 +367,11 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
             let body = within(clock, snapshot::CHUNK, snapshot::short(chunks)).await?;
             return Err(name_missing_rule(SNAPSHOT, refusal(head.status, &body)));
         }
-        snapshot::save(partial, chunks, at_least, progress, clock).await
+        let saved = snapshot::save(partial, chunks, at_least, progress, clock).await;
+        if saved.is_err() {
+            self.check_seal_for_snapshot(leader).await?;
+        }
+        saved
     }
 
     async fn login(&self, leader: &Pod, paths: &[&str]) -> Result<Login, PortError> {

@@ -17,6 +17,7 @@ mod membership_changes;
 mod noop_entry;
 mod peers;
 mod pod_names;
+mod probes;
 mod repair;
 mod rights;
 mod security;

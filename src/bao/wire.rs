@@ -115,7 +115,7 @@ impl From<HealthBody> for Health {
 #[derive(Deserialize)]
 pub(super) struct SealBody {
     #[serde(rename = "type")]
-    kind: String,
+    pub(super) kind: String,
     t: u32,
     /// The number of unseal or recovery keys.
     #[serde(default)]

@@ -9,9 +9,9 @@ use crate::{
     engine,
     model::{
         assessment::Evidence, backends::NamespaceSeals, dead_servers::Cleanup, fact::Fact,
-        node::NodeView, observation::Observation,
+        node::NodeView, observation::Observation, seal_service::SealTest,
     },
-    ports::{Clock, PortError, within},
+    ports::{Clock, PortError, Probes as _, within},
 };
 
 /// The time limit for reading all OpenBao namespaces. Each costs two requests, and a cluster can
@@ -49,6 +49,18 @@ pub(super) async fn namespace_seals<T: Transport, C: Clock + 'static>(
         seals.gap = read.err().map(|error| error.to_string());
     }
     seals
+}
+
+/// Tests an external seal on the leader. Returns the seal's type and the result.
+pub(super) async fn seal_test<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    observed: &Observation,
+) -> Option<(String, SealTest)> {
+    let leader = cluster_ids::leader_for_token(observed).ok()?;
+    Some((
+        session.nodes.external_seal()?,
+        session.nodes.test_seal(leader).await,
+    ))
 }
 
 /// Reads autopilot's settings for dead server cleanup. Returns `None` if the cluster is not known

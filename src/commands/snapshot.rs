@@ -149,6 +149,8 @@ async fn download<T: Transport, C: Clock + Clone + 'static>(
             "the operator is upgrading the cluster; if it moves the leader now, writes stop until the download ends"
         );
     }
+    // The client tests the seal before the download, if it knows the type.
+    drop(session.ports().nodes.seal_status(leader).await);
     let bar = Transfer::new(screen.is_live(), None);
     let progress = |bytes| bar.reached(bytes);
     let transfer = Box::pin(session.nodes.snapshot(leader, file, index, &progress));

@@ -12,7 +12,9 @@ use crate::{
         facts::{cluster_ids, leadership},
         observed::voters_from_logs::NAMES_MEMBER,
     },
-    model::{assessment::Evidence, node::NodeView, observation::Observation, workload::Pod},
+    model::{
+        assessment::Evidence, node::NodeView, observation::Observation, seal_service, workload::Pod,
+    },
     ports::{BaoNodes, Clock, Workloads},
 };
 
@@ -45,6 +47,7 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     let (reads, indexes) = futures::join!(join_all(reads), join_all(indexes));
     let mut evidence = Evidence {
         reads: reads.into_iter().collect(),
+        external_seal: Box::pin(seal_of_stalled_cluster(ports, observed)).await,
         applied_later: indexes.into_iter().flatten().collect(),
         ..Evidence::default()
     };
@@ -59,6 +62,24 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     evidence.logs = logs.into_iter().collect();
     evidence.member_lists = lists.into_iter().collect();
     evidence
+}
+
+async fn seal_of_stalled_cluster<K, B: BaoNodes, C: Clock>(
+    ports: Ports<'_, K, B, C>,
+    observed: &Observation,
+) -> Option<String> {
+    leadership::stalled(observed)?;
+    let responds = |pod: &&Pod| {
+        observed
+            .node(&pod.pod.name)
+            .is_some_and(|it| it.leader.known().is_some())
+    };
+    let status = ports
+        .nodes
+        .seal_status(observed.candidates_for_leader().find(responds)?)
+        .await
+        .ok()?;
+    status.seal.filter(|it| seal_service::is_external(it))
 }
 
 /// Polls a server's applied index until it changes or `READINGS` is used up, and returns the last

@@ -12,7 +12,7 @@ use crate::{
         safety::cluster_health::is_seen,
     },
     model::{
-        assessment::Problem,
+        assessment::{Problem, ProblemId},
         halt::{Halt, HaltReason, log_evidence},
         halt_cause::HaltCause,
         names::PodName,
@@ -71,7 +71,17 @@ pub(super) async fn evidence<K: Kube, B: BaoNodes, C: Clock>(
     let kube = ports.kube;
     if advice::may_be_explained(halt.reason) {
         let evidence = Box::pin(gather_evidence(ports, observed)).await;
-        if let Some(cause) = advice::explanation(&halt, assess(observed, &evidence)) {
+        let assessment = assess(observed, &evidence);
+        if let Some(stall) = assessment
+            .problems
+            .iter()
+            .find(|it| it.id == ProblemId::SealStalled)
+        {
+            halt.message = format!("{}; {}", halt.message, stall.message);
+            halt.evidence.extend(stall.evidence.iter().cloned());
+            return (halt, HaltedOn::new(observed, Some(HaltCause::Seal)));
+        }
+        if let Some(cause) = advice::explanation(&halt, assessment) {
             halt.message = format!("{}; {}", halt.message, cause.message);
             halt.evidence.extend(cause.evidence.iter().cloned());
             let halted_on = HaltedOn {

@@ -31,6 +31,7 @@ mod progress;
 mod reconcile;
 pub(crate) mod repair;
 mod run_state;
+mod seal;
 mod stop;
 mod stopwatch;
 mod survey;

@@ -21,7 +21,7 @@ use crate::{
         observation::Observation,
         workload::Pod,
     },
-    ports::{BaoNodes, Clock, MountProbe, PortError, Workloads},
+    ports::{BaoNodes, Clock, PortError, Probes, Workloads},
 };
 
 /// How long a new server may take to get the keys of the OpenBao namespaces from the leader. It
@@ -68,7 +68,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// failed (a halt).
     pub(super) async fn with_mounts_compared(
         &self,
-        probe: &dyn MountProbe,
+        probe: &dyn Probes,
         run_state: &mut RunState,
         observed: &Observation,
         decision: Decision,
@@ -97,7 +97,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// the run may continue. Minor differences only cause a warning.
     async fn obstacle(
         &self,
-        probe: Option<&dyn MountProbe>,
+        probe: Option<&dyn Probes>,
         run_state: &mut RunState,
         leader: &Pod,
         pod: &Pod,
@@ -156,7 +156,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
 
     async fn compare(
         &self,
-        probe: Option<&dyn MountProbe>,
+        probe: Option<&dyn Probes>,
         compared: &mut Compared,
         leader: &Pod,
         pod: &Pod,
@@ -213,7 +213,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     /// Searches the logs for mounts that the new server failed to load but the leader did not.
     async fn compare_logs(
         &self,
-        probe: Option<&dyn MountProbe>,
+        probe: Option<&dyn Probes>,
         is_list_complete: bool,
         leader: &Pod,
         pod: &Pod,
@@ -250,7 +250,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
 }
 
 async fn change_of(
-    probe: &dyn MountProbe,
+    probe: &dyn Probes,
     path: &str,
     leader: &Pod,
     pod: &Pod,

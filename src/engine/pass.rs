@@ -30,7 +30,7 @@ use crate::{
         observation::Observation,
         record::RunRecord,
     },
-    ports::{BaoNodes, Clock, Freshness, MountProbe, Workloads},
+    ports::{BaoNodes, Clock, Freshness, Probes, Workloads},
 };
 
 /// How often a waiting run reads from the API server instead of the watch cache, so that a lost
@@ -49,7 +49,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         &mut self,
         run_state: &mut RunState,
         ownership: &Ownership,
-        mounts: Option<&dyn MountProbe>,
+        probes: Option<&dyn Probes>,
         freshness: Freshness,
     ) -> ControlFlow<End, Freshness> {
         let clock = self.ports.clock;
@@ -72,7 +72,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         }
         let mut decision = match self.disowned(ownership) {
             Some(halt) => Decision::Halt(halt),
-            None => self.decide(run_state, mounts, &mut observed).await,
+            None => self.decide(run_state, probes, &mut observed).await,
         };
         if let Decision::Act(action) = &decision
             && self.run.until_no_return
@@ -92,7 +92,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             // The decision used the watch cache or an old observation. Confirm it with a fresh read
             // from the API server.
             let mut fresh = self.observe(run_state, Freshness::Fresh, one_way).await;
-            let again = self.decide(run_state, mounts, &mut fresh).await;
+            let again = self.decide(run_state, probes, &mut fresh).await;
             if matches!(&again, Decision::Act(second) if second == action) {
                 match self.act(run_state, ownership, action.clone(), &fresh).await {
                     Ok(()) => return ControlFlow::Continue(Freshness::Watched),
@@ -222,7 +222,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     async fn decide(
         &self,
         run_state: &mut RunState,
-        mounts: Option<&dyn MountProbe>,
+        probes: Option<&dyn Probes>,
         observed: &mut Observation,
     ) -> Decision {
         run_state.cause = None;
@@ -247,15 +247,20 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             }
         }
         decision = self.with_own_failure(run_state, observed, decision);
-        if let Some(probe) = mounts {
+        if let Some(probe) = probes {
             decision =
                 Box::pin(self.with_mounts_compared(probe, run_state, observed, decision)).await;
         }
         if run_state.verifier.is_some() {
             decision = Box::pin(self.verified(run_state, observed, decision)).await;
         }
+        // Test the seal last, so that the result is recent when the run acts.
+        if let Some(probes) = probes {
+            decision = Box::pin(self.with_seal_tested(probes, run_state, observed, decision)).await;
+        }
         let world = self.world(run_state, observed);
         let warning = hung_step_down::warning(&world, &decision)
+            .filter(|_| run_state.seal.stalled_since.is_none())
             .or_else(|| no_old_leader::warning(&world, &decision));
         if let Some(message) = warning {
             Box::pin(self.warn_once(run_state, message)).await;

@@ -152,6 +152,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             .iter()
             .any(|blocker| matches!(blocker, Blocker::SteppingDown { .. }));
         let slow = steps_down
+            && run_state.seal.stalled_since.is_none()
             && run_state
                 .history
                 .pending_step_down()

@@ -29,7 +29,7 @@ use crate::{
         record::RunRecord,
         record_supplement::SharedSupplement,
     },
-    ports::{BaoNodes, Clock, Freshness, MountProbe, within_or},
+    ports::{BaoNodes, Clock, Freshness, Probes, within_or},
 };
 
 /// One run of an upgrade.
@@ -74,7 +74,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
     pub(crate) async fn run_with(
         mut self,
         verifier: Option<Verifier>,
-        mounts: Option<&dyn MountProbe>,
+        probes: Option<&dyn Probes>,
         cleanup: Option<Cleanup>,
         step_down_timeout: Duration,
         supplement: SharedSupplement,
@@ -115,7 +115,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             Err(end) => end,
             Ok(ownership) => {
                 let end = {
-                    let passes = pin!(self.passes(&mut run_state, &ownership, mounts));
+                    let passes = pin!(self.passes(&mut run_state, &ownership, probes));
                     let keep = pin!(ownership.keep(&kube, clock));
                     let kept = pin!(async {
                         match select(passes, keep).await {
@@ -185,13 +185,13 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         &mut self,
         run_state: &mut RunState,
         ownership: &Ownership,
-        mounts: Option<&dyn MountProbe>,
+        probes: Option<&dyn Probes>,
     ) -> End {
         let mut freshness = Freshness::Fresh;
         let mut number = 0_u64;
         loop {
             number += 1;
-            let pass = self.pass(run_state, ownership, mounts, freshness);
+            let pass = self.pass(run_state, ownership, probes, freshness);
             match pass.instrument(debug_span!("pass", number)).await {
                 ControlFlow::Continue(next) => freshness = next,
                 ControlFlow::Break(end) => return end,

@@ -189,6 +189,9 @@ problems! {
     SeveralClusters "several-clusters" Critical false,
         "The servers report different cluster IDs, usually because a server lost its volume and was initialized again.",
         "Do not delete any volume of the original cluster. If that cluster has a leader, [replace](#replace-a-member) the other servers.";
+    SealStalled "seal-stalled" Critical true,
+        "The elected leader has not finished its setup, which calls the external service of the seal.",
+        "Restore access to the seal's service. Restart no server, because it could not unseal.";
     NoLeader "no-leader" Critical true,
         "No leader has a majority, so writes fail.",
         "Fix the problems of the servers. Do not restart a server that responds.";
@@ -268,6 +271,8 @@ pub(crate) struct Evidence {
     /// For each standby that was behind, its applied index a few seconds later.
     pub(crate) applied_later: BTreeMap<PodName, u64>,
     pub(crate) namespaces: NamespaceSeals,
+    /// The type of an external seal. It is read only if the elected leader does not respond.
+    pub(crate) external_seal: Option<String>,
 }
 
 #[cfg(test)]

@@ -79,6 +79,7 @@ group! { OF_TOKEN:
 group! { OF_SERVERS:
     BAO_UNSEALED = "bao.unsealed",
     BAO_AUTO_UNSEAL = "bao.auto-unseal",
+    BAO_SEAL_SERVICE = "bao.seal-service",
     BAO_NAMESPACE_SEALS = "bao.namespace-seals",
     BAO_TLS = "bao.tls",
     BAO_VERSIONS_UNIFORM = "bao.versions-uniform",

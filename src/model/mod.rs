@@ -60,6 +60,7 @@ pub mod rights;
 pub mod room;
 pub(crate) mod run_kind;
 pub mod sanitize;
+pub(crate) mod seal_service;
 pub mod server_config;
 pub(crate) mod server_details;
 pub mod service;

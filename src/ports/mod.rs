@@ -5,8 +5,8 @@
 mod blue_green;
 mod clock;
 mod error;
-mod mounts;
 mod nodes;
+mod probes;
 pub(crate) mod repair;
 mod verify;
 mod within;
@@ -14,8 +14,8 @@ mod within;
 pub use blue_green::Colours;
 pub use clock::Clock;
 pub use error::{PortError, dry_run_of};
-pub(crate) use mounts::MountProbe;
 pub use nodes::BaoNodes;
+pub(crate) use probes::Probes;
 pub(crate) use verify::{Execution, VerifyCommand};
 pub use within::{of_requests, within, within_or};
 

@@ -125,6 +125,7 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
             evidence,
             servers: session.kubernetes.kube.server_details(),
             cleanup: Box::pin(evidence::cleanup(session, &survey.observed)).await,
+            seal_test: evidence::seal_test(session, &survey.observed).await,
             start_timeout: self.start_timeout,
             versions: self.versions.clone(),
             image_failure_policy: session.kubernetes.kube.image_failure_policy(),

@@ -82,7 +82,15 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         health,
         original_id: id.filter(|_| is_original_known).map(str::to_owned),
     };
-    repair::add_steps(&mut assessment, own);
+    let may_return = |it: &&Server| {
+        it.condition == Some(ProblemId::SealStalled) || context.origin(&it.pod).is_some()
+    };
+    let returning = assessment
+        .servers
+        .iter()
+        .find(may_return)
+        .map(|it| it.pod.clone());
+    repair::add_steps(&mut assessment, own, returning.as_ref());
     assessment
         .problems
         .sort_by_key(|problem| (problem.severity, problem.id));

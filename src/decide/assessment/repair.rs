@@ -14,7 +14,12 @@ use crate::{
 
 /// Adds a `baoctl repair` command to each problem that a repair can solve. If it may be unsafe to
 /// replace the data of a damaged or disconnected server, adds a warning to keep the volume instead.
-pub(super) fn add_steps(assessment: &mut Assessment, observed: &Observation) {
+/// `returning` is a server that only its seal or a plugin keeps from serving.
+pub(super) fn add_steps(
+    assessment: &mut Assessment,
+    observed: &Observation,
+    returning: Option<&PodName>,
+) {
     // Suggest no command during a blue/green upgrade, which creates and removes its own servers. Do
     // the same if the run record is unreadable, because such an upgrade could then be in progress.
     let cluster = observed.cluster.known();
@@ -25,7 +30,11 @@ pub(super) fn add_steps(assessment: &mut Assessment, observed: &Observation) {
             Blocked, CorruptData, Empty, NoLeader, Removed, SeveralClusters, StaleAddress,
         };
         let id = problem.id;
-        if let (NoLeader, Some(cluster), true) =
+        if let (NoLeader, Some(pod)) = (id, returning) {
+            problem.next_steps = vec![NextStep::note(format!(
+                "Fix the problem of {pod} first. It does not mean that data is lost"
+            ))];
+        } else if let (NoLeader, Some(cluster), true) =
             (id, cluster, whole.health.serving < whole.health.quorum)
         {
             problem.next_steps.push(match unreached::possible_quorum(observed) {

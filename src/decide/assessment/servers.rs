@@ -9,6 +9,7 @@ use crate::{
         server_log::{self, Cause},
         unseal,
     },
+    decide::safety::seal::stall_message,
     model::{
         assessment::{Evidence, Problem, ProblemId},
         command::Command,
@@ -47,6 +48,7 @@ fn committed(observed: &Observation) -> Option<u64> {
 pub(crate) fn shows_symptom(pod: &Pod, observed: &Observation, evidence: &Evidence) -> bool {
     let name = &pod.pod.name;
     match observed.node(name).and_then(|node| node.health.known()) {
+        _ if evidence.external_seal.is_some() && leadership::stalled(observed) == Some(pod) => true,
         None => pod_failure::own(pod) == Some(Class::CrashLoop) || pod_failure::has_exited(pod),
         Some(health) if health.sealed => health.initialized && health.keys.is_none(),
         Some(_) => evidence
@@ -64,6 +66,22 @@ pub(super) struct Context<'a> {
 
 impl<'a> Context<'a> {
     pub(super) fn problem(self, name: &PodName) -> Option<Problem> {
+        self.stalled(name).or_else(|| self.by_health(name))
+    }
+
+    fn stalled(self, name: &PodName) -> Option<Problem> {
+        let seal = self.evidence.external_seal.as_ref()?;
+        let pod = leadership::stalled(self.observed).filter(|it| it.pod.name == *name)?;
+        let line = server_log::unfinished_setup(self.log(name))?;
+        let problem = Problem::new(ProblemId::SealStalled, stall_message(pod, seal));
+        Some(
+            problem
+                .evidence([log_evidence(None, line)])
+                .steps(HaltCause::Seal.remedy()),
+        )
+    }
+
+    fn by_health(self, name: &PodName) -> Option<Problem> {
         let node = self.observed.node(name);
         let pod = self.observed.pod(name).filter(|pod| !pod.terminating);
         match (pod, node.and_then(|node| node.health.known())) {

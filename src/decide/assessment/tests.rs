@@ -457,3 +457,40 @@ fn a_server_that_was_removed_while_it_was_sealed_keeps_its_volume() {
         &["repair member"],
     );
 }
+
+#[test]
+fn no_quorum_recovery_is_suggested_while_the_seal_fails() {
+    let suggests_recovery = |case: &Case| {
+        let problems = assess(&case.world.observed, &case.evidence).problems;
+        let mut commands = problems
+            .iter()
+            .flat_map(|it| &it.next_steps)
+            .filter_map(|it| it.command.as_ref());
+        commands.any(|it| it.args.contains(&"quorum".to_owned()))
+    };
+    for (line, expected) in [
+        ("Error configuring seal \"awskms\": AccessDenied", false),
+        ("error initializing storage: invalid database", true),
+    ] {
+        let mut case = Case::healthy();
+        for ordinal in 0..2 {
+            case.crashes(ordinal, vec![line.to_owned()]);
+        }
+        assert_eq!(suggests_recovery(&case), expected, "{line}");
+    }
+
+    let mut case = Case::healthy();
+    for ordinal in 0..2 {
+        *case.world.node(ordinal) = NodeView::unknown("timed out");
+    }
+    case.evidence.external_seal = Some("awskms".to_owned());
+    case.evidence.logs.insert(
+        pod(0),
+        vec!["[INFO] core: post-unseal setup starting".to_owned()],
+    );
+    assert_eq!(
+        assess(&case.world.observed, &case.evidence).problems[0].id,
+        ProblemId::SealStalled
+    );
+    assert!(!suggests_recovery(&case));
+}

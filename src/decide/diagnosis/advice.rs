@@ -112,6 +112,13 @@ impl Halted<'_> {
             HaltCause::Plugin | HaltCause::Seal if is_about_a_start => {
                 steps.extend(self.next_steps(start_timeout));
             }
+            HaltCause::Seal if self.halt.reason == HaltReason::WaitedTooLong => steps.extend([
+                self.to_resume(THEN),
+                waive(
+                    "Only if you know that the new pods can use the seal",
+                    check_id::BAO_SEAL_SERVICE,
+                ),
+            ]),
             HaltCause::Plugin | HaltCause::Seal => steps.push(self.to_resume(THEN)),
             HaltCause::Mount => {
                 steps.push(self.to_resume("When the mounts work, run"));

@@ -203,6 +203,20 @@ pub(crate) fn is_claimed(observed: &Observation) -> bool {
     claimants(observed).next().is_some()
 }
 
+/// The running server that a standby names as leader, if it does not respond and no other leads.
+pub(crate) fn stalled(observed: &Observation) -> Option<&Pod> {
+    let answer = |pod: &Pod| observed.node(&pod.pod.name)?.leader.known();
+    let mut named = observed
+        .candidates_for_leader()
+        .filter_map(|pod| pod_named_by(answer(pod)?, observed));
+    named.find(|pod| {
+        answer(pod).is_none()
+            && !pod.terminating
+            && matches!(pod.container, ContainerState::Running { .. })
+            && !is_claimed(observed)
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

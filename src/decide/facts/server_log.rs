@@ -258,6 +258,15 @@ fn crashed_in_database(trace: &[String]) -> bool {
     first.is_some_and(|call| call.starts_with("go.etcd.io/bbolt"))
 }
 
+/// A server logs this text before it loads its mounts.
+pub(crate) const SETUP: &str = "post-unseal setup starting";
+
+/// The line with which a setup began that has neither completed nor failed.
+pub(crate) fn unfinished_setup(log: &[String]) -> Option<&String> {
+    let last = log.iter().rfind(|it| it.contains("post-unseal setup "));
+    last.filter(|it| it.contains(SETUP))
+}
+
 pub(crate) fn is_setup_failure(cause: &Cause<'_>) -> bool {
     [TOO_OLD_TO_LEAD, AUDIT_SETUP_FAILED, SETUP_FAILED].contains(&cause.what)
 }

@@ -75,6 +75,7 @@ const CATALOG: &[(&str, Scope, &str)] = &[
     (check_id::BAO_ONE_CLUSTER_ID, All, "all servers belong to the same cluster"),
     (check_id::BAO_STANDBY_READS, All, "standbys serve reads, which shows that they can become leader"),
     (check_id::BAO_STANDBY_FORWARDS, All, "a write through each standby reaches the leader"),
+    (check_id::BAO_SEAL_SERVICE, All, "the leader can use the external service of its seal"),
     (check_id::BAO_NAMESPACE_SEALS, All, "no namespace with its own seal needs its key holders after the run"),
     (check_id::RAFT_ONE_LEADER, All, "exactly one server is the leader, and the others agree"),
     (check_id::RAFT_VOTERS_ARE_PODS, All, "every pod is a voter, or a permanent non-voter beside three voters"),

@@ -52,6 +52,7 @@ use crate::model::{
     next_step::NextStep,
     record::RunRecord,
     record_supplement::RecordSupplement,
+    seal_service::SealTest,
     server_details::ServerDetails,
     survey::Survey,
     version_data::VersionData,
@@ -100,6 +101,8 @@ pub(crate) struct Supplement {
     /// Autopilot's settings for removing dead servers. `None` if they were not needed, or the token
     /// may not read them.
     pub(crate) cleanup: Option<Fact<Cleanup>>,
+    /// The type of an external seal, and the result of its test on the leader.
+    pub(crate) seal_test: Option<(String, SealTest)>,
     pub(crate) start_timeout: Duration,
     pub(crate) versions: VersionData,
 }
@@ -120,6 +123,7 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
     services::check(preflight, &mut findings);
     blue_green::check(preflight, &supplement.record, &mut findings);
     nodes::check(preflight, &mut findings);
+    findings.push(seal::service(preflight, supplement.seal_test.as_ref()));
     findings.push(seal::namespaces(preflight, &supplement.evidence.namespaces));
     raft::check(preflight, &supplement.servers, &mut findings);
     findings.push(node_id::check(preflight));
@@ -187,6 +191,7 @@ fn is_waited_for(finding: &Finding) -> bool {
             check_id::RAFT_IN_SYNC,
             check_id::RAFT_VOTERS_ARE_PODS,
             check_id::BAO_UNSEALED,
+            check_id::BAO_SEAL_SERVICE,
         ]),
         Verdict::Pass | Verdict::Warn | Verdict::Ignored | Verdict::Skipped => false,
     }

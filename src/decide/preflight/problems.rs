@@ -13,7 +13,7 @@ use crate::model::{
 const fn check_of(id: ProblemId) -> Option<&'static str> {
     Some(match id {
         ProblemId::SeveralClusters => check_id::BAO_ONE_CLUSTER_ID,
-        ProblemId::NoLeader => check_id::RAFT_ONE_LEADER,
+        ProblemId::NoLeader | ProblemId::SealStalled => check_id::RAFT_ONE_LEADER,
         ProblemId::Blocked | ProblemId::CorruptData | ProblemId::StartFailing => {
             check_id::WORKLOAD_REPLICAS_READY
         }

@@ -11,7 +11,9 @@ use crate::{
         backends::{NamespaceSeal, NamespaceSeals},
         check_id,
         finding::Finding,
+        halt_cause::HaltCause,
         node::NodeView,
+        seal_service::SealTest,
         server_config::{Gap, Plugin, SHAMIR, Server},
         server_details::ServerDetails,
         version_data::{Feature, VersionData},
@@ -56,6 +58,21 @@ pub(super) fn removed(preflight: &Preflight<'_>, data: &VersionData) -> Finding 
             (None, _) => Finding::pass(ID, format!("seal {}", seal.unwrap_or(SHAMIR))),
         }
     })
+}
+
+pub(super) fn service(preflight: &Preflight<'_>, test: Option<&(String, SealTest)>) -> Finding {
+    const ID: &str = check_id::BAO_SEAL_SERVICE;
+    match test {
+        None => Finding::skipped(ID, "no leader reports a seal with an external service"),
+        Some((seal, SealTest::Passed)) if downtime::is_unavoidable(preflight.run) => {
+            Finding::warn(ID, format!("the {seal} seal can encrypt, but only a restart shows that it can decrypt, and no server is spare")).remedy("Check that the new pod may decrypt with the seal's key")
+        }
+        Some((seal, SealTest::Passed)) => Finding::pass(ID, format!("the {seal} seal can encrypt")),
+        Some((seal, SealTest::Inconclusive(why))) => Finding::warn(ID, format!("the {seal} seal cannot be tested, so the leader moves only just after a server has unsealed: {why}")),
+        Some((seal, SealTest::Failed(why))) => Finding::fail(ID, format!("the leader cannot encrypt with its {seal} seal: {why}"))
+            .steps(HaltCause::Seal.remedy())
+            .remedy(format!("If the new pods get working credentials, pass --ignore-check {ID}")),
+    }
 }
 
 /// Checks that the seal's type and key stay the same. Changing the seal is a migration, in which

@@ -10,5 +10,6 @@ pub mod may_disrupt;
 pub(crate) mod mounts;
 pub(crate) mod node_id;
 pub(crate) mod quorum;
+pub(crate) mod seal;
 pub(crate) mod services;
 pub(crate) mod verification;

@@ -7,7 +7,10 @@ use super::verification;
 use crate::{
     decide::{
         Decision,
-        facts::{leadership, server_log},
+        facts::{
+            leadership,
+            server_log::{self, SETUP},
+        },
         safety::gates,
         world::World,
     },
@@ -22,9 +25,6 @@ use crate::{
         workload::Pod,
     },
 };
-
-/// A server logs this text before it loads its mounts.
-const SETUP: &str = "post-unseal setup starting";
 
 /// The old leader and the new servers, if they must be compared before this decision.
 pub(crate) fn to_compare<'a>(

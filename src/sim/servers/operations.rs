@@ -41,6 +41,10 @@ impl Servers {
                 Outcome::quick(self.refuse(node, 403, refusal::DENIED))
             };
         }
+        // This path needs no token (O46).
+        if asked.path == "sys/storage/raft/bootstrap/challenge" && asked.verb == Verb::Update {
+            return Outcome::quick(self.logical(node, json!({ "challenge": "" }), Value::Null));
+        }
         let token = asked
             .token()
             .and_then(|token| self.token(node, token, asked.at));

@@ -13,6 +13,7 @@ mod outages;
 mod own_entries;
 mod recent_operators;
 mod repair;
+mod seal_service;
 mod stale_image;
 mod stuck_waits;
 mod take_over;
