@@ -65,6 +65,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         if let Some(halt) = self.disowned(ownership) {
             return Err(halt);
         }
+        // The timeout can expire while a decision is confirmed. The next pass then stops the run.
+        if self.is_too_late_for(&action) {
+            return Ok(());
+        }
         run_state.wrote = true;
         match ownership.fenced(clock) {
             None => {}
@@ -151,14 +155,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 // Only a forbidden direct request proves that no step-down happened. With a Job,
                 // the error may come from reading the Job, which can still make the leader step
                 // down.
-                let is_denied_step_down = matches!(
-                    (&action, self.step_down, &error),
-                    (
-                        Action::StepDown { .. },
-                        StepDownVia::Direct,
-                        PortError::Forbidden(_)
-                    )
-                );
+                let is_denied_step_down = matches!(action, Action::StepDown { .. })
+                    && self.step_down == StepDownVia::Direct
+                    && matches!(error, PortError::Forbidden(_));
                 if result.is_err() && is_denied_step_down {
                     Box::pin(self.keep_rollback_possible(run_state, ownership)).await?;
                 }

@@ -23,6 +23,7 @@ use crate::{
     event::EventKind,
     model::{
         action::{Action, Hold},
+        blocker::Blocker,
         fact::Fact,
         halt::HaltReason,
         intent::DriverChange,
@@ -80,6 +81,13 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         {
             return Box::pin(self.stop_at_the_door(run_state, ownership)).await;
         }
+        if matches!(&decision, Decision::Act(action) if self.is_too_late_for(action)) {
+            Box::pin(self.leave(run_state, ownership)).await;
+            return ControlFlow::Break(End::Stopped {
+                why: StopReason::TimedOut,
+                safe: false,
+            });
+        }
         // Before evicting a hung leader, observe again without waiting for it: the other servers'
         // responses grew stale while the request to the leader timed out.
         run_state.skips_hung_leader = matches!(&decision, Decision::Act(action)
@@ -119,28 +127,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
                 }
             }
             Decision::Wait { blockers } => {
-                run_state.in_a_row = 0;
-                let world = self.world(run_state, &observed);
-                let recheck = requeue::after(&blockers, &world);
-                let removal = run_state
-                    .cleanup
-                    .and_then(|it| timeouts::until_removal(it, &blockers, &world));
-                let left = timeouts::left(&blockers, &world)
-                    .into_iter()
-                    .chain(removal)
-                    .min();
-                let ends_in_release = requeue::ends_in_release(&blockers, &world);
-                let own = self.own_failure(run_state, &blockers, &observed);
-                let shown = own.as_ref().map_or(&blockers[..], std::slice::from_ref);
-                self.tell_wait(run_state, shown, left).await;
-                self.touch(run_state, ownership, &blockers, &observed).await;
-                self.pause(recheck).await;
-                let since = clock.monotonic().saturating_sub(run_state.last_fresh);
-                return ControlFlow::Continue(if since >= REPOLL || ends_in_release {
-                    Freshness::Fresh
-                } else {
-                    Freshness::Watched
-                });
+                return ControlFlow::Continue(
+                    self.wait(run_state, ownership, &blockers, &observed).await,
+                );
             }
             Decision::Reached(until) => {
                 let why = StopReason::Reached(until);
@@ -156,6 +145,55 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         run_state.cancel_verification();
         let end = Box::pin(self.halt(run_state, ownership, halt, &observed)).await;
         ControlFlow::Break(end)
+    }
+
+    /// Reports the blockers, and waits until they may have cleared. Returns whether the next
+    /// observation may use the watch cache.
+    async fn wait(
+        &self,
+        run_state: &mut RunState,
+        ownership: &Ownership,
+        blockers: &[Blocker],
+        observed: &Observation,
+    ) -> Freshness {
+        run_state.in_a_row = 0;
+        let world = self.world(run_state, observed);
+        let recheck = requeue::after(blockers, &world);
+        let removal = run_state
+            .cleanup
+            .and_then(|it| timeouts::until_removal(it, blockers, &world));
+        let left = timeouts::left(blockers, &world)
+            .into_iter()
+            .chain(removal)
+            .min();
+        let ends_in_release = requeue::ends_in_release(blockers, &world);
+        let own = self.own_failure(run_state, blockers, observed);
+        self.tell_wait(
+            run_state,
+            own.as_ref().map_or(blockers, std::slice::from_ref),
+            left,
+        )
+        .await;
+        self.touch(run_state, ownership, blockers, observed).await;
+        self.pause(recheck).await;
+        let since = self
+            .ports
+            .clock
+            .monotonic()
+            .saturating_sub(run_state.last_fresh);
+        if since >= REPOLL || ends_in_release {
+            Freshness::Fresh
+        } else {
+            Freshness::Watched
+        }
+    }
+
+    /// Whether an action would stop a server after `--timeout`, when nothing watches its return.
+    pub(super) fn is_too_late_for(&self, action: &Action) -> bool {
+        matches!(
+            (action, self.stop.requested()),
+            (Action::Release { .. }, Some((StopReason::TimedOut, _)))
+        )
     }
 
     /// Stops the run as requested, after `leave` has kept the remaining pods from being replaced.

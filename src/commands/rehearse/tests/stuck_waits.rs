@@ -22,3 +22,32 @@ fn a_pod_that_does_not_start_is_not_waited_for() {
         assert!(cluster.record().is_some(), "the run cannot be resumed");
     }
 }
+
+#[test]
+fn no_pod_is_evicted_after_the_timeout_even_past_the_point_of_no_return() {
+    let mut cluster = Cluster::new("name: x\nto: 2.7.2\ncluster: { strategy: chart }");
+    let upgrade = "baoctl upgrade rolling prod -n vault --accept-one-way --allow-no-snapshot";
+    cluster.paste(&format!("{upgrade} --until-point-of-no-return"));
+    let pods = |cluster: &Cluster| {
+        cluster
+            .world
+            .lock()
+            .kubernetes
+            .pods()
+            .into_iter()
+            .map(|it| (it.uid, it.terminating))
+            .collect::<Vec<_>>()
+    };
+    let before = pods(&cluster);
+    cluster.terminated_by = StopReason::TimedOut;
+    // Find the first timeout that expires after the run has committed to the step-down.
+    let has_stepped_down = (1..60).any(|attempt| {
+        cluster.terminate_after = Some(Duration::from_millis(250) * attempt);
+        assert_eq!(cluster.paste(upgrade), Ended::With(ExitCode::TimedOut));
+        cluster.result().leader_moves > 0
+    });
+    assert!(has_stepped_down);
+    assert_eq!(pods(&cluster), before);
+    cluster.terminate_after = None;
+    cluster.assert_resumes("");
+}
