@@ -46,6 +46,7 @@ pub(crate) const WORKLOAD_DOWNTIME: &str = "workload.downtime";
 pub(crate) const WORKLOAD_STORAGE: &str = "workload.storage";
 pub(crate) const CONFIG_CHANGES: &str = "config.changes";
 pub(crate) const CONFIG_SEAL: &str = "config.seal";
+pub(crate) const CONFIG_PLUGINS: &str = "config.plugins";
 pub(crate) const SERVICE_SELECTORS: &str = "service.selectors";
 pub(crate) const SERVICE_NOT_READY_ADDRESSES: &str = "service.not-ready-addresses";
 pub(crate) const BACKUP_SNAPSHOT: &str = "backup.snapshot";

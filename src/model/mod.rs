@@ -47,6 +47,7 @@ pub mod other_container;
 pub mod pause;
 pub mod plan;
 pub mod platform;
+pub(crate) mod plugin_settings;
 pub mod public_service;
 pub mod raft;
 pub mod record;

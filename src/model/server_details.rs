@@ -8,7 +8,7 @@ use std::{
 
 use sha2::{Digest as _, Sha256};
 
-use super::names::PodName;
+use super::{names::PodName, plugin_settings::PluginSettings};
 
 /// The settings of one `Server` that its public type has no fields for.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,6 +34,9 @@ pub(crate) struct ConfigDetails {
     /// Whether there is a `retry_join` stanza.
     pub(crate) joins_itself: bool,
     pub(crate) audit_formats: BTreeSet<String>,
+    pub(crate) plugins: PluginSettings,
+    /// Why OpenBao would reject one of the files.
+    pub(crate) syntax_error: Option<String>,
     /// The longest `http_read_timeout` of the API listeners, if any is known.
     pub(crate) read_timeout: Option<Duration>,
     /// How long the server may fail to respond before its liveness probe can restart it. `None`

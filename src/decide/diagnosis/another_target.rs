@@ -110,8 +110,9 @@ pub(crate) fn with_another_image(run: &RunRecord, cluster: &ClusterRef) -> NextS
 pub(crate) fn back(run: &RunRecord, cluster: &ClusterRef, when: &str) -> NextStep {
     let from = &run.from;
     if is_template_the_users(run) {
-        let description =
-            format!("To roll back{when}, set the template's image back to {from}, then run");
+        let description = format!(
+            "To roll back{when}, set the template's image back to {from} with the configuration that it had, then run"
+        );
         return NextStep::run(description, run.resume_command(cluster));
     }
     // `upgrade rollback` could be refused on a Helm chart cluster, or after a take-over that is not

@@ -66,6 +66,7 @@ const CATALOG: &[(&str, Scope, &str)] = &[
     (check_id::WORKLOAD_STORAGE, All, "the Raft data is on a persistent volume, at the same path in the new pods"),
     (check_id::CONFIG_CHANGES, All, "the new pods get the same settings as the running ones"),
     (check_id::CONFIG_SEAL, All, "the seal's type and key stay the same"),
+    (check_id::CONFIG_PLUGINS, All, "the new and the old version can start with the plugin stanzas"),
     (check_id::SERVICE_SELECTORS, All, "the Services that reach the leader can select the new pods"),
     (check_id::SERVICE_NOT_READY_ADDRESSES, All, "no Service sends clients to sealed pods"),
     (check_id::BAO_UNSEALED, All, "every server responds and is unsealed"),

@@ -18,6 +18,7 @@ mod nodes;
 mod operator;
 mod ownership_marks;
 mod per_pod;
+mod plugin_stanzas;
 mod plugins;
 mod problems;
 mod raft;
@@ -120,6 +121,7 @@ pub(crate) fn check_with(preflight: &Preflight<'_>, supplement: &Supplement) -> 
     findings.push(storage::check(preflight));
     findings.push(config::differences(preflight));
     findings.push(seal::unchanged(preflight, &supplement.servers));
+    findings.push(plugin_stanzas::check(preflight, supplement));
     services::check(preflight, &mut findings);
     blue_green::check(preflight, &supplement.record, &mut findings);
     nodes::check(preflight, &mut findings);

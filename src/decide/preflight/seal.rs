@@ -1,12 +1,15 @@
 //! Whether the new pods can use the cluster's seal.
 
 use super::{
-    Preflight,
+    Preflight, Supplement,
     config::{judge_replaced, unverified},
-    seal_key,
+    plugin_stanzas, seal_key,
 };
 use crate::{
-    decide::{assessment::sealed_namespaces, facts::downtime},
+    decide::{
+        assessment::sealed_namespaces,
+        facts::{downtime, startup},
+    },
     model::{
         backends::{NamespaceSeal, NamespaceSeals},
         check_id,
@@ -16,26 +19,26 @@ use crate::{
         seal_service::SealTest,
         server_config::{Gap, Plugin, SHAMIR, Server},
         server_details::ServerDetails,
-        version_data::{Feature, VersionData},
+        version_data::Feature,
     },
 };
 
 /// A seal that the target no longer includes must be declared as a KMS plugin.
-pub(super) fn removed(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
+pub(super) fn removed(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     const ID: &str = check_id::VERSION_REMOVED_SEAL;
     let to = &preflight.run.target.version;
-    let removed = data.removed(Feature::Seal, &preflight.run.from, to);
+    let removed = supplement
+        .versions
+        .removed(Feature::Seal, &preflight.run.from, to);
     if removed.is_empty() {
         return Finding::pass(ID, "the target version removes no seal type");
     }
     judge_replaced(preflight, ID, |servers| {
         let next = &servers[0].next;
         let seal = servers.iter().find_map(|server| server.next_seal());
-        // Include the disabled seals: the server sets them up too, to migrate from them.
-        let mut used = seal
-            .into_iter()
-            .chain(next.disabled_seals.iter().map(String::as_str));
-        let lost = used.find(|seal| removed.contains(seal) && !next.declares("kms", seal));
+        let lost = servers
+            .iter()
+            .find_map(|it| startup::missing_seal(it, &removed));
         match (lost, &next.gap) {
             (Some(lost), gap) => {
                 let plugin = Plugin::new("kms", lost);
@@ -47,10 +50,7 @@ pub(super) fn removed(preflight: &Preflight<'_>, data: &VersionData) -> Finding 
                         format!("{message}, and baoctl cannot tell if {plugin} is declared: {gap}"),
                     ),
                 };
-                finding.remedy(format!(
-                    "Declare {plugin} in the server configuration. Without it, the server exits \
-                     with `unknown wrapper`"
-                ))
+                finding.steps(plugin_stanzas::declare(preflight, supplement, &plugin))
             }
             (None, Some(gap)) if seal.is_none() || matches!(gap, Gap::Unreadable(_)) => {
                 unverified(preflight, ID, "the seal of the new pods", gap)

@@ -46,6 +46,7 @@ pub(super) fn check(
     findings: &mut Vec<Finding>,
 ) {
     let audit = super::audit::check(preflight, supplement);
+    let seal = seal::removed(preflight, supplement);
     let (data, supplement) = (&supplement.versions, &supplement.record);
     let first = findings.len();
     let run = preflight.run;
@@ -91,7 +92,7 @@ pub(super) fn check(
         None => Finding::pass(check_id::VERSION_KNOWN_BAD_PAIR, "no known problem"),
     });
     findings.push(one_way(preflight, data));
-    findings.push(seal::removed(preflight, data));
+    findings.push(seal);
     findings.push(storage(preflight, data));
     findings.push(plugins::check(preflight, data));
     findings.push(audit);

@@ -98,6 +98,7 @@ pub(super) fn merge(file: &Body, details: &mut ConfigDetails, seal: &mut SealVal
         let value = |(name, _): &(&'static str, _)| Some((*name, text_of(body, name)?));
         seal.0 = SEAL_SETTINGS.iter().filter_map(value).collect();
     }
+    super::plugins::merge(file, &mut details.plugins);
     details.initializes_itself |= labelled(file, "initialize").next().is_some();
     let devices = labelled(file, "audit")
         .flat_map(|(_, paths)| paths.values())

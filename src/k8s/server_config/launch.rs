@@ -105,7 +105,11 @@ impl Description {
     fn parse(&mut self, what: &str, text: &str) {
         match syntax::merge(text, &mut self.config).and_then(|()| syntax::parse(text)) {
             Ok(file) => details::merge(&file, &mut self.details, &mut self.seal),
-            Err(why) => self.lacks(Gap::Unreadable(format!("cannot parse {what}: {why}"))),
+            Err(why) => {
+                let error = format!("cannot parse {what}: {why}");
+                self.details.syntax_error = Some(error.clone());
+                self.lacks(Gap::Unreadable(error));
+            }
         }
     }
 }

@@ -8,6 +8,7 @@ mod environment;
 mod hcl;
 mod launch;
 mod listener_ca;
+mod plugins;
 mod scripts;
 mod sources;
 mod syntax;
@@ -149,7 +150,14 @@ impl<C: Clock + 'static> Kube<C> {
 }
 
 /// Adds the details that come from the pod's spec instead of the configuration files.
-fn with_pod(details: ConfigDetails, server: &Container, spec: Option<&PodSpec>) -> ConfigDetails {
+fn with_pod(
+    mut details: ConfigDetails,
+    server: &Container,
+    spec: Option<&PodSpec>,
+) -> ConfigDetails {
+    if let (Some(directory), Some(spec)) = (&details.plugins.directory, spec) {
+        details.plugins.folder = plugins::folder(directory, server, spec);
+    }
     ConfigDetails {
         liveness_limit: liveness::silence_limit(server),
         scripts: spec.map(scripts::of).unwrap_or_default(),

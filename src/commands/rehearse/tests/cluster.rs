@@ -154,6 +154,15 @@ impl Cluster {
         }
     }
 
+    /// One finding of a dry run.
+    pub(super) fn checked(&mut self, id: &str) -> Finding {
+        self.paste("baoctl upgrade rolling prod -n vault --dry-run");
+        let Some(Document::UpgradePlan(plan)) = self.told.borrow().result.clone() else {
+            panic!("{}", self.report())
+        };
+        plan.findings.into_iter().find(|it| it.id == id).expect(id)
+    }
+
     /// The plan that the last command showed before it ran.
     pub(super) fn shown_plan(&self) -> Plan {
         self.told.borrow().plan.clone().expect("a plan")

@@ -15,18 +15,18 @@ use crate::{
 };
 
 const HALTED: Ended<ExitCode> = Ended::With(ExitCode::Halted);
-const RAFT: &str =
+pub(super) const RAFT: &str =
     "storage \"raft\" {\npath = \"/bao/data\"\nnode_id = \"HOSTNAME\"\n}\nseal \"static\" {}\n";
 
 /// A chart cluster on 2.6.2 whose template already has the new version.
-fn chart(to: &str) -> Cluster {
+pub(super) fn chart(to: &str) -> Cluster {
     Cluster::new(&format!(
         "name: x\nto: {to}\ncluster: {{ strategy: chart }}"
     ))
 }
 
 impl Cluster {
-    fn edit(&self, kind: Kind, name: &str, patch: Value) {
+    pub(super) fn edit(&self, kind: Kind, name: &str, patch: Value) {
         let mut world = self.world.lock();
         let now = world.now();
         assert!(
@@ -37,7 +37,7 @@ impl Cluster {
         world.go_on_alone(now + Duration::from_secs(2));
     }
 
-    fn configure(&self, text: &str) {
+    pub(super) fn configure(&self, text: &str) {
         let data = json!({ "data": { "extraconfig-from-values.hcl": text } });
         self.edit(Kind::ConfigMap, "prod-config", data);
     }

@@ -11,6 +11,7 @@ mod mounts;
 mod operator_role;
 mod outages;
 mod own_entries;
+mod plugin_stanzas;
 mod recent_operators;
 mod repair;
 mod seal_service;

@@ -1,0 +1,127 @@
+//! Predicts whether a version of OpenBao starts with a configuration (`docs/facts/openbao.md` O45).
+
+use crate::model::{
+    observation::Observation,
+    plugin_settings::{Binary, Checksum, Contents, PluginSettings, Stanza},
+    server_config::{Plugin, Server, ServerConfig},
+    server_details::ServerDetails,
+    version::Version,
+};
+
+/// Why a plugin makes the server exit during startup.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct PluginFault {
+    pub(crate) plugin: Plugin,
+    pub(crate) why: String,
+}
+
+/// The seal of a server's next pod that is among the `removed` ones, unless a plugin is declared for it.
+/// Disabled seals count, because the server sets them up to migrate from them.
+pub(crate) fn missing_seal<'a>(server: &'a Server, removed: &[&str]) -> Option<&'a str> {
+    let disabled = server.next.disabled_seals.iter().map(String::as_str);
+    let mut used = server.next_seal().into_iter().chain(disabled);
+    used.find(|seal| removed.contains(seal) && !server.next.declares("kms", seal))
+}
+
+/// The fault of the plugin settings in a server's next pod, if that runs `version`. The prediction
+/// is dropped if the server already runs with the same fault, for example with a cached download.
+pub(crate) fn next_fault(
+    server: &Server,
+    details: &ServerDetails,
+    version: &Version,
+    observed: &Observation,
+) -> Option<PluginFault> {
+    let fault = plugin_fault(&server.next, &details.next.plugins, version)?;
+    let running = || {
+        let settings = &details.running.as_ref()?.plugins;
+        let fault = plugin_fault(
+            server.running.as_ref()?,
+            settings,
+            observed.node(&server.pod)?.version()?,
+        );
+        fault.filter(|_| *settings == details.next.plugins)
+    };
+    (running().as_ref() != Some(&fault)).then_some(fault)
+}
+
+/// Returns `None` if part of the configuration is unknown, because that part can complete the rest.
+pub(crate) fn plugin_fault(
+    config: &ServerConfig,
+    settings: &PluginSettings,
+    version: &Version,
+) -> Option<PluginFault> {
+    let mut stanzas = settings.stanzas.iter().filter(|_| config.gap.is_none());
+    stanzas.find_map(|stanza| {
+        let Plugin { kind, name } = &stanza.plugin;
+        let is_kms = kind == "kms" && version.line() >= (2, 6);
+        let is_seal =
+            is_kms && (config.seal.as_ref() == Some(name) || config.disabled_seals.contains(name));
+        let is_repeated = is_kms
+            && settings
+                .stanzas
+                .iter()
+                .filter(|it| it.plugin == stanza.plugin)
+                .count()
+                > 1;
+        let why = is_repeated
+            .then_some("is declared twice")
+            .or_else(|| of_seal(stanza, settings, version).filter(|_| is_seal))
+            .or_else(|| {
+                of_download(stanza, settings, version)
+                    .filter(|_| is_seal || !settings.tolerates_failed_download)
+            })?;
+        Some(PluginFault {
+            plugin: stanza.plugin.clone(),
+            why: format!("{} {why}", stanza.plugin),
+        })
+    })
+}
+
+fn of_seal(stanza: &Stanza, settings: &PluginSettings, version: &Version) -> Option<&'static str> {
+    let contents = settings.folder.contents;
+    Some(match (stanza.binary, stanza.checksum) {
+        (Binary::Unspecified, _) => "has neither image nor command",
+        _ if settings.directory.is_none() => "needs plugin_directory, which is not set",
+        (_, Checksum::Malformed) => "has a sha256sum that is not 64 hexadecimal digits",
+        (_, Checksum::Missing) if version.line() < (2, 7) => "has no sha256sum",
+        (Binary::Command, _) if contents == Contents::Nothing => {
+            "runs a command in plugin_directory, but nothing puts a file in that emptyDir"
+        }
+        (Binary::Image { .. }, _) if !settings.downloads && contents != Contents::Prepared => {
+            "has an image, but plugin_auto_download is not true"
+        }
+        _ => return None,
+    })
+}
+
+fn of_download(
+    stanza: &Stanza,
+    settings: &PluginSettings,
+    version: &Version,
+) -> Option<&'static str> {
+    let Binary::Image {
+        is_tagged,
+        has_binary_name,
+    } = stanza.binary
+    else {
+        return None;
+    };
+    let is_complete = !is_tagged
+        && has_binary_name
+        && stanza.version.is_some()
+        && stanza.checksum == Checksum::Valid;
+    Some(match version.line() {
+        _ if !settings.downloads || settings.directory.is_none() => return None,
+        _ if settings.folder.is_read_only && settings.folder.contents != Contents::Prepared => {
+            "must be downloaded, but plugin_directory is read-only"
+        }
+        _ if stanza.checksum == Checksum::Malformed => {
+            "has a sha256sum that is not 64 hexadecimal digits"
+        }
+        line if line < (2, 6) && stanza.plugin.kind == "kms" => "needs OpenBao 2.6 or later",
+        line if line < (2, 7) && !is_complete => {
+            "needs version, binary_name, sha256sum and an image without a tag"
+        }
+        _ => return None,
+    })
+}

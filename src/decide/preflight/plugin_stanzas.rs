@@ -1,0 +1,125 @@
+//! Whether the new and the old version start with the plugin settings of the new pods.
+
+use super::{Preflight, Supplement, config::judge_replaced};
+use crate::{
+    decide::{
+        facts::{plugin_advice, startup},
+        safety::irreversible,
+    },
+    model::{
+        check_id,
+        finding::Finding,
+        next_step::NextStep,
+        plugin_settings::{Binary, Contents, PluginSettings},
+        server_config::{Plugin, Server},
+        server_details::ServerDetails,
+    },
+};
+
+const ID: &str = check_id::CONFIG_PLUGINS;
+
+pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
+    let (run, observed) = (preflight.run, &preflight.survey.observed);
+    let to = &run.target.version;
+    if supplement
+        .servers
+        .iter()
+        .all(|it| it.next.plugins.stanzas.is_empty())
+    {
+        return Finding::skipped(ID, "no plugin stanza was found");
+    }
+    judge_replaced(preflight, ID, |servers| {
+        let pairs = || {
+            servers.iter().filter_map(|server| {
+                Some((
+                    *server,
+                    supplement.servers.iter().find(|it| it.pod == server.pod)?,
+                ))
+            })
+        };
+        if let Some(fault) =
+            pairs().find_map(|(server, details)| startup::next_fault(server, details, to, observed))
+        {
+            return Finding::fail(ID, format!("{to} cannot start: {}", fault.why)).steps(declare(
+                preflight,
+                supplement,
+                &fault.plugin,
+            ));
+        }
+        pairs()
+            .find_map(|(server, details)| warning(preflight, supplement, server, details))
+            .unwrap_or_else(|| {
+                Finding::pass(
+                    ID,
+                    "the stanzas are complete; only a server can verify the binaries",
+                )
+            })
+    })
+}
+
+fn warning(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    server: &Server,
+    details: &ServerDetails,
+) -> Option<Finding> {
+    let (run, observed, next) = (
+        preflight.run,
+        &preflight.survey.observed,
+        &details.next.plugins,
+    );
+    if let Some(gap) = &server.next.gap {
+        return Some(Finding::warn(
+            ID,
+            format!("cannot verify the plugin settings: {gap}"),
+        ));
+    }
+    let can_roll_back = irreversible::shut_by(&run.from, run, observed).is_none();
+    if let Some(fault) =
+        startup::next_fault(server, details, &run.from, observed).filter(|_| can_roll_back)
+    {
+        let message = format!(
+            "{} cannot start with the new configuration: {}. An old pod stays down if its container restarts, and a rollback must also revert the configuration",
+            run.from, fault.why
+        );
+        return Some(Finding::warn(ID, message).steps(declare(
+            preflight,
+            supplement,
+            &fault.plugin,
+        )));
+    }
+    let is_new = details
+        .running
+        .as_ref()
+        .is_none_or(|it| it.plugins != *next);
+    let downloads = next.downloads
+        && next
+            .stanzas
+            .iter()
+            .any(|it| matches!(it.binary, Binary::Image { .. }));
+    let directory = next
+        .directory
+        .as_ref()
+        .filter(|_| is_new && downloads && next.folder.contents == Contents::Image)?;
+    Some(Finding::warn(ID, format!("no volume is mounted at {directory}, so the server exits unless its image lets it download plugins there")).remedy(format!("Mount a writable volume at {directory}")))
+}
+
+pub(super) fn next_settings(supplement: &Supplement) -> PluginSettings {
+    supplement
+        .servers
+        .first()
+        .map(|it| it.next.plugins.clone())
+        .unwrap_or_default()
+}
+
+pub(super) fn declare(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    plugin: &Plugin,
+) -> Vec<NextStep> {
+    plugin_advice::declare(
+        plugin,
+        &next_settings(supplement),
+        preflight.run.kind().is_on_chart(),
+    )
+}
