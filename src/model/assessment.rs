@@ -216,6 +216,9 @@ problems! {
     CannotLead "cannot-lead" Error false,
         "A standby is Ready, but its setup failed, so it would not become active if elected.",
         "Fix the error in its log, then restart the pod.";
+    TemplateCannotStart "template-cannot-start" Error false,
+        "On a chart cluster, a server would exit if its pod were recreated from the current template.",
+        "Correct or revert the Helm values. Restart no pod until then.";
     StartFailing "start-failing" Error true,
         "A pod or its server does not start.",
         "Fix the cause that the evidence shows.";

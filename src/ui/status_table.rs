@@ -224,7 +224,7 @@ fn followed(template: &TemplateStatus) -> (Tone, String) {
     let what = if template.rolls_by_itself {
         "Kubernetes replaces these pods automatically, without stepping the leader down first"
     } else {
-        "these pods are not replaced automatically, but any restart upgrades them"
+        "these pods are not replaced automatically, but a recreated pod gets that template"
     };
     let behind = behind.join(", ");
     (

@@ -9,7 +9,7 @@ use crate::{
     commands::connect::session::KubeSession,
     model::{
         check_id, command::Command, finding::Finding, names::PodName, next_step::NextStep,
-        observation::Observation,
+        observation::Observation, server_config::Server,
     },
     ports::{Clock, Inspection, Workloads as _},
 };
@@ -22,6 +22,18 @@ pub(crate) struct OutdatedConfig {
     pub(crate) restart: NextStep,
 }
 
+/// Reads the configuration of a chart cluster's servers, without running a command in a pod.
+pub(crate) async fn chart_servers<C: Clock + Clone + 'static>(
+    kubernetes: &KubeSession<C>,
+    observed: &Observation,
+) -> Option<Vec<Server>> {
+    let cluster = observed.cluster.known().filter(|it| it.chart.is_some())?;
+    let kube = kubernetes.with_deadlines();
+    kube.servers(cluster, observed.voters.known()?, Inspection::Objects)
+        .await
+        .ok()
+}
+
 impl OutdatedConfig {
     /// Finds the pods with an outdated configuration. Returns `None` if there are none, if any pod
     /// does not match the current pod template, or if the configuration cannot be read.
@@ -29,7 +41,11 @@ impl OutdatedConfig {
         kubernetes: &KubeSession<C>,
         observed: &Observation,
     ) -> Option<Self> {
-        let cluster = observed.cluster.known().filter(|it| it.chart.is_some())?;
+        Self::among(chart_servers(kubernetes, observed).await?, observed)
+    }
+
+    pub(crate) fn among(mut servers: Vec<Server>, observed: &Observation) -> Option<Self> {
+        let cluster = observed.cluster.known()?;
         let voters = observed.voters.known()?;
         if voters
             .pods
@@ -38,11 +54,6 @@ impl OutdatedConfig {
         {
             return None;
         }
-        let kube = kubernetes.with_deadlines();
-        let mut servers = kube
-            .servers(cluster, voters, Inspection::Objects)
-            .await
-            .ok()?;
         servers.retain(|server| !server.changed_since_start.is_empty());
         let on = &cluster.reference;
         (!servers.is_empty()).then(|| Self {

@@ -14,7 +14,7 @@ use super::{
     },
     output::carried_flags::CarriedFlags,
     platform::Conventions,
-    preflight::outdated_config::OutdatedConfig,
+    preflight::outdated_config::{OutdatedConfig, chart_servers},
     process::signals,
     shown,
 };
@@ -26,7 +26,7 @@ use crate::{
         target::TargetArgs,
     },
     decide::{
-        assessment::assess,
+        assessment::{assess, template_problem},
         diagnosis::login_advice,
         facts::{absence::nobody_answers, image_version, leadership, storage_type, versions},
         operator::{migration, safe_to_unpause::replaced_by_unpausing},
@@ -183,22 +183,19 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     let (observed, lease) = futures::join!(observed(session), kube.lease());
     let (holder, silent_driver) = driver(lease.into(), session.kubernetes.clock.wall());
     let evidence = super::evidence::gather(session, &observed).await;
-    let assessment = assess(&observed, &evidence);
+    let mut assessment = assess(&observed, &evidence);
+    let servers = Box::pin(chart_servers(&session.kubernetes, &observed))
+        .await
+        .unwrap_or_default();
+    let details = session.kubernetes.kube.server_details();
+    assessment
+        .problems
+        .extend(template_problem(&observed, &servers, &details));
+    assessment.problems.sort_by_key(|it| (it.severity, it.id));
     let mut status = UpgradeStatus::of(&observed, &holder, assessment.health.clone());
     status.correct_pods(&assessment);
     status.silent_driver = silent_driver;
-    // If no responding voter runs the recorded `current_version`, report the oldest version that a
-    // voter does run. Skip this during an upgrade, because `current_version` is then the version
-    // that the upgrade started from.
-    let named = status.current_version.as_deref().unwrap_or_default();
-    let mut reported = image_version::of_responding_voters(&observed);
-    if let Some(running) = reported.clone().min()
-        && status.run.is_none()
-        && status.operator_upgrade.is_none()
-        && !reported.any(|version| versions::is(named, version))
-    {
-        status.current_version = Some(running.to_string());
-    }
+    correct_version(&mut status, &observed);
     if let Some(why) = unread {
         status.refuse(format!(
             "the OpenBaoCluster could not be read, so its pods were found by name: {why}"
@@ -252,7 +249,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
         status.without_raft(storage);
     } else if let Some(template) = status.template.as_mut().filter(|_| status.run.is_none()) {
         template.downgrades_from = image_version::downgraded_from(&observed);
-        if let Some(outdated) = OutdatedConfig::find(&session.kubernetes, &observed).await {
+        if let Some(outdated) = OutdatedConfig::among(servers, &observed) {
             template.outdated_config = outdated.pods;
             // Suggest the restart only for a healthy cluster. A restart can make an unhealthy
             // cluster worse.
@@ -282,6 +279,21 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
         status,
         assessment,
         holder,
+    }
+}
+
+/// If no responding voter runs the recorded `current_version`, report the oldest version that a
+/// voter does run. Skip this during an upgrade, because `current_version` is then the version
+/// that the upgrade started from.
+fn correct_version(status: &mut UpgradeStatus, observed: &Observation) {
+    let named = status.current_version.as_deref().unwrap_or_default();
+    let mut reported = image_version::of_responding_voters(observed);
+    if let Some(running) = reported.clone().min()
+        && status.run.is_none()
+        && status.operator_upgrade.is_none()
+        && !reported.any(|version| versions::is(named, version))
+    {
+        status.current_version = Some(running.to_string());
     }
 }
 

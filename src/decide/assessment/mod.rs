@@ -3,6 +3,7 @@
 mod clusters;
 mod repair;
 mod servers;
+mod template;
 #[cfg(test)]
 mod tests;
 
@@ -11,6 +12,7 @@ pub(crate) use self::{
     clusters::without,
     repair::has_data_of,
     servers::{lagging, shows_symptom},
+    template::template_problem,
 };
 use super::{
     facts::{cluster_ids, storage_type},

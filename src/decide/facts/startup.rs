@@ -1,11 +1,13 @@
 //! Predicts whether a version of OpenBao starts with a configuration (`docs/facts/openbao.md` O45).
 
 use crate::model::{
+    node::NodeView,
     observation::Observation,
     plugin_settings::{Binary, Checksum, Contents, PluginSettings, Stanza},
     server_config::{Plugin, Server, ServerConfig},
     server_details::ServerDetails,
     version::Version,
+    version_data::{Feature, VersionData},
 };
 
 /// Why a plugin makes the server exit during startup.
@@ -42,6 +44,41 @@ pub(crate) fn next_fault(
         fault.filter(|_| *settings == details.next.plugins)
     };
     (running().as_ref() != Some(&fault)).then_some(fault)
+}
+
+/// Why a pod from the template would not start with `version`.
+pub(crate) fn template_fault(
+    server: &Server,
+    details: &ServerDetails,
+    version: &Version,
+    observed: &Observation,
+) -> Option<(String, Option<Plugin>)> {
+    if server.next.gap.is_some() {
+        return Some((details.next.syntax_error.clone()?, None));
+    }
+    let removed = |kind| VersionData::built_in().removed(kind, &Version::new(0, 0, 0), version);
+    // A custom build can still include the seal.
+    let is_proven = observed.node(&server.pod).and_then(NodeView::version) == Some(version)
+        && server.running.as_ref() == Some(&server.next);
+    if let Some(seal) = missing_seal(server, &removed(Feature::Seal)).filter(|_| !is_proven) {
+        let plugin = Plugin::new("kms", seal);
+        return Some((
+            format!("{version} does not include the {seal} seal, and no {plugin} is declared"),
+            Some(plugin),
+        ));
+    }
+    if let Some(storage) = server
+        .next
+        .storage
+        .as_deref()
+        .filter(|it| removed(Feature::Storage).contains(it) && !is_proven)
+    {
+        return Some((
+            format!("{version} does not include {storage} storage"),
+            None,
+        ));
+    }
+    next_fault(server, details, version, observed).map(|it| (it.why, Some(it.plugin)))
 }
 
 /// Returns `None` if part of the configuration is unknown, because that part can complete the rest.

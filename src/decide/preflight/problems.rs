@@ -28,7 +28,9 @@ const fn check_of(id: ProblemId) -> Option<&'static str> {
         ProblemId::NotReplicating => check_id::RAFT_IN_SYNC,
         ProblemId::VoterWithoutPod => check_id::RAFT_NO_STRANGERS,
         // The existing findings already describe these problems, so there is nothing to add.
-        ProblemId::Unavailable | ProblemId::NamespaceSealed => return None,
+        ProblemId::Unavailable | ProblemId::TemplateCannotStart | ProblemId::NamespaceSealed => {
+            return None;
+        }
     })
 }
 

@@ -175,6 +175,10 @@ impl Cluster {
 
     /// The same, with the token of an earlier call, as in the health checks of a fleet.
     pub(super) fn status_with(&mut self, token: &mut Option<UnrevokedToken>) -> UpgradeStatus {
+        self.status_report(token).status
+    }
+
+    pub(super) fn status_report(&mut self, token: &mut Option<UnrevokedToken>) -> status::Report {
         let words = ["baoctl", "resume", "prod"].map(OsString::from);
         let cli = Cli::of(&words).expect("a command line");
         let look = async {
@@ -182,7 +186,7 @@ impl Cluster {
             let session = open_session(&self.world, &self.scenario, &request).await;
             let session = session.expect("the cluster");
             let look = Box::pin(status::observe(&session, None));
-            session.reusing_token(token, look).await.status
+            session.reusing_token(token, look).await
         };
         match self.executor.play(Box::pin(look)) {
             Ended::With(status) => status,

@@ -49,6 +49,13 @@ fn configure(cluster: &Cluster, more: &str) {
         .configure(&(RAFT.replace("static", "awskms") + &more.replace("SHA256", &"ab".repeat(32))));
 }
 
+fn has_problem(cluster: &mut Cluster) -> bool {
+    let problems = cluster.status_report(&mut None).assessment.problems;
+    problems
+        .iter()
+        .any(|it| it.id.name() == "template-cannot-start")
+}
+
 #[test]
 fn a_stanza_fails_if_the_new_version_cannot_start_and_warns_if_the_old_one_cannot() {
     const COMMAND: &str = r#"command = "kms" version = "v1.0.0" sha256sum = "SHA256""#;
@@ -73,6 +80,7 @@ fn a_stanza_fails_if_the_new_version_cannot_start_and_warns_if_the_old_one_canno
         configure(&cluster, &more);
         let finding = cluster.checked("config.plugins");
         assert_eq!(finding.verdict, verdict, "{more}: {finding:?}");
+        assert_eq!(has_problem(&mut cluster), verdict == Fail, "{more}");
     }
 }
 
@@ -81,6 +89,7 @@ fn the_printed_stanza_passes_the_checks() {
     let mut cluster = with_volumes();
     for existing in ["", "plugin_directory = \"/ro\""] {
         configure(&cluster, existing);
+        assert!(has_problem(&mut cluster));
         let steps = cluster.checked("version.removed-seal").next_steps;
         configure(&cluster, &steps[1].description);
         for id in ["version.removed-seal", "config.plugins"] {

@@ -1,0 +1,46 @@
+//! Assesses the pod template of a Helm chart cluster.
+
+use crate::{
+    decide::facts::{image_version, plugin_advice, startup},
+    model::{
+        assessment::{Problem, ProblemId},
+        command::Command,
+        next_step::NextStep,
+        observation::Observation,
+        server_config::Server,
+        server_details::ServerDetails,
+    },
+};
+
+/// The problem of a template whose pods would not start. `servers` and `details` have the same order.
+pub(crate) fn template_problem(
+    observed: &Observation,
+    servers: &[Server],
+    details: &[ServerDetails],
+) -> Option<Problem> {
+    let (cluster, image) = (
+        observed.cluster.known()?,
+        observed.voters.known()?.image.as_deref()?,
+    );
+    let version = image_version::by_server(image, observed)
+        .cloned()
+        .or_else(|| image_version::by_tag(image, observed))?;
+    servers.iter().zip(details).find_map(|(server, details)| {
+        let (why, plugin) = startup::template_fault(server, details, &version, observed)?;
+        let stanza = plugin
+            .iter()
+            .flat_map(|it| plugin_advice::declare(it, &details.next.plugins, true));
+        let check = Command::baoctl("preflight", &cluster.reference);
+        Some(
+            Problem::new(
+                ProblemId::TemplateCannotStart,
+                format!("a recreated pod would not start: {why}"),
+            )
+            .steps([NextStep::note(
+                "Restart no pod until you have corrected or reverted the Helm values",
+            )])
+            .steps(stanza)
+            .steps([NextStep::run("To check the rest of the change", check)]),
+        )
+    })
+}
