@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     model::{
-        backends::{Backend, Backends, MountState, NamespaceSeal},
+        backends::{Backend, Backends, MountDetails, MountState, NamespaceSeal},
         server_config::Plugin,
         workload::Pod,
     },
@@ -41,6 +41,8 @@ struct MountBody {
     /// Only external plugins have a checksum.
     #[serde(default)]
     running_sha256: String,
+    #[serde(default)]
+    plugin_version: String,
 }
 
 #[derive(Deserialize)]
@@ -64,11 +66,14 @@ struct CatalogEntry {
     version: String,
     #[serde(default)]
     builtin: bool,
+    #[serde(default)]
+    declarative: bool,
 }
 
 impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
     pub(super) async fn read_backends(&self, leader: &Pod) -> Result<Backends, PortError> {
         let mut found = Backends::default();
+        self.backend_details.take();
         let mut namespaces = vec![String::new()];
         while let Some(namespace) = namespaces.pop() {
             match self.read_namespace(leader, &namespace, &mut found).await {
@@ -89,12 +94,17 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             let catalog = self.read_if_allowed(leader, ("", "sys/plugins/catalog"), &mut found);
             let catalog: Option<Catalog> = catalog.await?;
             let entries = catalog.into_iter().flat_map(|catalog| catalog.detailed);
-            let external = entries.filter(|entry| !entry.builtin);
-            let plugin =
-                |entry: &CatalogEntry| Plugin::new(&clean(&entry.kind), &clean(&entry.name));
-            found.registered = external
-                .map(|it| (plugin(&it), clean(&it.version)))
-                .collect();
+            for entry in entries.filter(|entry| !entry.builtin) {
+                let plugin = (
+                    Plugin::new(&clean(&entry.kind), &clean(&entry.name)),
+                    clean(&entry.version),
+                );
+                self.backend_details
+                    .borrow_mut()
+                    .declared
+                    .extend(entry.declarative.then(|| plugin.clone()));
+                found.registered.push(plugin);
+            }
         }
         Ok(found)
     }
@@ -110,12 +120,26 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             let mounts: Option<BTreeMap<String, MountBody>> = self
                 .read_if_allowed(leader, (namespace, path), found)
                 .await?;
-            let mounts = mounts.into_iter().flatten().map(|(path, mount)| Backend {
-                path: clean(&format!("{namespace}{prefix}{path}")),
-                plugin: Plugin::new(kind, &clean(&mount.kind)),
-                external: !mount.running_sha256.is_empty(),
-            });
-            found.mounted.extend(mounts);
+            for (within, mount) in mounts.into_iter().flatten() {
+                let path = clean(&format!("{namespace}{prefix}{within}"));
+                let details = MountDetails {
+                    namespace: clean(
+                        &percent_encoding::percent_decode_str(namespace).decode_utf8_lossy(),
+                    ),
+                    path: clean(&within),
+                    version: Some(clean(&mount.plugin_version))
+                        .filter(|it| !it.is_empty() && !it.contains("+builtin")),
+                };
+                self.backend_details
+                    .borrow_mut()
+                    .mounts
+                    .insert(path.clone(), details);
+                found.mounted.push(Backend {
+                    path,
+                    plugin: Plugin::new(kind, &clean(&mount.kind)),
+                    external: !mount.running_sha256.is_empty(),
+                });
+            }
         }
         let list = self.read_if_allowed(leader, (namespace, NAMESPACES), found);
         let children = match list.await {

@@ -23,7 +23,7 @@ use crate::{
         wire::{Errors, HealthBody, LeaderBody, SealBody, clean, parse},
     },
     model::{
-        backends::Backends,
+        backends::{BackendDetails, Backends},
         certificate::ServerCertificate,
         connection_failure::ConnectionFailure,
         dead_servers::Cleanup,
@@ -57,6 +57,7 @@ pub struct BaoClient<T, J, C> {
     /// then not repeated, because each attempt could add a denial to the audit log.
     pub(super) lacks_namespaces: Cell<bool>,
     pub(super) cleanup: Cell<Option<Cleanup>>,
+    pub(super) backend_details: RefCell<BackendDetails>,
     /// The seal type that a server last reported.
     pub(super) seal_type: RefCell<Option<String>>,
 }
@@ -71,6 +72,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             overwrites: Cell::new(false),
             lacks_namespaces: Cell::new(false),
             cleanup: Cell::new(None),
+            backend_details: RefCell::default(),
             seal_type: RefCell::default(),
         }
     }

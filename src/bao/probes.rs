@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{
     model::{
-        backends::MountState,
+        backends::{BackendDetails, MountState},
         seal_service::{self, SealTest},
         workload::Pod,
     },
@@ -30,6 +30,10 @@ impl<T: Transport, J: Jwt, C: Clock> Probes for BaoClient<T, J, C> {
     ) -> LocalBoxFuture<'a, Result<MountState, PortError>> {
         self.keeping_leader(self.read_mount(pod, path))
             .boxed_local()
+    }
+
+    fn backend_details(&self) -> BackendDetails {
+        self.backend_details.borrow().clone()
     }
 
     fn external_seal(&self) -> Option<String> {

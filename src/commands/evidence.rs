@@ -8,10 +8,16 @@ use crate::{
     decide::facts::cluster_ids,
     engine,
     model::{
-        assessment::Evidence, backends::NamespaceSeals, dead_servers::Cleanup, fact::Fact,
-        node::NodeView, observation::Observation, seal_service::SealTest,
+        assessment::Evidence,
+        backends::{Backends, NamespaceSeals},
+        dead_servers::Cleanup,
+        fact::Fact,
+        node::NodeView,
+        observation::Observation,
+        seal_service::SealTest,
+        survey::Survey,
     },
-    ports::{Clock, PortError, Probes as _, within},
+    ports::{BaoNodes as _, Clock, PortError, Probes as _, within},
 };
 
 /// The time limit for reading all OpenBao namespaces. Each costs two requests, and a cluster can
@@ -49,6 +55,21 @@ pub(super) async fn namespace_seals<T: Transport, C: Clock + 'static>(
         seals.gap = read.err().map(|error| error.to_string());
     }
     seals
+}
+
+/// Reads the mounts if the servers can have external plugins, which a new configuration can remove.
+pub(super) async fn plugin_mounts<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    survey: &Survey,
+) -> Option<Fact<Backends>> {
+    let details = session.kubernetes.kube.server_details();
+    let mut configs = details
+        .iter()
+        .flat_map(|it| it.running.iter().chain([&it.next]));
+    configs.find(|it| it.plugins.directory.is_some())?;
+    survey.login.known().filter(|it| !it.is_root())?;
+    let leader = cluster_ids::leader_for_token(&survey.observed).ok()?;
+    Some(session.ports().nodes.backends(leader).await.into())
 }
 
 /// Tests an external seal on the leader. Returns the seal's type and the result.

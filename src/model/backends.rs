@@ -1,5 +1,7 @@
 //! The auth methods and secrets engines that a cluster has mounted.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use super::server_config::Plugin;
@@ -35,6 +37,26 @@ pub struct Backend {
     pub plugin: Plugin,
     /// Whether it runs an external plugin rather than the built-in one.
     pub external: bool,
+}
+
+/// The properties of a mount that the public [`Backend`] has no fields for.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct MountDetails {
+    /// Empty for the root namespace.
+    pub(crate) namespace: String,
+    /// The path within the namespace, without `auth/`.
+    pub(crate) path: String,
+    /// The plugin version that the mount was enabled or tuned with, if any.
+    pub(crate) version: Option<String>,
+}
+
+/// What was read together with [`Backends`].
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct BackendDetails {
+    /// By `Backend::path`.
+    pub(crate) mounts: BTreeMap<String, MountDetails>,
+    /// The catalog entries that a leader registered from its stanzas, each with its version.
+    pub(crate) declared: Vec<(Plugin, String)>,
 }
 
 /// The state of a mount on one server, determined by requesting `<mount>/?help=1`

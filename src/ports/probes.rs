@@ -3,7 +3,11 @@
 use futures::future::LocalBoxFuture;
 
 use super::PortError;
-use crate::model::{backends::MountState, seal_service::SealTest, workload::Pod};
+use crate::model::{
+    backends::{BackendDetails, MountState},
+    seal_service::SealTest,
+    workload::Pod,
+};
 
 /// Tests parts of one server. This is separate from `BaoNodes`, which is public and cannot use
 /// crate-private types.
@@ -15,6 +19,9 @@ pub(crate) trait Probes {
         pod: &'a Pod,
         path: &'a str,
     ) -> LocalBoxFuture<'a, Result<MountState, PortError>>;
+
+    /// What the last call to `BaoNodes::backends` read besides its result.
+    fn backend_details(&self) -> BackendDetails;
 
     /// The type of the seal, if a server has reported one that uses an external service.
     fn external_seal(&self) -> Option<String>;

@@ -19,7 +19,7 @@ use crate::{
         fact::Fact, finding::Finding, intent::Intent, observation::Observation, record::RunRecord,
         run_kind::RunKind, survey::Survey, version_data::VersionData,
     },
-    ports::{Clock, Freshness, PortError},
+    ports::{Clock, Freshness, PortError, Probes as _},
 };
 
 /// The preflight checks of one run. `preflight` and `upgrade` both use them.
@@ -60,6 +60,9 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
         loop {
             let survey = engine::survey(session.ports(), observed, record, &session.access);
             let mut survey = Box::pin(survey).await;
+            if survey.backends.is_none() {
+                survey.backends = Box::pin(evidence::plugin_mounts(session, &survey)).await;
+            }
             if let Err(error) =
                 Box::pin(complete_supplement(session, record, &survey.observed)).await
             {
@@ -124,6 +127,7 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
         let supplement = Supplement {
             evidence,
             servers: session.kubernetes.kube.server_details(),
+            backends: session.nodes.backend_details(),
             cleanup: Box::pin(evidence::cleanup(session, &survey.observed)).await,
             seal_test: evidence::seal_test(session, &survey.observed).await,
             start_timeout: self.start_timeout,

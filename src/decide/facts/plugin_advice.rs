@@ -1,9 +1,12 @@
-//! The configuration that installs a plugin, in the form that both 2.6 and 2.7 accept.
+//! How to install a plugin in the form that both 2.6 and 2.7 accept, and move a mount to it.
 
 use crate::model::{
+    backends::{Backend, BackendDetails, Backends},
+    command::Command,
     next_step::NextStep,
     plugin_settings::{Contents, PluginSettings},
     server_config::Plugin,
+    version::Version,
 };
 
 const DIRECTORY: &str = "/openbao/plugins";
@@ -74,4 +77,43 @@ pub(crate) fn declare(plugin: &Plugin, settings: &PluginSettings, is_chart: bool
         steps.push(format!("Add {{name: plugins, emptyDir: {{}}}} to server.volumes, and {{name: plugins, mountPath: {directory}}} to server.volumeMounts"));
     }
     steps.into_iter().map(NextStep::note).collect()
+}
+
+/// The commands that move a mount to a version of its plugin that is in the catalog.
+pub(crate) fn switch(mount: &Backend, details: &BackendDetails, version: &str) -> [NextStep; 2] {
+    let found = details.mounts.get(&mount.path);
+    let path = found.map_or(&mount.path, |it| &it.path);
+    let namespace = found
+        .filter(|it| !it.namespace.is_empty())
+        .map(|it| format!("-namespace={}", it.namespace));
+    let bao = |words| Command::new("bao", words).args(&namespace);
+    let tune = bao(if mount.plugin.kind == "auth" {
+        "auth tune"
+    } else {
+        "secrets tune"
+    })
+    .arg(format!("-plugin-version={version}"))
+    .args(path.starts_with('-').then_some("--"))
+    .arg(path);
+    [
+        NextStep::run(
+            format!("Switch {} to that plugin version", mount.path),
+            tune,
+        ),
+        NextStep::run(
+            "Then reload the plugin",
+            bao("plugin reload").arg(format!("-plugin={}", mount.plugin.name)),
+        ),
+    ]
+}
+
+/// The newest version of a plugin in the catalog.
+pub(crate) fn registered<'a>(plugin: &Plugin, backends: &'a Backends) -> Option<&'a str> {
+    let entries = backends
+        .registered
+        .iter()
+        .filter(|(it, version)| it == plugin && !version.is_empty());
+    entries
+        .map(|(_, version)| version.as_str())
+        .max_by_key(|it| it.parse::<Version>().ok())
 }

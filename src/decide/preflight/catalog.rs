@@ -49,7 +49,7 @@ const CATALOG: &[(&str, Scope, &str)] = &[
     (check_id::VERSION_ONE_WAY_PAIR, All, "the upgrade is reversible, or you accepted that it is not"),
     (check_id::VERSION_REMOVED_SEAL, All, "the target version supports the cluster's seal"),
     (check_id::VERSION_REMOVED_STORAGE, All, "the target version supports the cluster's storage type"),
-    (check_id::VERSION_REMOVED_PLUGINS, All, "no auth method or secrets engine depends on a removed built-in plugin"),
+    (check_id::VERSION_REMOVED_PLUGINS, All, "no auth method or secrets engine depends on a plugin that the new pods lack"),
     (check_id::VERSION_REMOVED_AUDIT, All, "the target version supports the format of every audit device"),
     (check_id::VERSION_BEHAVIOR, All, "no known change in behavior affects clients"),
     (check_id::VERSION_VULNERABLE, All, "the target version has no known vulnerability that a later release fixes"),

@@ -42,6 +42,7 @@ use std::time::Duration;
 use super::{assessment::assess, safety::irreversible};
 use crate::model::{
     assessment::Evidence,
+    backends::BackendDetails,
     check_id,
     cluster::{Cluster, ImageFailurePolicy},
     command::Command,
@@ -99,6 +100,7 @@ pub(crate) struct Supplement {
     pub(crate) record: RecordSupplement,
     pub(crate) evidence: Evidence,
     pub(crate) servers: Vec<ServerDetails>,
+    pub(crate) backends: BackendDetails,
     /// Autopilot's settings for removing dead servers. `None` if they were not needed, or the token
     /// may not read them.
     pub(crate) cleanup: Option<Fact<Cleanup>>,

@@ -1,30 +1,41 @@
-//! Whether every mounted auth method and secrets engine still works on the target version.
+//! Whether each auth method and secrets engine keeps its plugin (`docs/facts/openbao.md` O47).
 
-use super::{Preflight, print_policy};
+use std::collections::BTreeSet;
+
+use super::{Preflight, Supplement, plugin_stanzas, print_policy};
 use crate::{
-    decide::safety::irreversible,
+    decide::{facts::plugin_advice, safety::irreversible},
     model::{
         backends::{Backend, Backends},
         check_id,
         command::Command,
         fact::Fact,
-        finding::Finding,
+        finding::{Finding, Verdict},
         next_step::NextStep,
-        server_config::Server,
-        version_data::VersionData,
+        server_config::Plugin,
     },
 };
 
 const ID: &str = check_id::VERSION_REMOVED_PLUGINS;
 
-pub(super) fn check(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
+pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     let (from, to) = (&preflight.run.from, &preflight.run.target.version);
-    let removed = data.removed_plugins(from, to).join(", ");
+    let dropped = dropped(preflight, supplement);
+    let mut removed = supplement.versions.removed_plugins(from, to);
+    let subject = if dropped.is_empty() {
+        format!("{to} no longer includes")
+    } else {
+        "the new pods lack".to_owned()
+    };
+    removed.extend(
+        dropped
+            .iter()
+            .map(|(plugin, version)| format!("{plugin} {version}")),
+    );
     if removed.is_empty() {
         return Finding::pass(ID, "none");
     }
-    let unread = |why: &str| format!("{to} no longer includes: {removed}; {why}");
-
+    let unread = |why: &str| format!("{subject}: {}; {why}", removed.join(", "));
     let backends = match &preflight.survey.backends {
         Some(Fact::Known(backends)) => backends,
         Some(Fact::Unknown(why))
@@ -39,7 +50,8 @@ pub(super) fn check(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
                 .steps([print_policy()]);
         }
     };
-    let affected = affected(preflight, backends, &data.removed_backends(from, to));
+    let affected = on_dropped(preflight, supplement, backends, &dropped)
+        .or_else(|| on_built_in(preflight, supplement, backends));
     if let Some(failure) = affected.as_ref().filter(|finding| finding.verdict.stops()) {
         return failure.clone();
     }
@@ -60,6 +72,13 @@ pub(super) fn check(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
     if let Some((namespace, why)) = backends.unavailable.first() {
         let why = format!("namespace {namespace} could not be read: {why}");
         return Finding::warn(ID, unread(&why)).steps(list_mounts());
+    }
+    if affected.is_none() && dropped.iter().any(|(it, _)| it.kind == "database") {
+        return Finding::warn(
+            ID,
+            unread("baoctl cannot see which versions the database connections use"),
+        )
+        .remedy("Keep the stanza of each version that a connection uses");
     }
     affected.unwrap_or_else(|| Finding::pass(ID, "no mount depends on a removed plugin"))
 }
@@ -85,84 +104,201 @@ fn is_reversible(preflight: &Preflight<'_>) -> bool {
     irreversible::shut_by(&run.from, run, &preflight.survey.observed).is_none()
 }
 
-/// The finding for the mounts whose current plugin the new pods lack.
-fn affected(
+fn is_same_version(a: &str, b: &str) -> bool {
+    a.trim_start_matches('v') == b.trim_start_matches('v')
+}
+
+/// The declared plugin versions that the new configuration omits. A new leader removes them from
+/// the catalog.
+fn dropped<'a>(
     preflight: &Preflight<'_>,
-    backends: &Backends,
-    removed: &[(&str, &str)],
-) -> Option<Finding> {
-    let to = &preflight.run.target.version;
-    let registered = |mount: &Backend| {
-        let all = backends.registered.iter();
-        let versions = all.filter(|(plugin, _)| *plugin == mount.plugin);
-        versions
-            .map(|(_, version)| version.as_str())
-            .collect::<Vec<_>>()
-    };
-    let servers = preflight
+    supplement: &'a Supplement,
+) -> BTreeSet<(&'a Plugin, &'a str)> {
+    let is_known = preflight
         .survey
         .servers
         .known()
-        .map_or(&[][..], Vec::as_slice);
-    let is_dropped = |mount: &Backend| {
-        servers.iter().any(|Server { running, next, .. }| {
-            running
-                .as_ref()
-                .is_some_and(|it| it.plugins.contains(&mount.plugin))
-                && next.gap.is_none()
-                && !next.plugins.contains(&mount.plugin)
+        .is_some_and(|all| all.iter().all(|it| it.next.gap.is_none()));
+    let running = supplement
+        .servers
+        .iter()
+        .filter_map(|it| it.running.as_ref())
+        .flat_map(|it| &it.plugins.stanzas);
+    let running = running.map(|it| (&it.plugin, it.version.as_deref().unwrap_or_default()));
+    let registered = supplement
+        .backends
+        .declared
+        .iter()
+        .map(|(plugin, version)| (plugin, version.as_str()));
+    let next = plugin_stanzas::next_settings(supplement).stanzas;
+    let is_kept = |plugin: &Plugin, version: &str| {
+        next.iter().any(|it| {
+            it.plugin == *plugin
+                && is_same_version(it.version.as_deref().unwrap_or_default(), version)
         })
     };
-    let mounts = backends.mounted.iter().filter(|mount| {
-        // A mount keeps working if it already uses an external plugin. It also keeps working if the
-        // plugin catalog has an unversioned entry, because a mount with no pinned version loads
-        // that entry.
-        let is_served = mount.external || registered(mount).contains(&"");
-        removed.contains(&(&mount.plugin.kind, &mount.plugin.name))
-            && (!is_served || is_dropped(mount))
-    });
-    let (provided, lost): (Vec<&Backend>, Vec<&Backend>) = mounts.partition(|mount| {
-        let declares = |server: &Server| server.next.plugins.contains(&mount.plugin);
-        servers.iter().any(declares) || !registered(mount).is_empty() && !is_dropped(mount)
-    });
-    let names = |mounts: &[&Backend]| {
-        let names = mounts
-            .iter()
-            .map(|it| format!("{} ({})", it.path, it.plugin.name));
-        names.collect::<Vec<_>>().join(", ")
+    running
+        .chain(registered)
+        .filter(|(plugin, version)| is_known && plugin.kind != "kms" && !is_kept(plugin, version))
+        .collect()
+}
+
+fn pinned_version<'a>(mount: &Backend, supplement: &'a Supplement) -> Option<&'a str> {
+    supplement
+        .backends
+        .mounts
+        .get(&mount.path)?
+        .version
+        .as_deref()
+}
+
+fn failure(preflight: &Preflight<'_>, what: &str, mounts: &[&Backend]) -> Finding {
+    let names: Vec<String> = mounts
+        .iter()
+        .map(|it| format!("{} ({})", it.path, it.plugin.name))
+        .collect();
+    let verdict = if is_reversible(preflight) {
+        Verdict::Fail
+    } else {
+        Verdict::Warn
     };
-    if let Some(first) = lost.first() {
-        let message = format!("{to} does not include the plugin for {}", names(&lost));
-        let finding = if is_reversible(preflight) {
-            Finding::fail(
-                ID,
-                format!("{message}, so requests there would fail after the upgrade"),
-            )
-        } else {
-            Finding::warn(ID, message)
+    Finding::new(
+        ID,
+        verdict,
+        format!(
+            "{what} {}, so requests there would fail after the upgrade",
+            names.join(", ")
+        ),
+    )
+}
+
+/// The finding for the mounts that use a plugin version that is no longer declared.
+fn on_dropped(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    backends: &Backends,
+    dropped: &BTreeSet<(&Plugin, &str)>,
+) -> Option<Finding> {
+    let (mut mounts, mut steps, mut later) = (Vec::new(), Vec::new(), Vec::new());
+    let next = plugin_stanzas::next_settings(supplement).stanzas;
+    for mount in &backends.mounted {
+        let used = pinned_version(mount, supplement).or(mount.external.then_some(""));
+        let is_used = |(plugin, version): &&(&Plugin, &str)| {
+            **plugin == mount.plugin && used.is_some_and(|it| is_same_version(it, version))
         };
-        return Some(finding.remedy(format!(
-            "Install each plugin first, for example with a {} stanza, or disable the mount",
-            first.plugin
-        )));
-    }
-    (!provided.is_empty()).then(|| {
-        let message = format!(
-            "a plugin is installed for {}, but is not in use yet",
-            names(&provided)
+        let Some((plugin, version)) = dropped.iter().find(is_used) else {
+            continue;
+        };
+        mounts.push(mount);
+        let keep = NextStep::note(format!(
+            "Keep the stanza and the binary of {plugin} {version} until no mount uses it. A new version gets a second stanza"
+        ));
+        if !steps.contains(&keep) {
+            steps.push(keep);
+        }
+        let successor = next
+            .iter()
+            .rfind(|it| it.plugin == mount.plugin)
+            .and_then(|it| it.version.as_ref());
+        later.extend(
+            successor
+                .into_iter()
+                .flat_map(|it| plugin_advice::switch(mount, &supplement.backends, it)),
         );
-        Finding::warn(ID, message)
-            .run(
-                "Switch each auth method to its plugin",
-                Command::new("bao", "auth tune -plugin-version=VERSION PATH"),
-            )
-            .run(
-                "Switch each secrets engine to its plugin",
-                Command::new("bao", "secrets tune -plugin-version=VERSION PATH"),
-            )
-            .run(
-                "Then reload each plugin",
-                Command::new("bao", "plugin reload -plugin NAME"),
-            )
+    }
+    steps.extend((!later.is_empty()).then(|| {
+        NextStep::note(
+            "Upgrade with both stanzas. The following commands work once a new server leads",
+        )
+    }));
+    (!mounts.is_empty()).then(|| {
+        failure(
+            preflight,
+            "the new configuration omits the plugin version of",
+            &mounts,
+        )
+        .steps(steps)
+        .steps(later)
     })
+}
+
+/// The finding for the mounts that use a built-in plugin that the target lacks.
+fn on_built_in(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    backends: &Backends,
+) -> Option<Finding> {
+    let (from, to) = (&preflight.run.from, &preflight.run.target.version);
+    let removed = supplement.versions.removed_backends(from, to);
+    let is_lost = |mount: &&Backend| {
+        // A mount without a version loads the catalog entry without a version.
+        let version = pinned_version(mount, supplement).unwrap_or_default();
+        let is_registered = backends
+            .registered
+            .iter()
+            .any(|(plugin, it)| *plugin == mount.plugin && is_same_version(it, version));
+        removed.contains(&(&mount.plugin.kind, &mount.plugin.name))
+            && !mount.external
+            && !is_registered
+    };
+    let mounts: Vec<&Backend> = backends.mounted.iter().filter(is_lost).collect();
+    let missing: BTreeSet<&Plugin> = mounts
+        .iter()
+        .map(|it| &it.plugin)
+        .filter(|it| plugin_advice::registered(it, backends).is_none())
+        .collect();
+    let mut steps = install(preflight, supplement, &missing);
+    let next = plugin_stanzas::next_settings(supplement).stanzas;
+    for mount in &mounts {
+        let declared = || {
+            next.iter()
+                .rfind(|it| it.plugin == mount.plugin)?
+                .version
+                .as_deref()
+        };
+        let version = plugin_advice::registered(&mount.plugin, backends).or_else(declared);
+        steps.extend(plugin_advice::switch(
+            mount,
+            &supplement.backends,
+            version.unwrap_or("VERSION"),
+        ));
+    }
+    (!mounts.is_empty()).then(|| {
+        failure(
+            preflight,
+            &format!("{to} does not include the built-in plugin of"),
+            &mounts,
+        )
+        .steps(steps)
+    })
+}
+
+/// The steps that add plugins to the catalog. Only a leader that has the stanza does that.
+fn install(
+    preflight: &Preflight<'_>,
+    supplement: &Supplement,
+    plugins: &BTreeSet<&Plugin>,
+) -> Vec<NextStep> {
+    if plugins.is_empty() {
+        return Vec::new();
+    }
+    let from = &preflight.run.from;
+    let first = format!(
+        "Disable the mount, or install its plugin on {from} first. Keep the image at {from} until the mount uses the plugin"
+    );
+    let mut steps = Vec::from_iter(is_reversible(preflight).then(|| NextStep::note(first)));
+    steps.extend(
+        plugins
+            .iter()
+            .flat_map(|it| plugin_stanzas::declare(preflight, supplement, it)),
+    );
+    let running = supplement.servers.iter().find_map(|it| it.running.as_ref());
+    let keeps_template = running.is_some_and(|it| !plugin_advice::adds_volume(&it.plugins));
+    steps.push(if preflight.run.kind().is_on_chart() {
+        let command = Command::baoctl("upgrade rolling", &preflight.intent.cluster).args(keeps_template.then_some("--restart"));
+        NextStep::run("After helm upgrade, restart the servers, so that the leader registers the plugin", command.args((preflight.run.target.replicas <= 2).then_some("--allow-downtime")))
+    } else {
+        NextStep::note("Wait until the operator has restarted the servers, so that the leader registers the plugin")
+    });
+    steps
 }

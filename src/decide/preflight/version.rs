@@ -46,6 +46,7 @@ pub(super) fn check(
     findings: &mut Vec<Finding>,
 ) {
     let audit = super::audit::check(preflight, supplement);
+    let plugins = plugins::check(preflight, supplement);
     let seal = seal::removed(preflight, supplement);
     let (data, supplement) = (&supplement.versions, &supplement.record);
     let first = findings.len();
@@ -94,7 +95,7 @@ pub(super) fn check(
     findings.push(one_way(preflight, data));
     findings.push(seal);
     findings.push(storage(preflight, data));
-    findings.push(plugins::check(preflight, data));
+    findings.push(plugins);
     findings.push(audit);
     findings.push(behavior(preflight, data));
     findings.push(vulnerable(data, to, back));

@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::{
     decide::example::Example,
     model::{
-        backends::{Backend, Backends},
+        backends::{Backend, Backends, MountDetails},
         fact::Fact,
         finding::Verdict::{Fail, Pass, Unknown, Warn},
         names::PodName,
+        plugin_settings::{Binary, Checksum, Stanza},
         raft::Membership,
         server_config::{Gap, Plugin, SealStatus, Server, ServerConfig},
         server_details::{ConfigDetails, ServerDetails},
@@ -368,7 +369,7 @@ fn a_mount_of_a_removed_plugin_needs_a_replacement() {
             (
                 |f| {
                     f.with_mount("auth", "ldap", |it| it.mounted[0].external = true);
-                    f.running(|it| it.plugins.extend([ldap()]));
+                    f.supplement.backends.declared.push((ldap(), String::new()));
                 },
                 Fail,
             ),
@@ -390,7 +391,7 @@ fn a_mount_of_a_removed_plugin_needs_a_replacement() {
                     f.with_mount("auth", "ldap", |_| ());
                     f.next(|it| it.plugins.extend([ldap()]));
                 },
-                Warn,
+                Fail,
             ),
             (
                 |f| {
@@ -502,5 +503,52 @@ fn a_change_in_behavior_is_reported_if_the_upgrade_brings_it_to_a_mount() {
             f.with_mount("auth", mount, |_| ());
         });
         assert_eq!(found, verdict, "{from} to {to} with {mount}");
+    }
+}
+
+#[test]
+fn a_mount_keeps_the_plugin_version_that_it_was_tuned_to() {
+    let ldap = || Plugin::new("auth", "ldap");
+    for (pinned, declared, tuned_to) in [
+        (None, &["v1.0.0"][..], Some("v1.0.0")),
+        (Some("v1.0.0"), &["1.0.0"], None),
+        (Some("v1.0.0"), &["v2.0.0"], Some("v2.0.0")),
+        (Some("v1.0.0"), &["v1.0.0", "v2.0.0"], None),
+    ] {
+        let finding = Fine::new().finding("version.removed-plugins", |f| {
+            let entry = (ldap(), "v1.0.0".to_owned());
+            f.with_mount("auth", "ldap", |it| it.registered.push(entry.clone()));
+            let mount = MountDetails {
+                namespace: "team/".to_owned(),
+                path: "corp/".to_owned(),
+                version: pinned.map(str::to_owned),
+            };
+            f.supplement
+                .backends
+                .mounts
+                .insert("team/corp/".to_owned(), mount);
+            f.supplement.backends.declared.push(entry);
+            let mut next = ConfigDetails::default();
+            next.plugins
+                .stanzas
+                .extend(declared.iter().map(|it| Stanza {
+                    plugin: ldap(),
+                    version: Some((*it).to_owned()),
+                    binary: Binary::Command,
+                    checksum: Checksum::Valid,
+                }));
+            f.supplement.servers.push(ServerDetails {
+                pod: PodName::of("prod", 0),
+                running: None,
+                next,
+                uses_host_network: false,
+            });
+        });
+        assert_eq!(finding.verdict, tuned_to.map_or(Pass, |_| Fail));
+        let command = finding.next_steps.iter().find_map(|it| it.command.as_ref());
+        assert_eq!(
+            command.map(ToString::to_string),
+            tuned_to.map(|it| format!("bao auth tune -namespace=team/ -plugin-version={it} corp/"))
+        );
     }
 }
