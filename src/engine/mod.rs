@@ -17,6 +17,7 @@ mod halt_report;
 mod hold_observed;
 mod late_pods;
 mod leader_evidence;
+mod leader_mounts;
 mod lease;
 mod lease_state;
 mod leaving;

@@ -30,7 +30,7 @@ const NAMESPACE_KEYS: Duration = Duration::from_secs(45);
 /// The rate at which mounts are probed: how many requests are sent without a pause, and the pause
 /// before each further request. A server's rate limit can block a client for minutes, and the run
 /// could then not observe that server.
-const PACE: (usize, Duration) = (8, Duration::from_millis(100));
+pub(super) const PACE: (usize, Duration) = (8, Duration::from_millis(100));
 
 /// The progress of the comparison in this process. Pods are identified by their UID.
 #[derive(Debug, Default)]
@@ -143,7 +143,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         None
     }
 
-    async fn halt_for_mounts(
+    pub(super) async fn halt_for_mounts(
         &self,
         run_state: &mut RunState,
         mut halt: Halt,

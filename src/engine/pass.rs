@@ -287,6 +287,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
         decision = self.with_own_failure(run_state, observed, decision);
         if let Some(probe) = probes {
             decision =
+                Box::pin(self.with_leader_inspected(probe, run_state, observed, decision)).await;
+            decision =
                 Box::pin(self.with_mounts_compared(probe, run_state, observed, decision)).await;
         }
         if run_state.verifier.is_some() {

@@ -27,6 +27,7 @@ pub(super) struct RunState {
     pub(super) late: Late,
     pub(super) cleanup: Option<Cleanup>,
     pub(super) mounts: super::mounts::Compared,
+    pub(super) inspected: super::leader_mounts::Inspected,
     pub(super) seal: super::seal::SealState,
     pub(super) stopwatch: Stopwatch,
     pub(super) done: BTreeSet<PodName>,

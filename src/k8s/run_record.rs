@@ -141,6 +141,7 @@ fn supplement_of(stored: &Value) -> RecordSupplement {
             version,
         }),
         earlier_claims: Vec::deserialize(&stored["blueGreen"]["earlierClaims"]).ok(),
+        failed_mounts: Vec::deserialize(&stored["failedMounts"]).ok(),
         last_halt: LastHalt::deserialize(&stored["lastHalt"])
             .ok()
             .map(|halt| LastHalt {
@@ -158,6 +159,9 @@ fn to_text(record: &RunRecord, supplement: &RecordSupplement, stored: Option<&St
     }
     if let (Some(_), Some(claims)) = (&record.blue_green, &supplement.earlier_claims) {
         value["blueGreen"]["earlierClaims"] = json!(claims);
+    }
+    if let Some(paths) = &supplement.failed_mounts {
+        value["failedMounts"] = json!(paths);
     }
     if let Some(halt) = &supplement.last_halt {
         value["lastHalt"] = json!(halt);

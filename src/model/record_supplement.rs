@@ -23,6 +23,8 @@ pub(crate) struct RecordSupplement {
     pub(crate) earlier_claims: Option<Vec<String>>,
     /// The most recent halt. Set only for a Helm chart cluster, which has no status to store it in.
     pub(crate) last_halt: Option<LastHalt>,
+    /// The mounts that did not work when the run began, if there were any.
+    pub(crate) failed_mounts: Option<Vec<String>>,
 }
 
 /// Why and when the run halted. The reason is a string, so that reasons from later releases can be

@@ -97,7 +97,7 @@ pub(crate) fn switch(mount: &Backend, details: &BackendDetails, version: &str) -
     .arg(path);
     [
         NextStep::run(
-            format!("Switch {} to that plugin version", mount.path),
+            format!("Switch {} to its plugin {version}", mount.path),
             tune,
         ),
         NextStep::run(

@@ -1,5 +1,5 @@
 //! Checks that a new server serves every mount (secrets engine or auth method) that the old leader
-//! does. The comparison is possible only while an old server leads.
+//! does, and that the final leader serves those that worked at the start.
 
 use std::collections::BTreeSet;
 
@@ -8,14 +8,14 @@ use crate::{
     decide::{
         Decision,
         facts::{
-            leadership,
+            leadership, plugin_advice,
             server_log::{self, SETUP},
         },
         safety::gates,
         world::World,
     },
     model::{
-        backends::{Backend, MountState},
+        backends::{Backend, BackendDetails, Backends, MountState},
         check_id,
         halt::{Halt, HaltReason, log_evidence},
         names::PodName,
@@ -38,6 +38,42 @@ pub(crate) fn to_compare<'a>(
     let leader = leadership::leader(world.observed).ok()?.pod;
     let is_old = !gates::is_new(leader, world.observed.set_of(&leader.pod.name)?, run);
     is_old.then(|| (leader, verification::upgraded_pods(world).collect()))
+}
+
+/// The leader, if its mounts must be compared with those at the start before this decision. A
+/// plugin can fail only once a new server leads, and a small cluster has no standby to compare.
+pub(crate) fn final_leader<'a>(decision: &Decision, world: &World<'a>) -> Option<&'a Pod> {
+    let leader = leadership::leader(world.observed).ok()?.pod;
+    verification::concludes(decision, world).then_some(leader)
+}
+
+/// The halt for the mounts at `paths`, which the final leader cannot load.
+pub(crate) fn final_halt(
+    leader: &PodName,
+    paths: &[String],
+    backends: &Backends,
+    details: &BackendDetails,
+) -> Halt {
+    let message = format!(
+        "the leader {leader} cannot load these mounts since the upgrade: {}",
+        paths.join(", ")
+    );
+    let mut halt = Halt::new(HaltReason::CannotLead, message).about(leader);
+    for path in paths {
+        let mount = backends.mounted.iter().find(|it| it.path == *path);
+        let used = details
+            .mounts
+            .get(path)
+            .and_then(|it| it.version.as_deref());
+        let other = mount
+            .and_then(|it| plugin_advice::registered(&it.plugin, backends))
+            .filter(|it| Some(*it) != used);
+        match mount.zip(other) {
+            Some((mount, version)) => halt.advise(plugin_advice::switch(mount, details, version)),
+            None => halt.advise([NextStep::note(format!("Install the plugin of {path} as docs/upgrade-to-2.7.md describes, or disable the mount"))]),
+        }
+    }
+    halt.next("A standby may serve a repaired mount only after its next restart")
 }
 
 /// Whether a mount is compared between servers. The mounts that every server has are skipped,

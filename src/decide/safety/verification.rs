@@ -84,6 +84,14 @@ pub(super) fn advances(decision: &Decision, world: &World<'_>) -> bool {
     )
 }
 
+/// Whether a decision completes the run, or follows a cutover.
+pub(super) fn concludes(decision: &Decision, world: &World<'_>) -> bool {
+    matches!(
+        step(decision, world),
+        Some(Step::FollowsCutover | Step::Completes)
+    )
+}
+
 fn step(decision: &Decision, world: &World<'_>) -> Option<Step> {
     let (run, observed) = (world.run, world.observed);
     let action = match decision {
