@@ -29,6 +29,7 @@ pub(crate) mod version_data;
 use std::{
     env,
     ffi::{OsStr, OsString},
+    path::PathBuf,
     time::Duration,
 };
 
@@ -96,6 +97,8 @@ pub struct Cli {
 pub(crate) struct CliSupplement {
     pub(crate) status: StatusSupplement,
     pub(crate) version_data: VersionDataArgs,
+    /// The value of `preflight --filename`.
+    pub(crate) manifests: Option<PathBuf>,
     /// The value of `rbac --for`, if it is `snapshot`, `repair` or `restore`.
     pub(crate) recovery_purpose: Option<RecoveryPurpose>,
 }
@@ -156,6 +159,7 @@ impl Cli {
         let supplement = CliSupplement {
             status: StatusSupplement::of(&matches),
             version_data: VersionDataArgs::of(&matches),
+            manifests: preflight::manifests(&matches),
             recovery_purpose: rbac::recovery_purpose(&matches),
         };
         let mut cli = Self::of_matches(matches).map_err(|error| error.format(&mut command))?;
@@ -233,6 +237,7 @@ pub enum Command {
     #[command(
         after_help = help::PREFLIGHT_EXAMPLES,
         after_long_help = help::with_exit_codes(help::PREFLIGHT_EXAMPLES),
+        arg = preflight::manifests_flag(),
         arg = VersionDataArgs::flag()
     )]
     Preflight(Box<PreflightArgs>),

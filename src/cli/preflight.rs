@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use clap::{Args, ValueEnum};
+use clap::{Arg, ArgMatches, Args, ValueEnum, value_parser};
 
 use crate::model::version::Version;
 
@@ -19,7 +19,8 @@ pub struct PreflightArgs {
     pub cluster: Option<String>,
     /// Target version
     ///
-    /// Defaults to spec.version, or to the version in the Helm chart's pod template.
+    /// Defaults to spec.version, or to the version in the Helm chart's pod template. On a chart
+    /// cluster, you can check a version before you put it in the template.
     #[arg(long, value_name = "VERSION")]
     pub to: Option<Version>,
     /// Target image
@@ -64,6 +65,27 @@ pub struct PreflightArgs {
     /// The report and recording files to write.
     #[command(flatten)]
     pub reports: ReportArgs,
+}
+
+const FILENAME: &str = "filename";
+
+/// The `--filename` flag, for which the public [`PreflightArgs`] has no field.
+pub(super) fn manifests_flag() -> Arg {
+    Arg::new(FILENAME)
+        .short('f')
+        .long(FILENAME)
+        .value_name("FILE")
+        .value_parser(value_parser!(PathBuf))
+        .conflicts_with_all(["image", "list_checks", "list_targets"])
+        .help_heading(None::<&str>)
+        .help("Check the output of `helm template` instead of the current template; - reads stdin")
+}
+
+pub(super) fn manifests(matches: &ArgMatches) -> Option<PathBuf> {
+    matches
+        .subcommand_matches("preflight")?
+        .get_one(FILENAME)
+        .cloned()
 }
 
 /// The value of `--strategy`.

@@ -164,6 +164,7 @@ fn dispatch(
             screen,
             cli.output.quiet,
             arguments,
+            supplement.manifests.as_deref(),
             versions,
         )),
         Command::Status(arguments) => wait_for(status::run(

@@ -34,6 +34,7 @@ impl Limit {
     /// A fleet file. Fleet Jobs read it from a ConfigMap, which Kubernetes limits to 1 MiB.
     pub(crate) const FLEET: Self = Self(1);
     pub(crate) const VERSION_DATA: Self = Self(1);
+    pub(crate) const MANIFESTS: Self = Self(16);
     pub(crate) const RECORDING: Self = Self(32);
     pub(crate) const RECORDING_LINE: Self = Self(4);
 
@@ -74,6 +75,14 @@ pub(crate) fn read_bytes(file: &Path, limit: Limit) -> io::Result<Vec<u8>> {
 /// Like [`read_bytes`], and fails unless the file is text.
 pub(crate) fn read_text(file: &Path, limit: Limit) -> io::Result<String> {
     encoding::into_text(read_bytes(file, limit)?)
+}
+
+/// Like [`read_text`], for standard input.
+pub(crate) fn read_stdin(limit: Limit) -> io::Result<String> {
+    encoding::into_text(encoding::normalize(read_limited(
+        io::stdin().lock(),
+        limit,
+    )?))
 }
 
 /// Reads PEM certificates or a PEM key.

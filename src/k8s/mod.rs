@@ -37,5 +37,5 @@ pub use kube::Client;
 pub(crate) use listing::{ClusterFilter, each_cluster};
 pub use operator::account::find_operator;
 pub use operator::schema::Schema;
-pub(crate) use server_config::parse_config;
+pub(crate) use server_config::{Manifests, Proposed, parse_config};
 pub(crate) use support::{Collection, Redactor};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::retry::Retry;
+use super::{proposal::Proposal, retry::Retry};
 use crate::{
     bao::Transport,
     commands::{
@@ -31,6 +31,7 @@ pub(crate) struct Checks<'a, T, C> {
     pub(crate) invoker: Invoker<'a>,
     pub(crate) start_timeout: Duration,
     pub(crate) versions: &'a VersionData,
+    pub(crate) proposal: Option<&'a Proposal>,
 }
 
 /// The findings of the checks, and the survey of the cluster that they are based on.
@@ -60,6 +61,10 @@ impl<T: Transport, C: Clock + 'static> Checks<'_, T, C> {
         loop {
             let survey = engine::survey(session.ports(), observed, record, &session.access);
             let mut survey = Box::pin(survey).await;
+            if let Some(proposal) = self.proposal {
+                proposal.apply(&mut survey.observed);
+                Box::pin(proposal.configure(session, &mut survey)).await;
+            }
             if survey.backends.is_none() {
                 survey.backends = Box::pin(evidence::plugin_mounts(session, &survey)).await;
             }

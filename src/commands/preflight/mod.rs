@@ -5,17 +5,19 @@ pub(super) mod evaluation;
 pub(super) mod first_observation;
 pub(super) mod flags;
 pub(super) mod outdated_config;
+mod proposal;
 pub(super) mod refusal;
 mod retry;
 mod targets;
 
-use std::time::Duration;
+use std::{path::Path, time::Duration};
 
 use self::{
     evaluation::Checks,
     first_observation::FirstObservation,
     flags::with_flags,
     outdated_config::OutdatedConfig,
+    proposal::Proposal,
     refusal::{refusal, warns},
 };
 use super::{
@@ -40,6 +42,7 @@ use crate::{
     },
     engine::learn_from_logs,
     error::Error,
+    k8s::Manifests,
     model::{
         cluster::Cluster,
         exit_code::ExitCode,
@@ -49,6 +52,7 @@ use crate::{
         intent::{Intent, OrderChoice, StepDownVia},
         run_kind::RunKind,
         version_data::VersionData,
+        waiver::Waiver,
     },
     ports::Clock,
     ui::{
@@ -66,11 +70,13 @@ pub(super) async fn run(
     screen: Screen,
     is_quiet: bool,
     arguments: &PreflightArgs,
+    manifests: Option<&Path>,
     versions: &VersionData,
 ) -> Result<ExitCode, Error> {
     if arguments.list_checks {
         return check_ids::list(screen);
     }
+    let manifests = manifests.map(proposal::read).transpose()?;
     let kubernetes = KubeSession::open(
         target,
         arguments.cluster.as_deref(),
@@ -88,7 +94,7 @@ pub(super) async fn run(
         .await?;
     session.announce_credentials(screen);
     let work = Box::pin(async {
-        let report = report(&session, arguments, versions, |it| {
+        let report = report(&session, arguments, manifests.as_ref(), versions, |it| {
             goal(arguments, it.cluster)
         })
         .await?;
@@ -111,10 +117,18 @@ pub(super) async fn run(
 pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     arguments: &PreflightArgs,
+    manifests: Option<&Manifests>,
     versions: &VersionData,
     goal: impl FnOnce(&Beginning<'_>) -> Goal,
 ) -> Result<Document, Error> {
-    let first = Box::pin(FirstObservation::take(session, &nonce())).await?;
+    let mut first = Box::pin(FirstObservation::take(session, &nonce())).await?;
+    let proposal = Proposal::of(arguments, manifests, &first.observed)?;
+    let other_change = proposal
+        .as_ref()
+        .and_then(|it| it.other_change(&first.observed));
+    if let Some(proposal) = &proposal {
+        proposal.apply(&mut first.observed);
+    }
     let choice = choose(&goal(&first.beginning()), &first.beginning())?;
     let (observed, cluster) = (first.observed, &first.cluster);
     let document = |mut findings: Vec<Finding>, from, to| {
@@ -158,15 +172,24 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         intent: &intent,
         resumed,
         start_timeout: START_TIMEOUT,
+        proposal: proposal.as_ref(),
         versions,
         invoker: Invoker {
             user: &first.user,
             asked: false,
         },
     };
-    let findings = Box::pin(checks.evaluate(observed, &mut run, PATIENCE))
+    let mut findings = Box::pin(checks.evaluate(observed, &mut run, PATIENCE))
         .await
         .findings;
+    if let Some(change) = other_change
+        && let Some(own) = findings
+            .iter_mut()
+            .find(|it| it.id == change.id && !it.verdict.stops())
+        && !intent.waives(&Waiver::IgnoreCheck(change.id.clone()))
+    {
+        *own = change;
+    }
     check_ids::all_found(&findings, &arguments.only)?;
     Ok(document(findings, Some(run.from), Some(run.target.version)))
 }
@@ -174,7 +197,8 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
 /// Returns the upgrade to check. `--strategy` selects rolling or blue/green. Without that flag, the
 /// strategy comes from the cluster's unfinished run or spec.
 pub(super) fn goal(arguments: &PreflightArgs, cluster: &Cluster) -> Goal {
-    let image = arguments.image.clone();
+    // On a chart cluster, the image is part of the proposed template.
+    let image = arguments.image.clone().filter(|_| cluster.chart.is_none());
     let version = arguments.to.clone();
     match (arguments.strategy, strategy_of(cluster)) {
         (Some(StrategyArg::BlueGreen), _) | (None, FleetStrategy::BlueGreen) => {

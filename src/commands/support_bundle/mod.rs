@@ -209,7 +209,7 @@ async fn preflight_report<T: Transport, C: Clock + Clone + 'static>(
             upgrade
         }
     };
-    let report = preflight::report(session, &checked, VersionData::built_in(), goal).await;
+    let report = preflight::report(session, &checked, None, VersionData::built_in(), goal).await;
     report.map_err(|error| error.body().message)
 }
 

@@ -138,6 +138,7 @@ pub(super) async fn prepare<T: Transport, C: Clock + Clone + 'static>(
         resumed,
         start_timeout: request.change.run.start_timeout,
         versions: &request.versions,
+        proposal: None,
         invoker: invoker(request, &user),
     };
     let Evaluation {

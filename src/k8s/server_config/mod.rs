@@ -8,6 +8,7 @@ mod environment;
 mod hcl;
 mod launch;
 mod listener_ca;
+mod manifests;
 mod plugins;
 mod scripts;
 mod sources;
@@ -26,10 +27,13 @@ use k8s_openapi::api::{
 use kube::ResourceExt;
 
 pub(super) use self::launch::Generated;
-pub(crate) use self::syntax::parse as parse_config;
 use self::{
     launch::{CHART_COPY, Launch},
-    sources::Sources,
+    sources::{Contents, Sources},
+};
+pub(crate) use self::{
+    manifests::{Manifests, Proposed},
+    syntax::parse as parse_config,
 };
 use super::{adapter::Kube, names::CONTAINER};
 use crate::{
@@ -51,15 +55,28 @@ impl<C: Clock + 'static> Kube<C> {
         workload: &Workload,
         inspection: Inspection,
     ) -> Result<Vec<Server>, PortError> {
+        self.read_servers_with(cluster, workload, inspection, None)
+            .await
+    }
+
+    /// Like `read_servers`, with the next pods created from the `proposed` objects.
+    pub(crate) async fn read_servers_with(
+        &self,
+        cluster: &Cluster,
+        workload: &Workload,
+        inspection: Inspection,
+        proposed: Option<&Proposed>,
+    ) -> Result<Vec<Server>, PortError> {
         let set = self.statefulset(&workload.name, Pool::Voters, Freshness::Watched);
         let missing = || PortError::NotFound(format!("the server container of {}", workload.name));
         let set = set.await?.ok_or_else(missing)?;
-        let template = statefulsets::server(&set).ok_or_else(missing)?;
+        let set: &StatefulSet = proposed.map_or(&set, |it| &it.set);
+        let template = statefulsets::server(set).ok_or_else(missing)?;
         let pods = self.pods(Freshness::Watched).await?;
         let config_map = cluster.config_map();
         let generated = self.layout().config;
         let names: Vec<PodName> = workload.pod_names().collect();
-        let volumes: Vec<_> = names.iter().map(|name| volumes_of(&set, name)).collect();
+        let volumes: Vec<_> = names.iter().map(|name| volumes_of(set, name)).collect();
         let mut launches = Vec::new();
         for (name, volumes) in names.iter().zip(&volumes) {
             let pod = pods.iter().find(|pod| pod.name_any() == name.as_str());
@@ -86,6 +103,16 @@ impl<C: Clock + 'static> Kube<C> {
                 sources.insert(source, contents);
             }
         }
+        let mut next_sources = sources.clone();
+        for (source, data) in proposed.into_iter().flat_map(|it| it.sources.clone()) {
+            next_sources.insert(
+                source,
+                Ok(Some(Contents {
+                    data,
+                    changed: None,
+                })),
+            );
+        }
         let labels = set
             .spec
             .as_ref()
@@ -93,7 +120,7 @@ impl<C: Clock + 'static> Kube<C> {
         let labels = labels
             .and_then(|metadata| metadata.labels.clone())
             .unwrap_or_default();
-        let (sources, labels) = (&sources, &labels);
+        let (sources, next_sources, labels) = (&sources, &next_sources, &labels);
         let next_spec = set.spec.as_ref().and_then(|it| it.template.spec.as_ref());
         let servers = launches.iter().map(|(now, next)| async move {
             let mut found = now.as_ref().map(|now| now.describe(sources));
@@ -110,7 +137,7 @@ impl<C: Clock + 'static> Kube<C> {
             let changed = changed.filter(|source| matches!(sources.get(source), Some(Ok(Some(_)))));
             let changed_since_start = changed.map(ToString::to_string).collect();
             let (running, running_details) = found.map(|it| (it.config, it.details)).unzip();
-            let (pod, described) = (PodName(next.name.to_owned()), next.describe(sources));
+            let (pod, described) = (PodName(next.name.to_owned()), next.describe(next_sources));
             let spec = next.pod.and_then(|pod| pod.spec.as_ref());
             let details = ServerDetails {
                 pod: pod.clone(),

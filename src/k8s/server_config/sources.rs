@@ -35,6 +35,7 @@ impl fmt::Display for Source {
 }
 
 /// An object's data. Not `Debug`, because it can hold credentials.
+#[derive(Clone)]
 pub(super) struct Contents {
     pub(super) data: BTreeMap<String, String>,
     /// When the data was last written, as far as the API server records it.
@@ -89,7 +90,7 @@ pub(super) fn failed_read(gap: &Gap) -> Option<PortError> {
     }
 }
 
-fn decoded(secret: Secret) -> (ObjectMeta, BTreeMap<String, String>) {
+pub(super) fn decoded(secret: Secret) -> (ObjectMeta, BTreeMap<String, String>) {
     let data = secret.data.into_iter().flatten();
     let data = data.map(|(key, bytes)| (key, String::from_utf8_lossy(&bytes.0).into_owned()));
     (secret.metadata, data.collect())

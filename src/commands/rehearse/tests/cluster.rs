@@ -10,9 +10,10 @@ use serde_json::{Value, json};
 
 use crate::{
     bao::UnrevokedToken,
-    cli::{Cli, output::Format},
+    cli::{Cli, Command, output::Format},
     commands::{
         output::screen::machine,
+        preflight,
         rehearse::{
             AFTERMATH,
             command_line::{Purpose, command_line},
@@ -23,6 +24,7 @@ use crate::{
         status,
     },
     engine::{Stop, StopReason},
+    k8s::Manifests,
     model::{exit_code::ExitCode, finding::Finding, plan::Plan},
     ports::Clock as _,
     sim::{
@@ -191,6 +193,45 @@ impl Cluster {
         match self.executor.play(Box::pin(look)) {
             Ended::With(status) => status,
             Ended::By(death) => panic!("status did not finish: {death:?}"),
+        }
+    }
+
+    /// The ids of the checks that stop `baoctl preflight` with these flags and manifests.
+    pub(super) fn preflight(&mut self, flags: &str, manifests: Option<&str>) -> Vec<String> {
+        let parse = |line: &str| {
+            Cli::of(
+                &line
+                    .split_whitespace()
+                    .map(OsString::from)
+                    .collect::<Vec<_>>(),
+            )
+            .expect(line)
+        };
+        let Command::Preflight(arguments) = parse(&format!("baoctl preflight {flags}")).command
+        else {
+            panic!("{flags}")
+        };
+        let manifests = manifests.map(|it| Manifests::parse(it).expect("manifests"));
+        let check = async {
+            let request = request(&parse("baoctl resume prod"), machine(Format::Json))?;
+            let session = open_session(&self.world, &self.scenario, &request).await?;
+            Box::pin(preflight::report(
+                &session,
+                &arguments,
+                manifests.as_ref(),
+                &request.versions,
+                |it| preflight::goal(&arguments, it.cluster),
+            ))
+            .await
+        };
+        match self.executor.play(Box::pin(check)) {
+            Ended::With(Ok(Document::PreflightReport(report))) => report
+                .findings
+                .into_iter()
+                .filter(|it| it.verdict.stops())
+                .map(|it| it.id)
+                .collect(),
+            other => panic!("no report: {other:?}"),
         }
     }
 

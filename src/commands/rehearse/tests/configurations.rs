@@ -261,3 +261,62 @@ fn a_rollback_after_the_end_prints_how_to_restore() {
         assert!(report.contains(command), "{report}");
     }
 }
+
+#[test]
+fn a_future_version_is_checked_against_the_live_cluster() {
+    let mut cluster = chart("2.6.3");
+    assert_eq!(cluster.start(Purpose::Upgrade), DONE);
+    cluster.wait(Duration::from_secs(10));
+    cluster
+        .world
+        .lock()
+        .servers
+        .mount("sys/auth", "corp/", "ldap");
+    assert_eq!(cluster.preflight("--to 2.6.6", None), [""; 0]);
+    assert_eq!(
+        cluster.preflight("--to 2.6.1", None),
+        ["version.no-downgrade"]
+    );
+    for target in ["--to 2.7.2", "--image mirror.example/openbao:2.7.2"] {
+        assert_eq!(
+            cluster.preflight(
+                &format!("{target} --accept-one-way --allow-no-snapshot"),
+                None
+            ),
+            ["version.removed-plugins"]
+        );
+    }
+}
+
+#[test]
+fn rendered_manifests_are_checked_without_being_applied() {
+    let mut cluster = chart("2.6.3");
+    assert_eq!(cluster.start(Purpose::Upgrade), DONE);
+    cluster.wait(Duration::from_secs(10));
+    let object = |cluster: &Cluster| {
+        cluster
+            .world
+            .lock()
+            .kubernetes
+            .object(&Key::new(Kind::StatefulSet, "vault", "prod"))
+            .expect("the StatefulSet")
+            .to_string()
+    };
+    let (before, pods) = (object(&cluster), cluster.uids());
+    let config = json!({ "kind": "ConfigMap", "metadata": { "name": "prod-config" }, "data": { "extraconfig-from-values.hcl": RAFT } });
+    let manifests = format!("{before}\n---\n{config}").replace("2.6.3", "2.7.2");
+    let flags = "--only workload --only chart --only version --accept-one-way";
+    assert_eq!(cluster.preflight(flags, Some(&manifests)), [""; 0]);
+    for (from, to, id) in [
+        ("static", "awskms", "version.removed-seal"),
+        ("/bao/data\\", "/bao/data/new\\", "workload.storage"),
+        ("OnDelete", "RollingUpdate", "chart.strategy"),
+        ("\"replicas\":3", "\"replicas\":1", "workload.statefulset"),
+    ] {
+        assert_eq!(
+            cluster.preflight(flags, Some(&manifests.replace(from, to))),
+            [id]
+        );
+    }
+    assert_eq!((object(&cluster), cluster.uids()), (before, pods));
+}

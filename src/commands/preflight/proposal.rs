@@ -1,0 +1,187 @@
+//! A pod template that a chart cluster does not have yet. The checks see it as if Helm had applied it.
+
+use std::{path::Path, rc::Rc};
+
+use crate::{
+    bao::Transport,
+    cli::preflight::PreflightArgs,
+    commands::connect::session::Session,
+    decide::{facts::image_version, run_choice::swap_tag},
+    error::Error,
+    input::{self, Limit},
+    k8s::{Manifests, Proposed},
+    model::{
+        check_id, exit_code::ExitCode, fact::Fact, finding::Finding, image,
+        observation::Observation, survey::Survey, workload::Workload,
+    },
+    ports::{Clock, Inspection, of_requests, within},
+};
+
+pub(crate) struct Proposal {
+    workload: Workload,
+    /// `None` if only the image changes.
+    objects: Option<Rc<Proposed>>,
+}
+
+fn unusable(why: &str) -> Error {
+    Error::new(ExitCode::Usage, format!("cannot use the input of --filename: {why}"))
+.hint("Pass the output of helm template, rendered with the name, namespace and values of the release")
+}
+
+pub(super) fn read(file: &Path) -> Result<Manifests, Error> {
+    let text = if file == Path::new("-") {
+        input::read_stdin(Limit::MANIFESTS)
+    } else {
+        input::read_text(file, Limit::MANIFESTS)
+    };
+    let text = text.map_err(|error| unusable(&format!("{}: {error}", file.display())))?;
+    Manifests::parse(&text).map_err(|why| unusable(&why))
+}
+
+impl Proposal {
+    /// Returns `None` if the checks apply to the cluster as it is.
+    pub(super) fn of(
+        arguments: &PreflightArgs,
+        manifests: Option<&Manifests>,
+        observed: &Observation,
+    ) -> Result<Option<Self>, Error> {
+        let cluster = observed.cluster.known();
+        match (manifests, cluster.filter(|it| it.chart.is_some())) {
+            (Some(manifests), Some(cluster)) => {
+                let objects = manifests
+                    .select(&cluster.reference)
+                    .map_err(|why| unusable(&why))?;
+                Ok(Some(Self {
+                    workload: objects.workload.clone(),
+                    objects: Some(objects),
+                }))
+            }
+            (Some(_), None) => Err(match observed.cluster.unknown() {
+                Some(why) => Error::new(
+                    ExitCode::Unreachable,
+                    format!("cannot read the cluster: {why}"),
+                ),
+                None => Error::new(
+                    ExitCode::Usage,
+                    "--filename applies only to Helm chart clusters",
+                )
+                .hint("To check an OpenBaoCluster before you change it, pass --to VERSION"),
+            }),
+            (None, cluster) => Ok(cluster.and_then(|_| Self::of_image(arguments, observed))),
+        }
+    }
+
+    fn of_image(arguments: &PreflightArgs, observed: &Observation) -> Option<Self> {
+        let set = observed.voters.known()?;
+        let current = set.image.as_deref()?;
+        let derived = || {
+            let to = arguments.to.as_ref()?;
+            let running = set
+                .pods
+                .iter()
+                .filter(|it| it.revision == set.update_revision)
+                .find_map(|it| observed.node(&it.pod.name)?.version());
+            let from = image_version::contradiction(current, to, observed).or_else(|| {
+                running
+                    .filter(|it| *it != to && image_version::by_tag(current, observed).is_none())
+                    .cloned()
+            })?;
+            Some(
+                swap_tag(current, &from, to)
+                    .unwrap_or_else(|| format!("{}:{to}", image::repository(current))),
+            )
+        };
+        let image = Some(arguments.image.clone().or_else(derived)?);
+        Some(Self {
+            workload: Workload {
+                image,
+                ..set.clone()
+            },
+            objects: None,
+        })
+    }
+
+    /// Gives the observed StatefulSet the proposed template, which makes every pod outdated.
+    pub(super) fn apply(&self, observed: &mut Observation) {
+        if let Fact::Known(set) = &mut observed.voters {
+            let next = self.workload.clone();
+            *set = Workload {
+                image: next.image,
+                update_revision: "proposed".to_owned(),
+                strategy: next.strategy,
+                grace_seconds: next.grace_seconds,
+                spares_sealed: next.spares_sealed,
+                startup_seconds: next.startup_seconds,
+                ..set.clone()
+            };
+        }
+    }
+
+    /// Replaces the configuration of the next pods with that of the manifests.
+    pub(super) async fn configure<T: Transport, C: Clock + 'static>(
+        &self,
+        session: &Session<T, C>,
+        survey: &mut Survey,
+    ) {
+        let (Some(objects), Some(set), Some(live)) = (
+            &self.objects,
+            survey.observed.voters.known(),
+            survey.servers.known(),
+        ) else {
+            return;
+        };
+        let kubernetes = &session.kubernetes;
+        let read = kubernetes.kube.read_servers_with(
+            &session.cluster,
+            set,
+            Inspection::Containers,
+            Some(objects),
+        );
+        let read = within(
+            &kubernetes.clock,
+            of_requests(kubernetes.request_timeout),
+            read,
+        )
+        .await;
+        survey.servers = Fact::from(read).map(|mut servers| {
+            for (server, live) in servers.iter_mut().zip(live) {
+                server.reported.clone_from(&live.reported);
+            }
+            servers
+        });
+    }
+
+    /// The finding for a change that Helm applies at once or not at all, which the checks cannot assume.
+    pub(super) fn other_change(&self, observed: &Observation) -> Option<Finding> {
+        const ID: &str = check_id::WORKLOAD_STATEFULSET;
+        let (now, next) = (observed.voters.known()?, &self.workload);
+        let scaling = format!(
+            "the manifests scale the StatefulSet from {} to {} replicas",
+            now.replicas, next.replicas
+        );
+        if next.replicas < now.replicas {
+            Some(
+                Finding::fail(
+                    ID,
+                    format!("{scaling}, which stops voters without removing them from Raft"),
+                )
+                .remedy("Scale the cluster in a separate change"),
+            )
+        } else if next.ordered_ready != now.ordered_ready {
+            Some(
+                Finding::fail(
+                    ID,
+                    "the manifests change podManagementPolicy, which Kubernetes does not allow",
+                )
+                .remedy("Keep the current server.podManagementPolicy"),
+            )
+        } else {
+            (next.replicas > now.replicas).then(|| {
+                Finding::warn(
+                    ID,
+                    format!("{scaling}, and the added pods start at once without checks"),
+                )
+            })
+        }
+    }
+}
