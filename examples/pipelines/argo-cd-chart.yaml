@@ -14,6 +14,8 @@
 #   `token` in the Secret `baoctl-token`.
 # - The servers' CA certificate, under the key `ca.crt` in the same Secret. If the servers
 #   have no TLS (the chart's default), replace --ca-cert with --allow-plain-http.
+#
+# The upgrade Job also needs the claim in snapshot-claim.yaml.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -74,10 +76,9 @@ spec:
         - name: baoctl
           image: registry.example.com/baoctl:0.2.0
           command: [baoctl]
+          workingDir: /snapshots
           # The pod template specifies the target version. If every pod is up to date,
-          # this exits with code 0 immediately. An irreversible upgrade also requires
-          # --accept-one-way, and --snapshot with a file on a volume that outlives the
-          # pod.
+          # this exits with code 0 immediately.
           args:
             - upgrade
             - rolling
@@ -85,9 +86,13 @@ spec:
             - --namespace=vault
             - --yes
             - --timeout=2h
+            # Add these for an irreversible upgrade, and remove them after it.
+            # - --accept-one-way
+            # - --snapshot=before-2.7.snap
             - --token-file=/run/secrets/openbao/token
             - --ca-cert=/run/secrets/openbao/ca.crt
           volumeMounts:
+            - { name: snapshots, mountPath: /snapshots }
             - name: token
               mountPath: /run/secrets/openbao
               readOnly: true
@@ -103,6 +108,7 @@ spec:
             capabilities:
               drop: [ALL]
       volumes:
+        - { name: snapshots, persistentVolumeClaim: { claimName: baoctl-snapshots } }
         - name: token
           secret:
             secretName: baoctl-token

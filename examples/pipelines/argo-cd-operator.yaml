@@ -7,6 +7,8 @@
 #   kubectl create serviceaccount baoctl -n vault
 #   baoctl rbac prod -n vault --as-operator --subject serviceaccount:baoctl | kubectl apply -f -
 # See docs/gitops.md for failures and limits.
+#
+# The upgrade Job also needs the claim in snapshot-claim.yaml.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -67,15 +69,16 @@ spec:
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
+        fsGroup: 65532
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: baoctl
           image: registry.example.com/baoctl:0.2.0
           command: [baoctl]
+          workingDir: /snapshots
           # The target is spec.version and spec.image. If they match the running servers, this
           # ends the pause and exits 0. For the BlueGreen strategy, replace `rolling` with
-          # `bluegreen`. An irreversible upgrade also requires --accept-one-way, and --snapshot
-          # with a file on a volume that outlives the pod.
+          # `bluegreen`.
           args:
             - upgrade
             - rolling
@@ -83,6 +86,9 @@ spec:
             - --namespace=vault
             - --yes
             - --timeout=2h
+            # Add these for an irreversible upgrade, and remove them after it.
+            # - --accept-one-way
+            # - --snapshot=before-2.7.snap
             # The operator's ServiceAccount. If yours has another name, also pass that to `baoctl rbac`.
             - --as-operator=openbao-operator-system/openbao-operator-controller
             # The operator's NetworkPolicy blocks direct connections from other pods.
@@ -91,3 +97,7 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: snapshots, mountPath: /snapshots }
+      volumes:
+        - { name: snapshots, persistentVolumeClaim: { claimName: baoctl-snapshots } }

@@ -7,6 +7,8 @@
 # as described in argo-cd-chart.yaml.
 #
 # Flux does not rerun a failed Job. See docs/gitops.md for failures and limits.
+#
+# The upgrade Job also needs the claim in snapshot-claim.yaml.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata:
@@ -65,6 +67,7 @@ spec:
         - name: baoctl
           image: registry.example.com/baoctl:0.2.0
           command: [baoctl]
+          workingDir: /snapshots
           # Flux reruns a Job only if the Job changes, so the Job also names the
           # version. Change both in one pull request: baoctl refuses to run if the pod
           # template specifies a different version.
@@ -76,12 +79,19 @@ spec:
             - --to=2.6.6
             - --yes
             - --timeout=2h
+            # Add these for an irreversible upgrade, and remove them after it.
+            # - --accept-one-way
+            # - --snapshot=before-2.7.snap
             - --token-file=/run/secrets/openbao/token
             # If the servers have no TLS, pass --allow-plain-http instead.
             - --ca-cert=/run/secrets/openbao/ca.crt
-          volumeMounts: [{ name: token, mountPath: /run/secrets/openbao, readOnly: true }]
+          volumeMounts:
+            - { name: snapshots, mountPath: /snapshots }
+            - { name: token, mountPath: /run/secrets/openbao, readOnly: true }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
-      volumes: [{ name: token, secret: { secretName: baoctl-token } }]
+      volumes:
+        - { name: snapshots, persistentVolumeClaim: { claimName: baoctl-snapshots } }
+        - { name: token, secret: { secretName: baoctl-token } }

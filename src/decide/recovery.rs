@@ -175,7 +175,8 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
         ),
         _ => NextStep::run("To roll back", beginning.command("upgrade rollback")),
     };
-    let undo = (can_roll_back && !may_have_led && run.from_image.is_some()).then_some(undo);
+    let undo = (can_roll_back && !may_have_led && run.from_image.is_some())
+        .then(|| another_target::after_revert(undo, run, Some(cluster)));
     let mut pods = observed.workloads().flat_map(|set| &set.pods);
     if pods.any(|pod| is_failing_on_target(pod, run, observed)) {
         let retarget = colours.is_none();

@@ -355,9 +355,12 @@ fn free_bytes(run: &RunRecord, access: &Access) -> Fact<Option<u64>> {
     };
     let folder = Path::new(file).parent();
     let folder = folder.filter(|folder| !folder.as_os_str().is_empty());
-    match rustix::fs::statvfs(folder.unwrap_or(Path::new("."))) {
+    let folder = folder.unwrap_or(Path::new("."));
+    match rustix::fs::access(folder, rustix::fs::Access::WRITE_OK)
+        .and_then(|()| rustix::fs::statvfs(folder))
+    {
         Ok(disk) => Fact::Known(Some(disk.f_bavail.saturating_mul(disk.f_frsize))),
-        Err(error) => Fact::Unknown(error.to_string()),
+        Err(error) => Fact::Unknown(format!("{file}: {error}")),
     }
 }
 

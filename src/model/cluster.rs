@@ -77,6 +77,20 @@ impl Cluster {
         self.chart.as_ref()?.owner.as_ref()
     }
 
+    /// The field managers of GitOps tools that own `spec.version`.
+    pub(crate) fn gitops_owners(&self) -> Vec<&str> {
+        let is_gitops = |owner: &&str| {
+            owner.starts_with("argocd")
+                || owner.contains("flux")
+                || ["kustomize-controller", "helm-controller"].contains(owner)
+        };
+        self.version_owners
+            .iter()
+            .map(String::as_str)
+            .filter(is_gitops)
+            .collect()
+    }
+
     /// The name of the ConfigMap with the server configuration. It includes the voters' revision,
     /// if they have one.
     #[must_use]

@@ -94,8 +94,10 @@ fn texts(value: &Value, found: &mut Vec<String>) {
 #[test]
 fn every_command_line_of_the_pipelines_is_accepted() {
     let mut files = files("examples/pipelines", "yaml");
-    // The Application runs no command itself.
-    files.retain(|file| !file.ends_with("argo-cd-application.yaml"));
+    // These files run no command.
+    files.retain(|file| {
+        !file.ends_with("argo-cd-application.yaml") && !file.ends_with("snapshot-claim.yaml")
+    });
     files.push(root().join("examples/job.yaml"));
     for file in files {
         let name = file.display();

@@ -98,3 +98,25 @@ fn gitlab_retries_only_runner_failures_and_safe_exit_codes() {
         assert_eq!(retry["exit_codes"], json!([10, 124, 137, 143]), "{name}");
     }
 }
+
+/// The suggested `--snapshot` is a relative path, and the root file system is read-only.
+#[test]
+fn the_gitops_jobs_work_in_a_directory_that_outlives_the_pod() {
+    let claim = &manifests("pipelines/snapshot-claim")[0]["metadata"]["name"];
+    for name in [
+        "argo-cd-chart",
+        "argo-cd-operator",
+        "flux-chart",
+        "flux-operator",
+    ] {
+        let job = jobs(&format!("pipelines/{name}")).pop().expect(name);
+        let pod = &job["spec"]["template"]["spec"];
+        let (container, volume) = (&pod["containers"][0], &pod["volumes"][0]);
+        assert_eq!(&volume["persistentVolumeClaim"]["claimName"], claim);
+        assert_eq!(
+            container["volumeMounts"][0],
+            json!({ "name": volume["name"], "mountPath": container["workingDir"] })
+        );
+        assert!(pod["securityContext"]["fsGroup"].is_number(), "{name}");
+    }
+}

@@ -5,6 +5,7 @@ use crate::{
     engine::StopReason,
     model::{
         blue_green_run::Until,
+        cluster::Cluster,
         command::Command,
         halt::{Halt, HaltReason},
         names::ClusterRef,
@@ -14,7 +15,9 @@ use crate::{
 };
 
 /// The next steps after a requested stop.
-pub(super) fn next_of(why: StopReason, run: &RunRecord, cluster: &ClusterRef) -> Vec<NextStep> {
+pub(super) fn next_of(why: StopReason, run: &RunRecord, seen: &Cluster) -> Vec<NextStep> {
+    let cluster = &seen.reference;
+    let undo = |step| another_target::after_revert(step, run, Some(seen));
     let command = |subcommand| Command::baoctl(subcommand, cluster);
     let resume = NextStep::run("To continue", run.resume_command(cluster));
     let promote = |description| {
@@ -24,17 +27,17 @@ pub(super) fn next_of(why: StopReason, run: &RunRecord, cluster: &ClusterRef) ->
         )
     };
     let mut next = match why {
-        StopReason::AtTheDoor => vec![resume, another_target::back(run, cluster, "")],
+        StopReason::AtTheDoor => vec![resume, undo(another_target::back(run, cluster, ""))],
         StopReason::Reached(Until::Ready) => vec![
             promote("To promote green and finish"),
-            NextStep::run("To remove green", command("upgrade abort")),
+            undo(NextStep::run("To remove green", command("upgrade abort"))),
         ],
         StopReason::Reached(_) if is_one_way(&run.from, &run.target.version) => {
             vec![promote("To remove blue and finish")]
         }
         StopReason::Reached(_) => vec![
             promote("To remove blue and finish"),
-            another_target::back(run, cluster, ""),
+            undo(another_target::back(run, cluster, "")),
         ],
         StopReason::HandedOver => {
             return vec![NextStep::run(

@@ -245,7 +245,8 @@ fn ended<T: Transport, C: Clock + 'static>(
             } else {
                 stopped(why, safe, &outcome.run)
             });
-            show.result.advise(next_of(why, &outcome.run, cluster));
+            show.result
+                .advise(next_of(why, &outcome.run, &session.cluster));
         } else {
             show.result.message = Some(format!("{}: nothing was changed", why.text()));
         }

@@ -345,7 +345,11 @@ impl Halted<'_> {
             }
             HaltReason::HookFailed => vec![
                 self.to_resume("Fix what the hook found, then run it again"),
-                self.baoctl("To remove green instead", "upgrade abort"),
+                another_target::after_revert(
+                    self.baoctl("To remove green instead", "upgrade abort"),
+                    run,
+                    observed.cluster.known(),
+                ),
             ],
             HaltReason::VerifyFailed if is_unrecorded(observed) => {
                 vec![self.to_resume("Nothing was changed. Fix the failure, then run")]
@@ -601,6 +605,7 @@ impl Halted<'_> {
         };
         ((is_about_a_pod || is_about_green || is_rejected || is_denied) && is_possible)
             .then(|| another_target::back(run, self.cluster, when))
+            .map(|step| another_target::after_revert(step, run, observed.cluster.known()))
     }
 
     /// The read-only commands that help to find the cause.

@@ -6,8 +6,9 @@ use crate::{
         safety::irreversible,
     },
     model::{
-        command::Command, names::ClusterRef, next_step::NextStep, observation::Observation,
-        record::RunRecord, run_kind::TargetSource, version::Version,
+        chart::TemplateOwner, cluster::Cluster, command::Command, names::ClusterRef,
+        next_step::NextStep, observation::Observation, record::RunRecord, run_kind::TargetSource,
+        version::Version,
     },
 };
 
@@ -123,6 +124,26 @@ pub(crate) fn back(run: &RunRecord, cluster: &ClusterRef, when: &str) -> NextSte
         Command::baoctl("upgrade rollback", cluster)
     };
     NextStep::run(format!("To roll back{when}"), command)
+}
+
+/// Prefixes a step that undoes the run, if a GitOps tool would otherwise apply the target again.
+pub(crate) fn after_revert(step: NextStep, run: &RunRecord, cluster: Option<&Cluster>) -> NextStep {
+    let would_reapply = |it: &Cluster| {
+        !is(&it.spec.version, &run.from)
+            && (it.template_owner().is_some_and(TemplateOwner::reverts)
+                || !it.gitops_owners().is_empty())
+    };
+    if !cluster.is_some_and(would_reapply) {
+        return step;
+    }
+    let description = format!(
+        "{} (revert the commit in Git first, or the next sync applies it again)",
+        step.description
+    );
+    NextStep {
+        description,
+        ..step
+    }
 }
 
 /// The step that abandons a rollback and finishes the upgrade. Empty if the run is not a rollback.

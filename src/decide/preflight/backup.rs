@@ -221,7 +221,7 @@ fn space(preflight: &Preflight<'_>) -> Finding {
         Fact::Known(Some(free)) => *free,
         Fact::Known(None) => return Finding::skipped(ID, "no snapshot is taken"),
         Fact::Unknown(why) => {
-            return Finding::unknown(ID, format!("the free disk space could not be read: {why}"));
+            return Finding::unknown(ID, format!("the snapshot cannot be written: {why}")).remedy("Pass --snapshot a path in a writable directory. In a pod, use a volume that outlives it");
         }
     };
     let mib = |bytes: u64| bytes / (1024 * 1024);

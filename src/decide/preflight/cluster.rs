@@ -113,13 +113,7 @@ pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
 
 fn gitops_owner(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     const ID: &str = check_id::CLUSTER_GITOPS_OWNER;
-    let is_gitops = |owner: &&str| {
-        owner.starts_with("argocd")
-            || owner.contains("flux")
-            || ["kustomize-controller", "helm-controller"].contains(owner)
-    };
-    let owners = cluster.version_owners.iter().map(String::as_str);
-    let owners = owners.filter(is_gitops).collect::<Vec<_>>().join(", ");
+    let owners = cluster.gitops_owners().join(", ");
     let run = preflight.run;
     if owners.is_empty() {
         return Finding::pass(ID, "no GitOps tool owns spec.version");

@@ -161,7 +161,11 @@ fn needs_operator(
                 None => refusal.run("To finish the upgrade", run.resume_command(cluster)),
             }
         }
-        Some(run) => refusal.steps([another_target::back(run, cluster, "")]),
+        Some(run) => refusal.steps([another_target::after_revert(
+            another_target::back(run, cluster, ""),
+            run,
+            Some(beginning.cluster),
+        )]),
         None if stored.is_none()
             && matches!(goal, ColourGoal::Rollback)
             && is_at_its_template(beginning) =>

@@ -66,6 +66,17 @@ fn a_declared_upgrade_that_halts_rolls_back_to_the_image_that_ran() {
             pause(&cluster, USER);
             cluster.declare(NEW);
             assert_ne!(cluster.paste(command), DONE);
+            for steps in [
+                cluster.result().halt.expect("a halt").next_steps.to_vec(),
+                cluster.status().next_steps,
+            ] {
+                assert!(
+                    steps
+                        .iter()
+                        .any(|it| it.description.contains("in Git first")),
+                    "{steps:?}"
+                );
+            }
             cluster.expect_rollback();
             cluster.assert_finishes("baoctl upgrade rollback prod -n vault", OLD);
         }
