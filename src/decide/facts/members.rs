@@ -103,3 +103,8 @@ pub(crate) fn removal(id: &str) -> Command {
     let command = Command::new("bao", "operator raft remove-peer");
     command.args(id.starts_with('-').then_some("--")).arg(id)
 }
+
+/// Whether a Raft node ID has the form of those that a server generates and keeps on its volume.
+pub(crate) fn is_generated_id(id: &str) -> bool {
+    id.split('-').map(str::len).eq([8, 4, 4, 4, 12])
+}

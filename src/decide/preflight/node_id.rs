@@ -1,6 +1,9 @@
 //! Whether each new pod gets the node ID that Raft lists for it.
 
-use crate::model::{check_id, finding::Finding, server_config::Server};
+use crate::{
+    decide::facts::members::is_generated_id,
+    model::{check_id, finding::Finding, server_config::Server},
+};
 
 use super::{
     Preflight,
@@ -48,7 +51,9 @@ fn of_server(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
         (Some(next), Some(listed)) => next == listed,
         // Without a configured ID, the server keeps its ID only if it generated that ID itself: a
         // configured one is never written to the volume.
-        (None, Some(listed)) => now != Some(listed) && (now_is_generated || is_uuid(listed)),
+        (None, Some(listed)) => {
+            now != Some(listed) && (now_is_generated || is_generated_id(listed))
+        }
         (_, None) if now.is_some() || now_is_generated => next == now,
         (_, None) => {
             let gap = running?.gap.as_ref()?;
@@ -80,8 +85,4 @@ fn of_server(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
         "Restore the previous node ID setting before any pod restarts: server.ha.raft.setNodeId \
          in the Helm chart, BAO_RAFT_NODE_ID, or node_id in the storage stanza",
     ))
-}
-
-fn is_uuid(id: &str) -> bool {
-    id.split('-').map(str::len).eq([8, 4, 4, 4, 12])
 }

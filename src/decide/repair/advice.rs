@@ -95,7 +95,7 @@ fn kept(repair: &Repair) -> Vec<SetAside> {
     all
 }
 
-/// The servers that a cancellation has left blocked.
+/// The servers that a cancellation has left blocked, or empty.
 fn left_out(repair: &Repair) -> impl Iterator<Item = &PodName> {
     let volumes = repair.volumes.iter().filter(|volume| {
         let steps = repair
@@ -104,6 +104,9 @@ fn left_out(repair: &Repair) -> impl Iterator<Item = &PodName> {
         match steps.last() {
             Some(Step::SetAside { .. } | Step::Discard { .. }) => true,
             Some(Step::PutBack { .. }) => !volume.has_data,
+Some(Step::Unblock { pod }) => {
+let is_in_use = |it: &Step| matches!(it, Step::Join { pod: own, .. } | Step::Bootstrap { pod: own } | Step::PutBack { pod: own } if own == pod);
+!repair.completed().any(is_in_use) }
             _ => false,
         }
     });
@@ -156,7 +159,7 @@ pub(crate) fn after_success(
             for pod in left_out(repair) {
                 // The leader may no longer list the server, whose data is already set aside.
                 let command = Goal::Member { pod: pod.clone() }.command(cluster, "").arg("--accept-data-loss");
-                steps.push(NextStep::run(format!("{pod} is still blocked. If the cluster has a leader, give it the leader's data"), command));
+                steps.push(NextStep::run(format!("{pod} has not rejoined. If the cluster has a leader, give it the leader's data"), command));
             }
             steps.push(NextStep::run("To see the state of the cluster", Command::baoctl("status", cluster)));
             // Do not suggest removing the data that was set aside: it can be the only copy.

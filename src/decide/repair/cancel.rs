@@ -202,14 +202,20 @@ pub(super) fn keeps_running(pod: &PodName, view: &View) -> bool {
     view.responds(pod) && view.observed.pod(pod).is_some_and(|it| !it.terminating)
 }
 
-/// Refuses to start a server on its old data with another version or Raft path.
+/// Refuses to start a server on its old data with another version, seal, node ID or Raft path.
 pub(super) fn may_start(repair: &Repair, set: &Workload, view: &View) -> Result<(), Refusal> {
+    // An added server can have joined the restored cluster, and would keep serving it.
+    if repair.reinitializes() && set.replicas as usize > repair.volumes.len() {
+        pins::replicas(repair, set)?;
+    }
     if repair.reinitializes() {
         pins::image(repair.image.as_ref(), set, view)?;
     } else if !checks::belongs_to_upgrade(set.image.as_ref(), set, view) {
         pins::image(pins::expected_image(repair, view), set, view)?;
     }
-    pins::paths(repair, view)
+    pins::paths(repair, view)?;
+    pins::node_ids(repair, view)?;
+    pins::old_seal(repair, set, view)
 }
 
 /// Refuses to restart a container whose configuration has changed. Its image cannot change.

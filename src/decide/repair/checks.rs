@@ -322,9 +322,7 @@ pub(super) fn keeps_seal(pod: &PodName, view: &View) -> Result<(), Refusal> {
         Some((Some(running), next)) if is_read && running.seal != next.seal => Err(Refusal::new(
             format!("{pod} would restart with other settings of its seal"),
         )
-        .hint(
-            "Undo that change. To restore a snapshot that needs the new settings, pass --different-seal-key",
-        )),
+        .hint("Undo that change, and restart no pod")),
         _ => Ok(()),
     }
 }

@@ -70,6 +70,8 @@ pub(crate) struct View {
     pub(crate) claims: BTreeMap<PodName, Fact<Option<Claim>>>,
     /// The number of key shares that each server reports, while a temporary cluster can exist.
     pub(crate) shares: BTreeMap<PodName, u32>,
+    /// Whether a server logs that a peer has another Raft TLS key. Read only during a restart.
+    pub(crate) has_tls_mismatch: bool,
 }
 
 impl View {

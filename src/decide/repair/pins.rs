@@ -2,11 +2,11 @@
 
 use super::View;
 use crate::{
-    decide::run_choice::Refusal,
+    decide::{facts::members, run_choice::Refusal},
     model::{
         command::Command,
         fact::Fact,
-        repair::{Pins, Repair, Step, Volume},
+        repair::{Goal, Pins, Repair, Step, Volume},
         server_config::Gap,
         storage::Backing,
         workload::{Pod, UpdateStrategy, Workload},
@@ -32,6 +32,56 @@ pub(super) fn current(id: &str, set: &Workload, view: &View) -> Pins {
     }
 }
 
+/// The fingerprint of the seal settings with which a server has unsealed.
+pub(super) fn working_seal(id: &str, view: &View) -> Option<String> {
+    let mut unsealed = view
+        .servers
+        .known()?
+        .iter()
+        .filter(|it| view.is_unsealed(&it.pod));
+    unsealed.find_map(|server| {
+        let config = server.running.as_ref().filter(|it| it.gap.is_none())?;
+        let kind = config.seal.as_deref().unwrap_or_default();
+        Some(
+            view.details(&server.pod)?
+                .running
+                .as_ref()?
+                .seal_fingerprint(&format!("{id} {kind}")),
+        )
+    })
+}
+
+/// Refuses to start servers on their old data with other seal settings than those that opened it.
+pub(super) fn old_seal(repair: &Repair, set: &Workload, view: &View) -> Result<(), Refusal> {
+    match &repair.seal {
+        Some(old) if *old != current(&repair.id, set, view).seal => Err(Refusal::new("the old data needs the seal settings that the servers had before the repair, but the configuration now has others").hint(UNDO)),
+        _ => Ok(()),
+    }
+}
+
+/// Refuses if a server that keeps its data would restart with another Raft node ID.
+pub(super) fn node_ids(repair: &Repair, view: &View) -> Result<(), Refusal> {
+    let keeps_data = |it: &&Volume| {
+        repair.goal == Goal::Cancel
+            || !repair.steps.contains(&Step::SetAside {
+                pod: it.pod.clone(),
+            })
+    };
+    for Volume { pod, node_id, .. } in repair.volumes.iter().filter(keeps_data) {
+        let (Some(old), Some(server)) = (node_id, view.server(pod)) else {
+            continue;
+        };
+        let is_kept = match &server.next.node_id {
+            Some(next) => next == old || next.contains(['$', '<']),
+            None => server.next.gap.is_some() || members::is_generated_id(old),
+        };
+        if !is_kept {
+            return Err(Refusal::new(format!("the Raft node ID of {pod} is {old}, but it would restart with another one")).hint("Restore the previous node ID setting, such as server.ha.raft.setNodeId, and restart no pod. Then repeat this command"));
+        }
+    }
+    Ok(())
+}
+
 /// Returns why the current values cannot be compared with the recorded ones, if they cannot.
 pub(super) fn unknown(repair: &Repair, set: &Workload, view: &View) -> Option<String> {
     let servers = view.servers.known().into_iter().flatten();
@@ -55,6 +105,7 @@ pub(super) fn unchanged(repair: &Repair, set: &Workload, view: &View) -> Result<
     members(repair, set, view)?;
     image(expected_image(repair, view), set, view)?;
     paths(repair, view)?;
+    node_ids(repair, view)?;
     seal(repair, set, view)?;
     if repair.pins.as_ref() == Some(&current(&repair.id, set, view)) {
         return Ok(());
@@ -66,8 +117,7 @@ pub(super) fn unchanged(repair: &Repair, set: &Workload, view: &View) -> Result<
     .hint("If that was intended, repeat this command, which checks the new pod template"))
 }
 
-/// Refuses if the number of replicas has changed, or if a claim was deleted or replaced.
-pub(super) fn members(repair: &Repair, set: &Workload, view: &View) -> Result<(), Refusal> {
+pub(super) fn replicas(repair: &Repair, set: &Workload) -> Result<(), Refusal> {
     if let Some(pins) = repair
         .pins
         .as_ref()
@@ -82,6 +132,12 @@ pub(super) fn members(repair: &Repair, set: &Workload, view: &View) -> Result<()
         );
         return Err(Refusal::new(why).hint(UNDO));
     }
+    Ok(())
+}
+
+/// Refuses if the number of replicas has changed, or if a claim was deleted or replaced.
+pub(super) fn members(repair: &Repair, set: &Workload, view: &View) -> Result<(), Refusal> {
+    replicas(repair, set)?;
     match repair.volumes.iter().find(|it| is_replaced(it, view)) {
         Some(Volume { claim, .. }) => Err(Refusal::new(format!(
             "claim {claim} was deleted or replaced, so the plan no longer applies"

@@ -103,9 +103,8 @@ pub(crate) fn plan(
         Goal::Member { pod } => draft.member(pod, cluster_id.is_some())?,
         Goal::Restore {
             method: Method::Running,
-            seal,
             ..
-        } => draft.restore(*seal)?,
+        } => draft.restore()?,
         Goal::Restore {
             method: Method::Reinitialize,
             ..
@@ -138,6 +137,7 @@ pub(crate) fn plan(
         paused_before: cluster.spec.paused,
         cluster_id,
         image: (view.leader().or_else(newest)).and_then(|it| it.image.clone()),
+        seal: pins::working_seal(&request.id, view),
         cancelled: None,
         pins: Some(pins::current(&request.id, set, view)),
         temporary_shares: None,
@@ -154,6 +154,7 @@ pub(crate) fn plan(
         backup: None,
         later_backups: Vec::new(),
     };
+    pins::node_ids(&repair, view)?;
     draft.warnings.extend(consequences(&repair, view));
     Ok(Plan {
         repair,
@@ -261,6 +262,10 @@ impl<'a> Draft<'a> {
             return Err(self.status(why).hint(format!("Repair {lower} first")));
         }
         checks::rejoins(pod, leader, self.set, view)?;
+        // An unfinished upgrade has checked its own change of the seal.
+        if view.observed.recorded_run().is_none() {
+            checks::keeps_seal(&leader.pod.name, view)?;
+        }
         self.empties(pod)?;
         let name = || pod.clone();
         // Stop the server before removing it from Raft, so that it can neither become the leader
@@ -290,6 +295,16 @@ impl<'a> Draft<'a> {
         for pod in pods {
             checks::snapshot_fits(pod, self.set, &snapshot.contents, self.view)?;
             checks::keeps_address(pod, self.view)?;
+            if matches!(
+                self.request.goal,
+                Goal::Restore {
+                    seal: SealKey::Same,
+                    ..
+                }
+            ) && self.view.is_unsealed(pod)
+            {
+                checks::keeps_seal(pod, self.view).map_err(|it| it.hint("To restore a snapshot that needs the new settings, pass --different-seal-key"))?;
+            }
         }
         let next = checks::next_version(self.set, self.view);
         if let Some((stored, next)) = snapshot.contents.version.as_ref().zip(next)
@@ -316,7 +331,7 @@ impl<'a> Draft<'a> {
         Ok(())
     }
 
-    fn restore(&mut self, seal: SealKey) -> Result<Vec<Step>, Refusal> {
+    fn restore(&mut self) -> Result<Vec<Step>, Refusal> {
         let (view, pods): (_, Vec<PodName>) = (self.view, self.set.pod_names().collect());
         if view.observed.recorded_run().is_some() {
             return Err(self.status("an upgrade is unfinished".to_owned()));
@@ -331,9 +346,6 @@ impl<'a> Draft<'a> {
                 Some(_) => it.hint("To return to an older version, pass --reinitialize instead"),
                 None => it,
             })?;
-            if seal == SealKey::Same {
-                checks::keeps_seal(pod, view)?;
-            }
         }
         self.restores(&pods)?;
         Ok(upload_steps(&leader.pod.name, view))

@@ -144,6 +144,7 @@ fn continuation(
         pins::image(pins::expected_image(stored, view), set, view)?;
     }
     pins::paths(stored, view)?;
+    pins::node_ids(stored, view)?;
     match pins::seal(stored, set, view) {
         Err(refusal) if may_change_seal => warnings.push(refusal.message),
         result => result?,

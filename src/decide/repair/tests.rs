@@ -79,6 +79,7 @@ fn quorum() -> Case {
 impl Case {
     fn of(goal: Goal) -> Self {
         let config = |ordinal| ServerConfig {
+            node_id: Some(format!("prod-{ordinal}")),
             path: Some("/data".to_owned()),
             seal: Some("static".to_owned()),
             cluster_address: Some(format!("https://prod-{ordinal}.prod:8201")),
@@ -199,6 +200,7 @@ impl Case {
             markers: self.markers.clone(),
             claims: BTreeMap::new(),
             shares: BTreeMap::new(),
+            has_tls_mismatch: false,
         };
         (view, id)
     }

@@ -106,6 +106,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             markers: markers.into_iter().collect(),
             claims: claims.into_iter().collect(),
             shares: shares.into_iter().flatten().collect(),
+            has_tls_mismatch: Box::pin(self.has_tls_mismatch(repair, &observed)).await,
             has_self_init: self.api(self.kube.has_self_init()).await.into(),
             assessment: assess(&observed, &evidence),
             details: self.kube.details(),
@@ -116,6 +117,17 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             other_list,
         };
         (view, id)
+    }
+
+    async fn has_tls_mismatch(&self, repair: Option<&Repair>, observed: &Observation) -> bool {
+        let pods = || observed.workloads().flat_map(|set| &set.pods);
+        let is_restarting = repair.and_then(Repair::step) == Some(&Step::RollingRestart);
+        if !is_restarting || !pods().all(|it| it.ready && !it.terminating) {
+            return false;
+        }
+        let kube = self.ports().kube;
+        let logs = join_all(pods().map(|pod| kube.log_lines(pod, "tls: unrecognized name"))).await;
+        logs.iter().any(|lines| !lines.is_empty())
     }
 
     /// Fills in `observed.membership` from the only server that claims to lead, even if no majority

@@ -177,6 +177,8 @@ pub(crate) struct Repair {
     /// The image that wrote the data. This is the leader's image or, without a leader, the newest
     /// image of any pod.
     pub(crate) image: Option<String>,
+    /// A fingerprint of the seal settings that opened the data, if a server was unsealed.
+    pub(crate) seal: Option<String>,
     /// `None` in a record of format 3.
     pub(crate) pins: Option<Pins>,
     /// The volumes whose data the repair changes.

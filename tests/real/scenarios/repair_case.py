@@ -214,6 +214,7 @@ class Case:
         """Damage the other two servers, and return the arguments of the recovery."""
         lost = [ordinal for ordinal in range(3) if ordinal != survivor]
         self.corrupt(*lost)
+        until(lambda: not any(self.cluster.node(it).ready for it in lost), 60, "the damaged pods are not Ready")
         until(lambda: not self.cluster.node(survivor).leads(), 60, "the survivor steps down")
         return "--survivor", f"prod-{survivor}", "--lost", ",".join(f"prod-{ordinal}" for ordinal in lost)
 

@@ -103,6 +103,9 @@ def volumes_fill(ctx: Context) -> Entry:
             volume.leave_free(3)
         halt = run.finish(expect=HALTED).result
         check("prod-0" in halt["error"]["message"], f"the halt does not name the leader: {halt['error']}")
+        # A liveness probe would kill the leader, which is the only server with the snapshot.
+        case.shell(0, "kill -9 $(pidof bao)")
+        until(lambda: cluster.leader_ordinal() in (1, 2), 60, "a server with the old data leads")
         for volume in (first, second):
             volume.leave_free(500)
         case.follow(case.follow(halt, "cancel"), "member", accepting_loss=True)

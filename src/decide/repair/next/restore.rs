@@ -127,9 +127,12 @@ impl Pass<'_> {
             return Decision::Done;
         }
         let Some(leader) = self.view.leader() else {
-            return match self.memory.since(&Act::Upload) {
-                Some(age) if age < SETTLE => {
-                    Decision::Wait("the leader is applying the snapshot".to_owned())
+            let receiver = self.repair.marker.as_ref().and_then(|it| it.pod.as_ref());
+            return match (receiver, self.memory.since(&Act::Upload)) {
+                (Some(pod), Some(age)) if age < SETTLE || self.view.is_unreached(pod) => {
+                    Decision::Wait(format!(
+                        "{pod} is applying the snapshot, and responds again once a majority has stored it. Check the free space of the others if this lasts"
+                    ))
                 }
                 _ => self.no_leader(),
             };
@@ -228,7 +231,9 @@ impl Pass<'_> {
                     .is_some_and(|it| it.ready && !it.terminating)
         };
         match (names.iter().find(|name| !is_settled(name)), down) {
-            (None, Some(pod)) if leader.is_none() || self.is_cut_off(pod) => {
+            (None, Some(pod))
+                if self.view.has_tls_mismatch && (leader.is_none() || self.is_cut_off(pod)) =>
+            {
                 let why = format!("{pod} has not reached the other servers since its restart");
                 self.after(Grace::Reconnection, why, || {
                     self.restart_together(self.repair.clone())

@@ -9,6 +9,7 @@ use crate::{
     model::{
         assessment::ProblemId,
         names::PodName,
+        raft::quorum,
         repair::{FileOperation, Restart, Step},
         workload::Pod,
     },
@@ -134,6 +135,16 @@ impl Pass<'_> {
             .observed
             .pod(name)
             .filter(|it| !it.terminating && view.is_unsealed(name));
+        let voters: Vec<PodName> = self.set.pod_names().collect();
+        let down: Vec<&PodName> = voters.iter().filter(|it| !view.is_unsealed(it)).collect();
+        let is_needed =
+            view.leader().is_some() && voters.len() - down.len() == quorum(voters.len());
+        let is_due = pod.is_some_and(|it| {
+            restart == Restart::Undecided || restart == Restart::After(it.restarts)
+        });
+        if let Some(other) = down.first().filter(|_| is_needed && is_due) {
+            return self.wait_for(other);
+        }
         match (restart, pod) {
             (Restart::After(before), Some(pod)) if before == pod.restarts => {
                 match cancel::may_reload(self.repair, self.set, view) {

@@ -154,3 +154,69 @@ fn a_survivor_that_receives_entries_needs_new_consent() {
         Ok(Some(9000))
     );
 }
+
+const OTHER_SEAL: Change = |it| {
+    for details in &mut it.details {
+        details
+            .next
+            .seal
+            .insert("key_id", SealSetting::Name("new".to_owned()));
+    }
+};
+const OTHER_NODE_ID: Change = |it| {
+    for server in &mut it.servers {
+        server.next.node_id = Some("new".to_owned());
+    }
+};
+
+#[test]
+fn a_pending_change_of_the_seal_or_node_id_is_refused() {
+    for case in [member, running, reinitialize, quorum] {
+        assert_refusals(case, &[("seal", OTHER_SEAL)]);
+    }
+    assert_refusals(running, &[("node ID", OTHER_NODE_ID)]);
+}
+
+#[test]
+fn old_data_is_put_back_only_with_its_seal_node_ids_and_replicas() {
+    let scaled: Change = |it| it.world.voters_mut().replicas = 5;
+    for (word, change) in [
+        ("seal", OTHER_SEAL),
+        ("node ID", OTHER_NODE_ID),
+        ("scaled", scaled),
+    ] {
+        let mut case = reinitialize();
+        let stored = case.at(|it| matches!(it, Step::Replace { .. }));
+        case.world.down(2);
+        assert_eq!(case.cancelled(&stored).map(drop), Ok(()));
+        change(&mut case);
+        assert!(
+            case.cancelled(&stored)
+                .is_err_and(|it| it.message.contains(word)),
+            "{word}"
+        );
+    }
+}
+
+#[test]
+fn a_cancellation_restarts_no_server_that_quorum_needs() {
+    let mut case = running();
+    let reload = Step::Reload {
+        pod: pod(1),
+        restart: crate::model::repair::Restart::After(0),
+    };
+    let repair = Repair {
+        goal: Goal::Cancel,
+        steps: vec![reload],
+        ..case.at(|_| true)
+    };
+    assert_eq!(
+        case.next(&repair, &Memory::default()),
+        Decision::Act(Act::Terminate(pod(1)))
+    );
+    case.world.down(2);
+    assert!(matches!(
+        case.next(&repair, &Memory::default()),
+        Decision::Wait(_)
+    ));
+}

@@ -79,6 +79,13 @@ impl Servers {
         (loaded.tls_key, loaded.seal_key, loaded.restore) =
             (data.tls_key, data.seal_key, data.restore);
         loaded.given_shares.clear();
+        if self
+            .nodes
+            .iter()
+            .any(|it| it.takes_part() && it.loaded.tls_key != data.tls_key)
+        {
+            self.nodes[node].say(at, "ERROR", "storage.raft: failed to make requestVote RPC: error=\"remote error: tls: unrecognized name\"");
+        }
         self.note_unsealed(node);
         true
     }

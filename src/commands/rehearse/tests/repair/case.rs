@@ -139,6 +139,7 @@ fn reduce_record(terminal: &Terminal) {
             "temporaryShares",
             "survivorIndex",
             "laterBackups",
+            "seal",
             "cancelled",
         ],
     );
