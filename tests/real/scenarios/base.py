@@ -43,6 +43,7 @@ class Scenario:
     alone: bool = False
     needs_chart: bool = False
     needs_operator: bool = False
+    needs_plugins: bool = False
 
     def run(self, ctx):
         """Run it, and remove what it made, whatever comes of it."""

@@ -27,6 +27,10 @@ class Beside:
         """The operator's stand-in, or None."""
         return self._operator
 
+    def stop_writes(self) -> None:
+        """Let the cluster become idle."""
+        self._writer.stop()
+
     def leader_events(self):
         """Leader changes so far, as they are seen."""
         return self._watch.events

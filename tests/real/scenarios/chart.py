@@ -7,6 +7,7 @@ from fixture import build_chart
 
 from .base import NAMESPACE, ON, PLAIN_ADMIN, Audit, Baoctl, Beside, Scenario, built, check, entry, image_of
 from .events import done
+from .kubernetes_auth import login_flags
 from .readme import OF_THE_CHART, commands
 from .rest import lease_holder, pod_uids
 
@@ -84,15 +85,18 @@ def rolled(ctx, kill_at=None):
     cluster = upgraded(ctx, frm, to, leader=1)
     before = pod_uids(cluster)
     (typed,) = filter(OF_THE_CHART, commands())
-    typed = (*shlex.split(typed)[1:], "--yes")
+    typed = (*shlex.split(typed)[1:], "--yes", *login_flags(ctx, cluster))
     access(ctx, cluster)
     runs = []
     with served(ctx, cluster, to) as beside:
-        runs.append(Baoctl(ctx, *typed, environment=token(cluster), kill_at=kill_at))
+        runs.append(Baoctl(ctx, *typed, kill_at=kill_at))
         if kill_at:
             runs[-1].killed()
             runs.append(run_on(ctx, cluster, "resume", "--yes"))
-        runs[-1].finish()
+        # The new leader cannot renew the token, and client writes would hide that.
+        runs[-1].until(done("release", "prod-1"), seconds=300)
+        beside.stop_writes()
+        runs[-1].finish(seconds=120)
         again = run_on(ctx, cluster, "upgrade", "rolling", "--yes").finish()
     check("already" in (again.result["message"] or ""), f"a second run says {again.result['message']}")
     now = pod_uids(cluster)

@@ -11,12 +11,12 @@ from typing import Any
 
 from fixture.chart import ChartCluster
 from stack import images
-from stack.network import API_SERVICE_IP
 from stack.scenarios_run import Context
 
 from .base import NAMESPACE, ON, Baoctl, Scenario, check, entry
 from .chart import served
 from .chart_case import FROM, GROUP, TO, Entry, check_secret, pending
+from .kubernetes_auth import login_flags
 from .rest import pod_uids
 from .restarted import renewed
 from .terminal import Terminal, shell, shown
@@ -93,15 +93,7 @@ def credentials(ctx: Context) -> Entry:
     check(code == 0 and len(created) == 1, f"the printed command exited {code} and showed {len(created)} tokens")
     preflight(token=created[0])
 
-    role = {
-        "bound_service_account_names": ["default"],
-        "bound_service_account_namespaces": [NAMESPACE],
-        "token_policies": ["baoctl"],
-    }
-    cluster.admin("POST", "sys/auth/kubernetes", {"type": "kubernetes"})
-    cluster.admin("POST", "auth/kubernetes/config", {"kubernetes_host": f"https://{API_SERVICE_IP}"})
-    cluster.admin("POST", "auth/kubernetes/role/upgrade", role)
-    login = preflight("--auth-role", "upgrade", "--service-account", "default")["auth.login"]
+    login = preflight(*login_flags(ctx, cluster))["auth.login"]
     check("auth/kubernetes" in login["message"], f"preflight used another credential: {login}")
     return entry(FROM, TO, exit_code=0)
 

@@ -8,7 +8,7 @@ from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candida
                left_config, locked, mounts, none_can_lead, operated, operator_role, pinned, pinned_client, pod_trouble,
                read_replicas, readme, reinitialize, repair, repair_faults, restarted, restore, restore_faults,
                restore_in_place,
-               rights, rolling, shapes, shown, snapshots, stored_token,
+               rights, rolling, seals, shapes, shown, snapshots, stored_token,
                support_bundle, taken_over, unhealthy, voters, write_gap)
 
 
@@ -29,4 +29,4 @@ def all_scenarios():
             *fleet_terminal.SCENARIOS, *fleet_jobs.SCENARIOS, *operator_role.SCENARIOS, *stored_token.SCENARIOS,
             *none_can_lead.SCENARIOS, *unhealthy.SCENARIOS, *ca_rotation.SCENARIOS, *mounts.SCENARIOS,
             *configurations.SCENARIOS, *repair.SCENARIOS, *restore_in_place.SCENARIOS, *reinitialize.SCENARIOS,
-            *restore_faults.SCENARIOS, *repair_faults.SCENARIOS]
+            *restore_faults.SCENARIOS, *repair_faults.SCENARIOS, *seals.SCENARIOS]

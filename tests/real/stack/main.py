@@ -33,6 +33,8 @@ def main(arguments):
         if options.kubeconfig:
             return _elsewhere(options, scenarios)
         environment = _prepared(options.kubernetes or "auto")
+        if any(getattr(scenario, "needs_plugins", False) for scenario in scenarios):
+            tools.plugins()
         if options.prepare:
             return 0
         if options.keep or options.exec:

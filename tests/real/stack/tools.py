@@ -60,6 +60,11 @@ def build_all(kubernetes: str) -> list[Path]:
     return [_kubernetes(kubernetes, tool) if tool[0] == "kubernetes" else _build(*tool) for tool in _TOOLS]
 
 
+def plugins() -> Path:
+    """Return the folder with the test plugins `kms` and `probe`."""
+    return _build("plugins", None, ["./kms", "./probe"], "", "about 1.5 minutes")
+
+
 def _kubernetes(origin: str, tool: tuple) -> Path:
     _, _, packages, *_ = tool
     if origin != "source":
@@ -79,6 +84,7 @@ def _build(name, module, packages, tags, cost):
     # etcd's main package is called `server`: name the program ourselves when there is one.
     single = {"etcd": "etcd", "coredns": "coredns", "pause": "pause"}.get(name)
     files = [(source / file).read_bytes() for file in ("go.mod", "go.sum", "main.go") if (source / file).exists()]
+    files += [file.read_bytes() for file in sorted(source.glob("*/main.go"))]
     pins = cache.key(linker, tags, *packages, *files)
 
     def build(folder):
