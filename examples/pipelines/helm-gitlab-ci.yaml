@@ -13,11 +13,11 @@
 # Do not run baoctl as a chart hook or under `helm upgrade --rollback-on-failure`. If
 # the pods fail, Helm restores the old template while some pods are already upgraded.
 upgrade:
-  image:
+  image: &image
     name: registry.example.com/baoctl-and-helm:0.2.0
     # The image's entrypoint is baoctl, but the runner needs to start a shell.
     entrypoint: [""]
-  variables:
+  variables: &variables
     # The image's user has no home directory.
     HELM_CACHE_HOME: /tmp/helm/cache
     HELM_CONFIG_HOME: /tmp/helm/config
@@ -49,3 +49,22 @@ upgrade:
   artifacts:
     when: always
     paths: [upgrade.ndjson]
+
+# Checks a merge request against the live cluster, and changes nothing. A merge request can
+# edit this job, so give the environment `openbao-check` its own read-only credentials:
+# - The Role from `baoctl rbac openbao -n vault --kind statefulset --for status`.
+# - A token with the policy from `baoctl rbac --openbao-policy`, without the rules for
+#   sys/step-down and sys/storage/raft/snapshot.
+check:
+  image: *image
+  variables: *variables
+  stage: test
+  environment: { name: openbao-check, action: verify }
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+      changes: [values.yaml]
+  script:
+    - helm repo add openbao https://openbao.github.io/openbao-helm
+    - helm template openbao openbao/openbao -n vault --version 0.29.2 -f values.yaml > rendered.yaml
+    # Add --accept-one-way here when you add it to the upgrade.
+    - baoctl preflight openbao -n vault -f rendered.yaml --ca-cert "$OPENBAO_CA" --only config --only version --only workload --only chart --only raft.node-id --only auth.login

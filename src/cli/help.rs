@@ -145,6 +145,7 @@ Examples:
 pub(super) const PREFLIGHT_EXAMPLES: &str = "\
 Examples:
   baoctl preflight prod -n vault --to 2.7.3 --accept-one-way --snapshot prod.snap
+  baoctl preflight prod -n vault -f rendered.yaml
   baoctl preflight --to 2.7.3 --only raft --only auth.login
   baoctl preflight prod --to 2.7.3 --fail-on warn -o json";
 
