@@ -495,9 +495,9 @@
 
 - file: src/decide/repair/next/join.rs
   rule: |
-    fn send_join(self, pod: &PodName, is_voter: bool) -> Decision {
+    fn send_join(self, pod: &PodName, leader: &PodName, is_voter: bool) -> Decision {
   wrong: |
-    fn send_join(self, pod: &PodName, is_voter: bool) -> Decision {
+    fn send_join(self, pod: &PodName, leader: &PodName, is_voter: bool) -> Decision {
         if bugs::has(Bug::JoinsTemporaryCluster) {
             return Decision::Wait(format!("{pod} has not joined yet"));
         }

@@ -240,6 +240,11 @@ pub(super) fn seal(repair: &Repair, set: &Workload, view: &View) -> Result<(), R
     }
 }
 
+/// Whether a pod was created while the template had another image.
+pub(super) fn has_other_image(pod: &Pod, set: &Workload, view: &View) -> bool {
+    !pod.terminating && pod.image != set.image && is_outdated(pod, view)
+}
+
 /// Whether a pod would be recreated from another template than its own.
 pub(super) fn is_outdated(pod: &Pod, view: &View) -> bool {
     view.observed.set_of(&pod.pod.name).is_some_and(|set| {

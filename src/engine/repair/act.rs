@@ -79,9 +79,10 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                 Act::Promote { id } => nodes.promote(leader()?, &PodName(id.clone())).await?,
                 Act::Join {
                     pod: name,
+                    leader,
                     is_voter,
                 } => {
-                    let leader = leader()?;
+                    let leader = pod(leader)?;
                     let answer = view
                         .observed
                         .node(&leader.pod.name)

@@ -2,10 +2,10 @@
 
 use super::{Act, Decision, Grace, Pass, SETTLE, files, store};
 use crate::{
-    decide::repair::{checks, pins, steps},
+    decide::repair::{checks, pins, plan, steps},
     model::{
         names::PodName,
-        repair::{FileOperation, Step},
+        repair::{FileOperation, Goal, Step},
     },
 };
 
@@ -48,12 +48,13 @@ impl Pass<'_> {
     }
 
     /// Asks an empty server to join, unless it does that first.
-    fn send_join(self, pod: &PodName, is_voter: bool) -> Decision {
+    fn send_join(self, pod: &PodName, leader: &PodName, is_voter: bool) -> Decision {
         let waiting = format!("{pod} has not joined yet");
         let send = || {
             self.request(
                 Act::Join {
                     pod: pod.clone(),
+                    leader: leader.clone(),
                     is_voter,
                 },
                 waiting.clone(),
@@ -74,14 +75,59 @@ impl Pass<'_> {
         }
     }
 
+    /// Whether a Shamir server may hold the challenge of a former leader. Even the right keys then
+    /// fail, until the server restarts and joins again.
+    fn has_stale_join(self, pod: &PodName, leader: &PodName) -> bool {
+        let view = self.view;
+        let is_stale = if let Some(last) = &self.memory.last {
+            last.has_succeeded
+                && matches!(&last.act, Act::Join { leader: asked, .. } if asked != leader)
+        } else {
+            // An earlier process or another client sent the request. Start again only once.
+            view.details(pod).is_some_and(|it| !it.next.joins_itself)
+                && self.repair.completed().last() != Some(&Step::replace(pod))
+        };
+        is_stale && view.list().is_some() && view.peer(pod).is_none()
+    }
+
+    /// Replaces a rebuilt server that started while the template had another image. If it won an
+    /// election, it would change the cluster's version.
+    pub(super) fn correct_image(self) -> Option<Decision> {
+        let (repair, view) = (self.repair, self.view);
+        let name = repair.completed().find_map(|step| match step {
+            Step::Unblock { pod } => {
+                pins::has_other_image(view.observed.pod(pod)?, self.set, view).then_some(pod)
+            }
+            _ => None,
+        })?;
+        if matches!(repair.goal, Goal::Member { .. })
+            && let Err(why) = plan::may_remove(name, view)
+        {
+            return Some(Decision::Wait(why));
+        }
+        Some(store(match view.health(name) {
+            Some(health) if !health.initialized => repair.preceded_by(steps::rejoin(name)),
+            _ => repair.preceded_by([Step::replace(name)]),
+        }))
+    }
+
     pub(super) fn join(self, pod: &PodName, is_voter: bool) -> Decision {
         let view = self.view;
-        if view.leader().is_none() {
+        let Some(leader) = view.leader().map(|it| &it.pod.name) else {
             return self.no_leader();
+        };
+        if let Some(decision) = self.correct_image() {
+            return decision;
         }
         match view.health(pod) {
-            Some(health) if !health.initialized => return self.send_join(pod, is_voter),
+            Some(health) if !health.initialized => return self.send_join(pod, leader, is_voter),
             Some(health) if !health.sealed => {}
+            Some(health)
+                if health.keys.is_some_and(|it| it.given == 0)
+                    && self.has_stale_join(pod, leader) =>
+            {
+                return store(self.repair.preceded_by([Step::replace(pod)]));
+            }
             _ => return self.wait_for(pod),
         }
         let Some(list) = view.list() else {

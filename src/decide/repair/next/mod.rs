@@ -35,12 +35,23 @@ const SETTLE: Duration = Duration::from_secs(60);
 pub(crate) enum Act {
     HideSelfInit,
     ShowSelfInit,
-    Save { from: PodName, is_required: bool },
+    Save {
+        from: PodName,
+        is_required: bool,
+    },
     Files(PodName, FileOperation),
     Delete(Vec<PodRef>),
-    RemovePeer { id: String },
-    Promote { id: String },
-    Join { pod: PodName, is_voter: bool },
+    RemovePeer {
+        id: String,
+    },
+    Promote {
+        id: String,
+    },
+    Join {
+        pod: PodName,
+        leader: PodName,
+        is_voter: bool,
+    },
     Initialize(PodName),
     CreateMarker,
     Upload,
@@ -365,6 +376,9 @@ impl<'a> Pass<'a> {
         let view = self.view;
         if let Some(pod) = view.foreign.first() {
             return Decision::Fail(Refusal::new(format!("{pod} belongs to another cluster")));
+        }
+        if let Some(decision) = self.correct_image() {
+            return decision;
         }
         let pods = view.all_pods();
         if let Some(pod) = pods.iter().find(|pod| !view.is_unsealed(pod)) {

@@ -89,7 +89,13 @@ impl Pass<'_> {
             Ok(old) => old,
             Err(decision) => return decision,
         };
-        old.retain(|it| !self.may_be_joining(it));
+        // A join or the final check asks for a replacement only after it has examined the server.
+        if !matches!(
+            self.repair.remaining().nth(1),
+            Some(Step::Join { .. } | Step::Verify)
+        ) {
+            old.retain(|it| !self.may_be_joining(it));
+        }
         let running: Vec<PodRef> = old
             .iter()
             .filter(|it| !it.terminating)

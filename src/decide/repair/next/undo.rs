@@ -55,9 +55,7 @@ impl Pass<'_> {
                 return Decision::Fail(refusal);
             }
             // The pod's container would start on the data as soon as it is back.
-            let has_other_image = |pod: &Pod| {
-                !pod.terminating && pod.image != self.set.image && pins::is_outdated(pod, view)
-            };
+            let has_other_image = |pod: &Pod| pins::has_other_image(pod, self.set, view);
             if view.observed.pod(name).is_some_and(has_other_image) && !view.is_unreached(name) {
                 return store(self.repair.preceded_by([Step::replace(name)]));
             }

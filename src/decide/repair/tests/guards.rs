@@ -220,3 +220,57 @@ fn a_cancellation_restarts_no_server_that_quorum_needs() {
         Decision::Wait(_)
     ));
 }
+
+#[test]
+fn a_rebuilt_server_with_another_image_is_replaced() {
+    let mut case = member();
+    let repair = case.at(|it| matches!(it, Step::Join { .. }));
+    let rebuilt = &mut case.world.voters_mut().pods[2];
+    (rebuilt.image, rebuilt.revision) = (Some(image("2.7.2")), "withdrawn".to_owned());
+    let again = repair.preceded_by([Step::replace(&pod(2))]);
+    assert_eq!(
+        case.next(&repair, &Memory::default()),
+        Decision::Store(Box::new(again))
+    );
+    case.world.down(1);
+    assert!(matches!(
+        case.next(&repair, &Memory::default()),
+        Decision::Wait(_)
+    ));
+}
+
+#[test]
+fn a_shamir_join_starts_again_after_a_leader_change() {
+    let mut case = member();
+    let repair = case.at(|it| matches!(it, Step::Join { .. }));
+    case.seal(2);
+    case.unlist(2);
+    let asked = |leader| Memory {
+        last: Some(Attempt {
+            act: Act::Join {
+                pod: pod(2),
+                leader,
+                is_voter: true,
+            },
+            has_succeeded: true,
+            age: Duration::ZERO,
+        }),
+        ..Memory::default()
+    };
+    let again = repair.preceded_by([Step::replace(&pod(2))]);
+    for memory in [asked(pod(1)), Memory::default()] {
+        assert_eq!(
+            case.next(&repair, &memory),
+            Decision::Store(Box::new(again.clone()))
+        );
+    }
+    for (repair, memory) in [
+        (repair, asked(pod(0))),
+        (again.advanced(), Memory::default()),
+    ] {
+        assert!(matches!(
+            case.next(&repair, &memory),
+            Decision::WaitForKeys(..)
+        ));
+    }
+}
