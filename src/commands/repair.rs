@@ -19,7 +19,10 @@ use crate::{
         target::TargetArgs,
     },
     decide::{
-        repair::{View, after_success, continues, report, survivor_choice, to_continue},
+        repair::{
+            View, after_cancellation, after_success, continues, report, survivor_choice,
+            to_continue,
+        },
         run_choice::Refusal,
     },
     engine::{
@@ -321,8 +324,12 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         let (mut result, record) =
             match Box::pin(self.engine.run(&plan.repair, holder, &stop)).await {
                 Ok(repair) => {
-                    let (message, steps) =
+                    let (message, mut steps) =
                         after_success(&repair, cluster, self.engine.interrupted_run().as_ref());
+                    if repair.goal == Goal::Cancel {
+                        let left = self.engine.view(Some(&repair)).await;
+                        steps.extend(after_cancellation(&repair, cluster, &left));
+                    }
                     let mut result = UpgradeResult::new(ExitCode::Ok);
                     result.message = Some(message);
                     result.advise(self.steps(steps));

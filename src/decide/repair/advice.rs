@@ -1,6 +1,6 @@
 //! What a repair tells the user: its progress, where the old data is, and the next commands.
 
-use super::View;
+use super::{View, held_back};
 use crate::model::{
     assessment::{ProblemId, Role},
     command::Command,
@@ -95,6 +95,10 @@ fn kept(repair: &Repair) -> Vec<SetAside> {
     all
 }
 
+fn gives_data(step: &Step, server: &PodName) -> bool {
+    matches!(step, Step::Join { pod, .. } | Step::Bootstrap { pod } | Step::PutBack { pod } if pod == server)
+}
+
 /// The servers that a cancellation has left blocked, or empty.
 fn left_out(repair: &Repair) -> impl Iterator<Item = &PodName> {
     let volumes = repair.volumes.iter().filter(|volume| {
@@ -104,13 +108,78 @@ fn left_out(repair: &Repair) -> impl Iterator<Item = &PodName> {
         match steps.last() {
             Some(Step::SetAside { .. } | Step::Discard { .. }) => true,
             Some(Step::PutBack { .. }) => !volume.has_data,
-Some(Step::Unblock { pod }) => {
-let is_in_use = |it: &Step| matches!(it, Step::Join { pod: own, .. } | Step::Bootstrap { pod: own } | Step::PutBack { pod: own } if own == pod);
-!repair.completed().any(is_in_use) }
+            Some(Step::Unblock { pod }) => !repair.completed().any(|it| gives_data(it, pod)),
             _ => false,
         }
     });
     volumes.map(|it| &it.pod)
+}
+
+/// The next steps after a cancellation, which depend on the cluster that it has left.
+pub(crate) fn after_cancellation(
+    repair: &Repair,
+    cluster: &ClusterRef,
+    view: &View,
+) -> Vec<NextStep> {
+    let mut steps = Vec::new();
+    let mut left_out: Vec<&PodName> = left_out(repair).collect();
+    if let Some(refusal) = held_back::deadlock(repair, view).filter(|_| !left_out.is_empty()) {
+        steps.push(NextStep::note(refusal.message));
+        steps.extend(refusal.next_steps);
+    }
+    let is_withdrawn = repair
+        .completed()
+        .any(|it| matches!(it, Step::Withdraw { .. }));
+    match (
+        repair
+            .cancelled
+            .as_ref()
+            .filter(|_| view.leader().is_none()),
+        &repair.backup,
+    ) {
+        (Some(goal @ Goal::Quorum { survivor, .. }), _) if is_withdrawn && !left_out.is_empty() => {
+            let description = format!(
+                "If {survivor} does not lead once it is unsealed, recover the quorum again"
+            );
+            steps.push(NextStep::run(description, goal.command(cluster, "")));
+            left_out.clear();
+        }
+        (
+            Some(Goal::Restore {
+                method: Method::Running,
+                seal: SealKey::Different,
+                ..
+            }),
+            Some(backup),
+        ) => {
+            let goal = Goal::Restore {
+                sha256: String::new(),
+                method: Method::Reinitialize,
+                seal: SealKey::Same,
+            };
+            let description = "Only to return to the old data, if you lack the snapshot's seal key";
+            steps.push(NextStep::run(
+                description,
+                goal.command(cluster, &backup.file),
+            ));
+        }
+        _ => {}
+    }
+    for pod in left_out {
+        // The leader may no longer list the server, whose data is already set aside.
+        let command = Goal::Member { pod: pod.clone() }
+            .command(cluster, "")
+            .arg("--accept-data-loss");
+        let description = format!(
+            "{pod} has not rejoined. If the cluster has a leader, give it the leader's data"
+        );
+        steps.push(NextStep::run(description, command));
+    }
+    steps.push(NextStep::run(
+        "To see the state of the cluster",
+        Command::baoctl("status", cluster),
+    ));
+    steps
 }
 
 /// The message and the next steps of a repair whose steps are all complete.
@@ -155,16 +224,8 @@ pub(crate) fn after_success(
             };
             steps.push(NextStep::run(description, goal.command(cluster, &backup.file)));
         }
-        (Goal::Cancel, _) => {
-            for pod in left_out(repair) {
-                // The leader may no longer list the server, whose data is already set aside.
-                let command = Goal::Member { pod: pod.clone() }.command(cluster, "").arg("--accept-data-loss");
-                steps.push(NextStep::run(format!("{pod} has not rejoined. If the cluster has a leader, give it the leader's data"), command));
-            }
-            steps.push(NextStep::run("To see the state of the cluster", Command::baoctl("status", cluster)));
-            // Do not suggest removing the data that was set aside: it can be the only copy.
-            return (message, steps);
-        }
+        // Do not suggest removing the data that was set aside: it can be the only copy.
+        (Goal::Cancel, _) => return (message, steps),
         _ if kept.is_empty() => {}
         _ => steps.push(NextStep::note(
             "To read the old data, copy its directory to an isolated server. Do not move it back in this cluster, which has continued without it",

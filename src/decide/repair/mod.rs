@@ -4,6 +4,7 @@ mod advice;
 mod cancel;
 mod checks;
 mod failures;
+mod held_back;
 mod limits;
 mod loss;
 mod next;
@@ -19,7 +20,7 @@ mod tests;
 use std::collections::BTreeMap;
 
 pub(crate) use self::{
-    advice::{after_success, report, to_continue},
+    advice::{after_cancellation, after_success, report, to_continue},
     cancel::after_withdrawal,
     checks::{check_claim, check_token, token_paths},
     limits::{check_room, check_upload},

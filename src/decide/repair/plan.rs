@@ -1,7 +1,7 @@
 //! Whether a repair may start, and its steps.
 
 use super::{
-    View, checks, joined, limits,
+    View, checks, held_back, joined, limits,
     loss::{self, Loss},
     pins, resume,
     steps::{consequences, upload_steps},
@@ -405,10 +405,10 @@ impl<'a> Draft<'a> {
         let view = self.view;
         survivor::check_lost(view).map_err(|it| self.status(it.message).steps(it.next_steps))?;
         let Some(pod) = view.observed.pod(name) else {
-            let refusal = self.status(format!("pod {name} does not exist"));
-            return Err(refusal.hint(
-                "If the StatefulSet waits for a lower pod, delete it with --cascade=orphan, and recreate it with podManagementPolicy Parallel",
-            ));
+            return Err(match held_back::reason(name, view) {
+                Some(why) => self.status(why).hint(held_back::REMEDY),
+                None => self.status(format!("pod {name} does not exist")),
+            });
         };
         if view.index(name).is_none() || !view.is_unsealed(name) {
             let why = format!("{name} is not unsealed, so baoctl cannot tell what data it has");
@@ -510,8 +510,10 @@ impl<'a> Draft<'a> {
             self.risk(why, remedy)?;
         }
         for pod in lost.iter().filter(|pod| view.health(pod).is_none()) {
-            self.warnings
-                .push(format!("{pod} may hold writes that {survivor} lacks"));
+            self.warnings.push(match held_back::reason(pod, view) {
+                Some(why) => format!("{why}. {}", held_back::REMEDY),
+                None => format!("{pod} may hold writes that {survivor} lacks"),
+            });
         }
         Ok(())
     }

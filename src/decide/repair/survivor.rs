@@ -1,6 +1,6 @@
 //! Whether quorum is lost, and which server a recovery may continue from.
 
-use super::View;
+use super::{View, held_back};
 use crate::{
     decide::{
         facts::{leadership, unreached},
@@ -11,6 +11,7 @@ use crate::{
         assessment::ProblemId,
         command::Command,
         names::{ClusterRef, PodName},
+        next_step::NextStep,
         repair::{Goal, Repair},
     },
 };
@@ -116,8 +117,11 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
     let description = format!(
         "{survivor} has the highest index. To continue with its data, and set that of the others aside"
     );
+    let missing = voters.iter().find_map(|pod| held_back::reason(pod, view));
+    let start = missing.map(|why| NextStep::note(format!("{why}. {}", held_back::REMEDY)));
     let lost = voters.into_iter().filter(|pod| *pod != survivor).collect();
     Refusal::usage("name the survivor with --survivor, and the other voters with --lost")
+        .steps(Vec::from_iter(start))
         .hint("Recover only if the other voters cannot return. A former leader can have the highest index and still lack writes")
         .run(description, Goal::Quorum { survivor, lost }.command(cluster, ""))
 }

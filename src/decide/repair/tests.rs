@@ -440,7 +440,7 @@ fn quorum_is_recovered_only_from_the_best_survivor() {
             }),
             ("quorum is not lost", |it| it.raft(2).is_self = true),
             ("is not unsealed", |it| it.seal(2)),
-            ("does not exist", |it| {
+            ("does not create its pod", |it| {
                 drop(it.world.voters_mut().pods.pop());
             }),
             ("enough for an election", |it| it.returns(1)),

@@ -12,7 +12,7 @@ mod undo;
 
 use std::time::Duration;
 
-use super::{View, loss, pins};
+use super::{View, held_back, loss, pins};
 use crate::{
     decide::{
         facts::{cluster_ids, leadership, unseal, versions},
@@ -197,7 +197,12 @@ pub(crate) fn next(step: &Step, repair: &Repair, view: &View, memory: &Memory) -
     match (pinned, pass.divergence()) {
         (Err(refusal), _) => Decision::Fail(refusal),
         (_, Some(refusal)) => pass.halt_if_lasting(refusal),
-        _ => pass.step(step),
+        _ => match held_back::deadlock(repair, view) {
+            Some(refusal) => pass.after(Grace::Startup, refusal.message.clone(), || {
+                Decision::Fail(refusal)
+            }),
+            None => pass.step(step),
+        },
     }
 }
 

@@ -200,7 +200,12 @@ impl Pass<'_> {
                 None => self.after(
                     Grace::Startup,
                     "the cluster has no leader".to_owned(),
-                    || Decision::Done,
+                    || {
+                        Decision::Warn(
+                            "The cluster has no leader".to_owned(),
+                            Box::new(repair.advanced()),
+                        )
+                    },
                 ),
             };
         };

@@ -274,3 +274,51 @@ fn a_shamir_join_starts_again_after_a_leader_change() {
         ));
     }
 }
+
+#[test]
+fn a_survivor_that_waits_for_a_blocked_pod_is_named() {
+    let mut case = quorum();
+    let repair = case.at(|it| matches!(it, Step::Recover { .. }));
+    case.world.down(2);
+    case.world.voters_mut().pods.pop();
+    for is_ordered in [true, false] {
+        case.world.voters_mut().ordered_ready = is_ordered;
+        let decision = case.next(&repair, &Memory::default());
+        let is_named = matches!(&decision, Decision::Allow(_, why) if why.starts_with("prod-2 may have intact data"));
+        assert_eq!(is_named, is_ordered, "{decision:?}");
+    }
+}
+
+/// The first command that is printed after `stored` has been cancelled.
+fn after_cancelling(mut case: Case, stored: &Repair) -> String {
+    let mut repair = case.cancelled(stored).expect("a plan");
+    repair.done = repair.steps.len();
+    let cluster = case.world.cluster().reference.clone();
+    let steps = after_cancellation(&repair, &cluster, &case.view().0);
+    steps
+        .into_iter()
+        .find_map(|it| it.command)
+        .expect("a command")
+        .to_string()
+}
+
+#[test]
+fn a_cancellation_prints_the_repair_that_the_cluster_needs() {
+    let mut case = member();
+    let stored = case.at(|it| matches!(it, Step::Join { .. }));
+    assert!(after_cancelling(case, &stored).contains("repair member"));
+
+    let mut case = quorum();
+    let stored = case.at(|it| matches!(it, Step::Lead { .. }));
+    assert!(after_cancelling(case, &stored).contains("repair quorum"));
+
+    let mut case = Case::of(Goal::Restore {
+        sha256: "a".to_owned(),
+        method: Method::Running,
+        seal: SealKey::Different,
+    });
+    let mut stored = case.at(|it| *it == Step::Verify);
+    stored.backup = case.request.snapshot.clone().map(|it| it.record);
+    (0..3).for_each(|ordinal| case.seal(ordinal));
+    assert!(after_cancelling(case, &stored).ends_with("a.snap --reinitialize"));
+}
