@@ -685,10 +685,10 @@ fn only_a_vanished_marker_proves_a_restore() {
     assert!(matches!(again, Decision::Store(it) if it.step() == Some(&Step::Save)));
     case.markers.insert(pod(0), Fact::Known(false));
     let applied = Box::new(repair.applied().advanced());
-    assert_eq!(
-        case.next(&repair, &Memory::default()),
-        Decision::Store(applied)
+    assert!(
+        matches!(case.next(&repair, &Memory::default()), Decision::Warn(_, it) if it == applied)
     );
+    assert_eq!(case.next(&repair, &saved), Decision::Store(applied));
     let expired = marked(upload, 0);
     assert!(
         case.plan(Some(&expired))

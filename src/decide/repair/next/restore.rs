@@ -15,6 +15,8 @@ use crate::{
     },
 };
 
+const ONLY_MARKER: &str = "baoctl concludes that the interrupted upload succeeded, because its marker token is gone. If wrapping tokens were revoked in the meantime, check the data and restore again";
+
 impl Pass<'_> {
     pub(super) fn save(self) -> Decision {
         // An upload of an earlier process was applied after all, so this would save restored data.
@@ -106,6 +108,10 @@ impl Pass<'_> {
             self.view.has_marker(leader),
             self.memory.since(&Act::Upload),
         ) {
+            _ if self.has_applied(leader) && !self.memory.has_marked => Decision::Warn(
+                ONLY_MARKER.to_owned(),
+                Box::new(self.repair.applied().advanced()),
+            ),
             _ if self.has_applied(leader) => store(self.repair.applied().advanced()),
             (Some(true), None) if is_current => Decision::Act(Act::Upload),
             (Some(true), None) => Decision::Act(Act::CreateMarker),
