@@ -12,7 +12,7 @@ use crate::model::{
 
 /// A shell script that moves the current Raft files in `$1` to `$1/$2-replaced`, and moves the old
 /// ones back from `$1/$2`.
-const SWAP: &str = r#"cd "$1" && mkdir "$2-replaced" && mv vault.db raft $(ls node-id 2>/dev/null) "$2-replaced" && mv "$2"/* ."#;
+const SWAP: &str = r#"cd "$1" && ls "$2/vault.db" && mkdir "$2-replaced" && mv vault.db raft $(ls node-id 2>/dev/null) "$2-replaced" && mv "$2"/* ."#;
 
 pub(crate) fn to_continue(repair: &Repair, cluster: &ClusterRef) -> Vec<NextStep> {
     let finish = format!("To finish the {}", repair.goal.noun());
