@@ -247,11 +247,13 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
     }
 
     async fn signal(&self, pod: &PodName, signal: Signal) -> Result<(), PortError> {
+        // With `shareProcessNamespace`, `pidof` also finds sidecars such as `bao agent`.
+        const SERVER: &str = r#"for pid in $(pidof bao); do case $(cat "/proc/$pid/cmdline" | tr '\0' ' ') in *" server "*) echo "$pid" ;; esac; done"#;
         let script = match signal {
-            Signal::Probe => "kill -0 $(pidof bao)",
-            Signal::Terminate => "kill $(pidof bao)",
+            Signal::Probe => format!("kill -0 $({SERVER})"),
+            Signal::Terminate => format!("kill $({SERVER})"),
         };
-        self.exec(pod.as_str(), &["/bin/sh", "-c", script])
+        self.exec(pod.as_str(), &["/bin/sh", "-c", &script])
             .await
             .map(drop)
     }

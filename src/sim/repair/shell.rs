@@ -19,9 +19,9 @@ df() { echo "Filesystem 1024-blocks Used Available Capacity Mounted"; echo "volu
 du() { shift; for file; do printf '1024\t%s\n' "$file"; done; }
 date() { echo "$NOW"; }
 sync() { :; }
-pidof() { echo server; }
-kill() { [ "$1" = -0 ] || : >"$SIGNAL"; }
-cat() { case ${1-} in /proc/*) echo unconfined ;; *) command cat "$@" ;; esac; }
+pidof() { echo sidecar server; }
+kill() { [ "$*" = "-0 server" ] || { [ "$*" = server ] && : >"$SIGNAL"; }; }
+cat() { case ${1-} in /proc/server/cmdline) printf 'bao\0server\0' ;; /proc/*) echo unconfined ;; *) command cat "$@" ;; esac; }
 "#;
 /// The Unix time that every script sees. Times in its arguments are shifted to match, so that a
 /// result can be reused at another simulated time.
