@@ -29,6 +29,7 @@ pub(super) fn current(id: &str, set: &Workload, view: &View) -> Pins {
         replicas: set.replicas,
         image: set.image.clone(),
         seal: seal.unwrap_or_default(),
+        node_id: server.and_then(|it| it.next.node_id.clone()),
     }
 }
 
@@ -61,6 +62,20 @@ pub(super) fn old_seal(repair: &Repair, set: &Workload, view: &View) -> Result<(
 
 /// Refuses if a server that keeps its data would restart with another Raft node ID.
 pub(super) fn node_ids(repair: &Repair, view: &View) -> Result<(), Refusal> {
+    let has_rebuilt = repair.goal != Goal::Cancel
+        && repair
+            .reached()
+            .any(|it| matches!(it, Step::Bootstrap { .. } | Step::Join { .. }));
+    let first = view.servers.known().and_then(|it| it.first());
+    if has_rebuilt
+        && repair
+            .pins
+            .as_ref()
+            .zip(first)
+            .is_some_and(|(pins, it)| pins.node_id != it.next.node_id)
+    {
+        return Err(Refusal::new("the node ID setting has changed, so a rebuilt server would not be a Raft member after its restart").hint(UNDO));
+    }
     let keeps_data = |it: &&Volume| {
         repair.goal == Goal::Cancel
             || !repair.steps.contains(&Step::SetAside {

@@ -219,6 +219,8 @@ pub(crate) struct Pins {
     /// A fingerprint of the seal's settings. They can change without a new revision, because they
     /// are in a ConfigMap.
     pub(crate) seal: String,
+    /// The configured Raft node ID of the first server.
+    pub(crate) node_id: Option<String>,
 }
 
 impl Repair {

@@ -322,3 +322,15 @@ fn a_cancellation_prints_the_repair_that_the_cluster_needs() {
     (0..3).for_each(|ordinal| case.seal(ordinal));
     assert!(after_cancelling(case, &stored).ends_with("a.snap --reinitialize"));
 }
+
+#[test]
+fn a_restored_server_does_not_restart_with_another_node_id() {
+    let mut case = reinitialize();
+    let stored = case.at(|it| matches!(it, Step::Unseal { .. }));
+    assert_eq!(case.plan(Some(&stored)).map(drop), Ok(()));
+    OTHER_NODE_ID(&mut case);
+    assert!(
+        case.plan(Some(&stored))
+            .is_err_and(|it| it.message.contains("node ID"))
+    );
+}
