@@ -49,6 +49,7 @@ pub(crate) enum Binary {
     Image {
         /// Whether the reference has its own tag or digest.
         is_tagged: bool,
+        has_digest: bool,
         has_binary_name: bool,
     },
 }

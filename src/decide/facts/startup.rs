@@ -103,6 +103,7 @@ pub(crate) fn plugin_fault(
         let why = is_repeated
             .then_some("is declared twice")
             .or_else(|| of_seal(stanza, settings, version).filter(|_| is_seal))
+            .or_else(|| of_catalog_entry(stanza, settings).filter(|_| kind != "kms"))
             .or_else(|| {
                 of_download(stanza, settings, version)
                     .filter(|_| is_seal || !settings.tolerates_failed_download)
@@ -112,6 +113,28 @@ pub(crate) fn plugin_fault(
             why: format!("{} {why}", stanza.plugin),
         })
     })
+}
+
+/// These faults show only once a server is elected, because only a leader registers plugins.
+fn of_catalog_entry(stanza: &Stanza, settings: &PluginSettings) -> Option<&'static str> {
+    // Unlike a strict parser, the server accepts any number of parts.
+    let is_semantic = |version: &str| {
+        let numbers = version
+            .strip_prefix('v')
+            .unwrap_or(version)
+            .split(['-', '+'])
+            .next()
+            .unwrap_or_default();
+        numbers.split('.').all(|it| it.parse::<u64>().is_ok())
+    };
+    let is_downloaded = settings.downloads && matches!(stanza.binary, Binary::Image { .. });
+    if stanza.version.as_deref().is_some_and(|it| !is_semantic(it)) {
+        Some(
+            "needs a version such as v1.0.0, because a leader would store an entry that no server can load",
+        )
+    } else {
+        (settings.folder.contents == Contents::Nothing && !is_downloaded).then_some("has no binary, because nothing downloads or copies it to the emptyDir at plugin_directory")
+    }
 }
 
 fn of_seal(stanza: &Stanza, settings: &PluginSettings, version: &Version) -> Option<&'static str> {
@@ -138,6 +161,7 @@ fn of_download(
 ) -> Option<&'static str> {
     let Binary::Image {
         is_tagged,
+        has_digest,
         has_binary_name,
     } = stanza.binary
     else {
@@ -159,6 +183,10 @@ fn of_download(
         line if line < (2, 7) && !is_complete => {
             "needs version, binary_name, sha256sum and an image without a tag"
         }
+        _ if stanza.checksum == Checksum::Missing && !has_digest => {
+            "needs sha256sum, or an image with a digest"
+        }
+        _ if stanza.version.is_none() && !is_tagged => "needs version, or an image with a tag",
         _ => return None,
     })
 }

@@ -42,6 +42,7 @@ fn stanza(plugin: Plugin, body: &Body) -> Stanza {
         binary: match (&reference, text_of(body, "command")) {
             (Some(it), _) => Binary::Image {
                 is_tagged: tag.is_some() || it.contains('@'),
+                has_digest: it.contains('@'),
                 has_binary_name: text_of(body, "binary_name").is_some(),
             },
             (None, Some(_)) => Binary::Command,

@@ -72,6 +72,8 @@ fn a_stanza_fails_if_the_new_version_cannot_start_and_warns_if_the_old_one_canno
         ("/rw", true, IMAGE, Pass),
         ("/rw", false, IMAGE, Fail),
         ("/ro", true, IMAGE, Fail),
+        ("/rw", true, r#"image = "kms:v1""#, Fail),
+        ("/rw", true, r#"image = "kms" sha256sum = "SHA256""#, Fail),
         ("/rw", true, r#"image = "kms:v1@sha256:SHA256""#, Warn),
     ] {
         let more = format!(
@@ -95,5 +97,30 @@ fn the_printed_stanza_passes_the_checks() {
         for id in ["version.removed-seal", "config.plugins"] {
             assert_eq!(cluster.checked(id).verdict, Pass, "{steps:?}");
         }
+    }
+}
+
+#[test]
+fn an_auth_plugin_needs_a_semantic_version_and_a_binary() {
+    let mut cluster = with_volumes();
+    for (version, downloads, verdict) in [
+        ("v1.0.0-rc1", true, Pass),
+        ("latest", true, Fail),
+        ("v1.0.0", false, Fail),
+    ] {
+        let body = format!(
+            r#"image = "ldap" binary_name = "ldap" version = "{version}" sha256sum = "SHA256""#
+        );
+        configure(
+            &cluster,
+            &format!(
+                "plugin_directory = \"/openbao/plugins\"\nplugin_auto_download = {downloads}\nplugin \"auth\" \"ldap\" {{ {body} }}"
+            ),
+        );
+        assert_eq!(
+            cluster.checked("config.plugins").verdict,
+            verdict,
+            "{version}"
+        );
     }
 }
