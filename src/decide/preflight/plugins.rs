@@ -50,7 +50,7 @@ pub(super) fn check(preflight: &Preflight<'_>, supplement: &Supplement) -> Findi
                 .steps([print_policy()]);
         }
     };
-    let affected = on_dropped(preflight, supplement, backends, &dropped)
+    let affected = on_dropped(supplement, backends, &dropped)
         .or_else(|| on_built_in(preflight, supplement, backends));
     if let Some(failure) = affected.as_ref().filter(|finding| finding.verdict.stops()) {
         return failure.clone();
@@ -97,7 +97,7 @@ fn list_mounts() -> [NextStep; 2] {
     ]
 }
 
-/// Whether a rollback is still possible. If not, this check only warns, because a refusal would
+/// Whether a rollback is still possible. If not, a lost built-in plugin only warns: a refusal would
 /// leave the upgrade unfinished.
 fn is_reversible(preflight: &Preflight<'_>) -> bool {
     let run = preflight.run;
@@ -152,12 +152,12 @@ fn pinned_version<'a>(mount: &Backend, supplement: &'a Supplement) -> Option<&'a
         .as_deref()
 }
 
-fn failure(preflight: &Preflight<'_>, what: &str, mounts: &[&Backend]) -> Finding {
+fn failure(is_avoidable: bool, what: &str, mounts: &[&Backend]) -> Finding {
     let names: Vec<String> = mounts
         .iter()
         .map(|it| format!("{} ({})", it.path, it.plugin.name))
         .collect();
-    let verdict = if is_reversible(preflight) {
+    let verdict = if is_avoidable {
         Verdict::Fail
     } else {
         Verdict::Warn
@@ -174,7 +174,6 @@ fn failure(preflight: &Preflight<'_>, what: &str, mounts: &[&Backend]) -> Findin
 
 /// The finding for the mounts that use a plugin version that is no longer declared.
 fn on_dropped(
-    preflight: &Preflight<'_>,
     supplement: &Supplement,
     backends: &Backends,
     dropped: &BTreeSet<(&Plugin, &str)>,
@@ -212,8 +211,9 @@ fn on_dropped(
         )
     }));
     (!mounts.is_empty()).then(|| {
+        // The user can put a stanza back at any time.
         failure(
-            preflight,
+            true,
             "the new configuration omits the plugin version of",
             &mounts,
         )
@@ -265,7 +265,7 @@ fn on_built_in(
     }
     (!mounts.is_empty()).then(|| {
         failure(
-            preflight,
+            is_reversible(preflight),
             &format!("{to} does not include the built-in plugin of"),
             &mounts,
         )
