@@ -4,7 +4,9 @@ use super::{Plan, View, cancel, checks, limits, loss, pins, steps};
 use crate::{
     decide::{facts::versions, run_choice::Refusal},
     model::{
+        assessment::ProblemId,
         cluster::Cluster,
+        names::PodName,
         repair::{Goal, Repair, Request, SealKey, Step},
         workload::Workload,
     },
@@ -94,10 +96,17 @@ fn migrated(stored: &Repair, view: &View) -> Repair {
     {
         repair.temporary_shares = Some(1);
     }
+    // A volume without data is blocked too if its claim was bound during the repair.
+    let is_blocked = |pod: &PodName| {
+        view.condition(pod) == Some(ProblemId::Blocked)
+            || stored
+                .completed()
+                .any(|it| *it == Step::Discard { pod: pod.clone() })
+    };
     for volume in repair
         .volumes
         .iter_mut()
-        .filter(|it| it.has_data && it.claim_uid.is_none())
+        .filter(|it| it.claim_uid.is_none() && (it.has_data || is_blocked(&it.pod)))
     {
         volume.claim_uid = view.claim(&volume.pod).map(|it| it.uid.clone());
     }

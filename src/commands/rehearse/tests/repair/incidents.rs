@@ -179,3 +179,8 @@ fn the_printed_commands_return_to_the_data_before_a_restore() {
     let restores: Vec<u32> = world.servers.live_data().map(|it| it.1.restore).collect();
     assert_eq!(restores, [0]);
 }
+
+#[test]
+fn a_blocked_pod_with_another_image_is_replaced_when_a_released_record_continues() {
+    passes("new-release start:before:record#30:image format-3 continue");
+}
