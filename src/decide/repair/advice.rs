@@ -1,6 +1,6 @@
 //! What a repair tells the user: its progress, where the old data is, and the next commands.
 
-use super::{View, held_back};
+use super::{View, held_back, joined};
 use crate::model::{
     assessment::{ProblemId, Role},
     command::Command,
@@ -8,6 +8,7 @@ use crate::model::{
     next_step::NextStep,
     record::RunRecord,
     repair::{Goal, Method, Repair, Report, SealKey, ServerRow, SetAside, Step, StepRow},
+    server_config::{SHAMIR, Server},
 };
 
 /// A shell script that moves the current Raft files in `$1` to `$1/$2-replaced`, and moves the old
@@ -179,6 +180,14 @@ pub(crate) fn after_cancellation(
         "To see the state of the cluster",
         Command::baoctl("status", cluster),
     ));
+    if let Some(pod) = repair.stale.first() {
+        let needs_keys = view.server(pod).and_then(Server::next_seal) == Some(SHAMIR);
+        let restart = Command::baoctl("upgrade rolling", cluster)
+            .arg("--restart")
+            .args(needs_keys.then_some("--wait-for-unseal"));
+        let pods = joined(&repair.stale);
+        steps.push(NextStep::run(format!("{pods} may grant access by the old policies. Once all voters are healthy, restart them with a token for upgrades"), restart));
+    }
     steps
 }
 

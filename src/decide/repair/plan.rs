@@ -153,6 +153,7 @@ pub(crate) fn plan(
         backup_name: request.options.backup.clone(),
         backup: None,
         later_backups: Vec::new(),
+        stale: Vec::new(),
     };
     pins::node_ids(&repair, view)?;
     draft.warnings.extend(consequences(&repair, view));

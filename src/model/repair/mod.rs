@@ -205,6 +205,9 @@ pub(crate) struct Repair {
     /// they never replace `backup`.
     #[serde(default)]
     pub(crate) later_backups: Vec<SnapshotRecord>,
+    /// The servers whose restart after a restore was skipped. They can still have the old policies.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) stale: Vec<PodName>,
 }
 
 /// The StatefulSet and the configuration that the user confirmed the plan for.
@@ -276,7 +279,9 @@ impl Repair {
     #[must_use]
     pub(crate) fn skipped(&self) -> Self {
         let mut next = self.clone();
-        next.steps.remove(self.done);
+        if let Step::Reload { pod, .. } = next.steps.remove(self.done) {
+            next.stale.push(pod);
+        }
         next.replacing = None;
         next
     }

@@ -184,3 +184,9 @@ fn the_printed_commands_return_to_the_data_before_a_restore() {
 fn a_blocked_pod_with_another_image_is_replaced_when_a_released_record_continues() {
     passes("new-release start:before:record#30:image format-3 continue");
 }
+
+#[test]
+fn the_printed_restart_ends_the_old_policies_after_a_skipped_step() {
+    let terminal = passes("restore start:after:upload#1:none cancel:after:lease#1:corrupt-2");
+    assert!(transcript(&terminal).contains("$ baoctl upgrade rolling"));
+}

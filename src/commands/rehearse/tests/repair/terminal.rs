@@ -1,13 +1,13 @@
 //! Runs `baoctl`, `kubectl` and `helm` command lines against one simulated cluster.
 
-use std::{cell::RefCell, ffi::OsString, fs, sync::Arc, time::Duration};
+use std::{cell::RefCell, ffi::OsString, fs, rc::Rc, sync::Arc, time::Duration};
 
 use crate::{
     cli::{Cli, Parsed, output::Format, recovery::Task},
     commands::{
         connect::session::Session,
         output::screen::machine,
-        rehearse::process::{open_session, request},
+        rehearse::process::{invoke, open_session, request},
         repair::{Input, Process, execute},
         status,
     },
@@ -146,6 +146,23 @@ impl Terminal {
         self.history.push(printed);
         self.checker
             .after_command(has_succeeded, &mut self.world.lock(), &self.directory.0)
+    }
+
+    /// Runs an `upgrade` command.
+    pub(super) fn upgrade(&self, command: &[String]) {
+        self.note(format!("$ {}", command.join(" ")));
+        let (told, (_stopper, stop)) = (Rc::default(), Stop::new());
+        let words = [command, &["--yes".to_owned()]].concat();
+        let ended = self.executor.play(Box::pin(invoke(
+            &self.world,
+            &self.scenario,
+            1,
+            words,
+            machine(Format::Json),
+            &told,
+            &stop,
+        )));
+        self.note(format!("{ended:?}: {:?}", told.borrow().result));
     }
 
     /// Fills in `FILE`, and keeps backups out of the current directory.

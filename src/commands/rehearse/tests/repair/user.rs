@@ -74,7 +74,7 @@ fn commands(steps: &[NextStep]) -> Vec<Vec<String>> {
         .filter(|it| !is_optional(it))
         .filter_map(|it| it.command.as_ref());
     let changes = |it: &Vec<String>| match it[0].as_str() {
-        "baoctl" => matches!(it[1].as_str(), "repair" | "restore") && !has(it, "POD"),
+        "baoctl" => matches!(it[1].as_str(), "repair" | "restore" | "upgrade") && !has(it, "POD"),
         // The simulated key holders unseal servers without being asked.
         "kubectl" | "helm" => !["get", "describe", "logs", "history", "unseal"]
             .iter()
@@ -106,6 +106,8 @@ impl User<'_> {
 
     fn choose(&self, last: &Printed) -> Option<Vec<String>> {
         let mut printed = commands(&last.steps);
+        // The restart is for when no other command remains.
+        printed.retain(|it| !has(it, "--restart"));
         let is_refused = last.code == Some(ExitCode::PreflightFailed);
         if is_refused && !self.terminal.has_record() && last.error.contains(NEW_VERSION) {
             // Without a record, baoctl does not know the earlier image. The user does.
@@ -136,7 +138,8 @@ impl User<'_> {
                     .collect();
                 drop(world);
                 let mut remaining = commands(&cancelled.steps);
-                remaining.retain(|it| blocked.iter().any(|pod| has(it, pod)));
+                remaining
+                    .retain(|it| has(it, "--restart") || blocked.iter().any(|pod| has(it, pod)));
                 self.best(remaining)
             })
             .or_else(|| {
@@ -164,7 +167,9 @@ impl User<'_> {
     }
 
     fn run(&mut self, command: &[String]) -> Result<(), Violation> {
-        if command[0] == "baoctl" {
+        if has(command, "--restart") {
+            self.terminal.upgrade(command);
+        } else if command[0] == "baoctl" {
             self.terminal.baoctl(command)?;
             if self
                 .terminal
