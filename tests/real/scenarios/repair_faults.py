@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from fixture.key_holder import KeyHolder
 from fixture.node_faults import partitioned
 from fixture.waiting import until
 from stack.scenarios_run import Context
@@ -71,7 +72,21 @@ def unlisted_survivor(ctx: Context) -> Entry:
     return entry(VERSION, VERSION, case.runs)
 
 
+def cancelled_while_sealed(ctx: Context) -> Entry:
+    """The survivor has restarted, but a sealed server has not read `peers.json` yet."""
+    case, cluster = self_joining(ctx, VERSION, shamir=True)
+    case.store(_TEXT)
+    case.interrupt(case.run_until("unseal keys", "repair quorum", *case.lose_quorum(0)))
+    result = case.run("repair cancel")
+    with KeyHolder(cluster):
+        until(lambda: (cluster.node(0).health() or {}).get("sealed") is False, 60, "the survivor is unsealed")
+        case.follow(result, "quorum")
+    case.check_whole(_TEXT)
+    return entry(VERSION, VERSION, case.runs)
+
+
 SCENARIOS = [
+    Scenario("repair-cancelled-sealed", GROUP, "cancelled while the survivor is sealed", cancelled_while_sealed),
     Scenario("repair-partition", GROUP, "baoctl and one server are cut off from a healthy majority", partition),
     Scenario("repair-second-failure", GROUP, "a second voter fails, and the repair is cancelled", second_failure),
     Scenario("repair-unlisted-survivor", GROUP, "retry_join omits the only survivor", unlisted_survivor),

@@ -15,6 +15,7 @@ from .base import Scenario, built, check, entry, image_of
 from .chart_case import GROUP, Entry
 from .repair_case import HALTED, Case, advice, self_joining
 from .rest import pod_uids
+from .restore_in_place import foreign_snapshot
 
 OLD, NEW = "2.6.2", "2.7.2"
 _TEXT, _LATER, _LATEST = "in the snapshot", "written later", "written after the upload"
@@ -162,7 +163,18 @@ def older_snapshot(ctx: Context) -> Entry:
     return entry(NEW, OLD, [*case.runs, *older.runs], replicas=1)
 
 
+def missing_key(ctx: Context) -> Entry:
+    """The snapshot needs a seal key that the user lacks. The printed commands return to the old data."""
+    case, _ = self_joining(ctx, OLD)
+    case.store(_LATER)
+    result = case.run("restore", foreign_snapshot(OLD), "--different-seal-key", "--step-timeout", "45s", expect=HALTED)
+    case.follow(case.follow(result, "cancel"), "--reinitialize")
+    case.check_whole(_LATER)
+    return entry(OLD, OLD, case.runs)
+
+
 SCENARIOS = [
+    Scenario("restore-missing-key", GROUP, "a forced restore leaves every server sealed", missing_key),
     Scenario("restore-rotated-key", GROUP, "yesterday's snapshot is restored, and then the backup", rotated_key),
     Scenario("restore-expired-marker", GROUP, "killed after the upload, and continued a day later", expired_marker),
     Scenario("restore-template-changed", GROUP, "Helm changes the release during a restore", template_changed),
