@@ -28,6 +28,7 @@ mod observe_run;
 mod outcome;
 mod own_entries;
 mod pass;
+mod plugin_registration;
 mod progress;
 mod reconcile;
 pub(crate) mod repair;

@@ -285,6 +285,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             }
         }
         decision = self.with_own_failure(run_state, observed, decision);
+        decision = Box::pin(self.with_registration_checked(run_state, observed, decision)).await;
         if let Some(probe) = probes {
             decision =
                 Box::pin(self.with_leader_inspected(probe, run_state, observed, decision)).await;

@@ -13,7 +13,7 @@ use crate::{
             start_steps_done::is_unrecorded, unseal,
         },
         operator::{rendering, safe_to_unpause::replaced_by_unpausing},
-        safety::{idle, irreversible, leader_candidates},
+        safety::{gates, idle, irreversible, leader_candidates},
         steps::hung_step_down,
         waiting::blocked_eviction,
     },
@@ -119,7 +119,12 @@ impl Halted<'_> {
                     check_id::BAO_SEAL_SERVICE,
                 ),
             ]),
-            HaltCause::Plugin | HaltCause::Seal => steps.push(self.to_resume(THEN)),
+            HaltCause::Plugin => {
+                // A running server neither reads a corrected stanza nor downloads a plugin.
+                steps.extend(self.restarts(self.new_standbys()));
+                steps.push(self.to_resume(THEN));
+            }
+            HaltCause::Seal => steps.push(self.to_resume(THEN)),
             HaltCause::Mount => {
                 steps.push(self.to_resume("When the mounts work, run"));
                 steps.extend(self.rollback());
@@ -290,7 +295,10 @@ impl Halted<'_> {
                     self.resume().flag("--ignore-check", rendering::CHECK),
                 ),
             ],
-            HaltReason::CannotLead => then(self.restarts(), THEN),
+            HaltReason::CannotLead => then(
+                self.restarts(leader_candidates::that_could_not(observed)),
+                THEN,
+            ),
             // Suggest a restart: when the leader's pod exits, leadership moves as in a step-down.
             HaltReason::StepDownIgnored | HaltReason::StepDownFailed => {
                 let is_ignored = halt.reason == HaltReason::StepDownIgnored;
@@ -450,11 +458,21 @@ impl Halted<'_> {
         }
     }
 
+    fn new_standbys(&self) -> impl Iterator<Item = &PodName> {
+        let sets = self.observed.workloads();
+        let new = sets.flat_map(move |set| {
+            set.pods
+                .iter()
+                .filter(move |pod| gates::is_new(pod, set, self.run))
+        });
+        new.map(|it| &it.pod.name)
+            .filter(|pod| self.observed.node(pod).is_none_or(|it| !it.is_active()))
+    }
+
     /// The steps to restart the servers that cannot lead, one at a time because each is a voter.
-    fn restarts(&self) -> Vec<NextStep> {
+    fn restarts<'p>(&'p self, others: impl Iterator<Item = &'p PodName>) -> Vec<NextStep> {
         let first = self.halt.pod.as_ref();
-        let others =
-            leader_candidates::that_could_not(self.observed).filter(|other| Some(*other) != first);
+        let others = others.filter(|other| Some(*other) != first);
         let mut before = None;
         let step = |pod| {
             let description = match before.replace(pod) {

@@ -34,6 +34,9 @@ const PLUGIN_UNUSABLE: &str = "its seal plugin cannot be started";
 /// The beginnings of the errors with which a server exits. Before 2.6, it prints the second one.
 const SEAL_ERRORS: [&str; 2] = ["Error configuring seal", "Error parsing Seal configuration"];
 const DOWNLOAD_ERROR: &str = "Error downloading plugins";
+/// Part of the error with which an elected server gives up its leadership.
+pub(crate) const REGISTRATION_ERROR: &str = "failed to set up declarative plugins";
+const REGISTRATION_FAILED: &str = "it cannot register a declared plugin";
 const CATALOG_ERROR: &str = "Error creating KMS plugin catalog";
 const SETUP_FAILED: &str = "its setup after unsealing failed";
 /// Part of the error with which an old server fails to become active.
@@ -139,7 +142,13 @@ pub(crate) fn message_of<'a>(log: &'a [String], line: &str) -> &'a [String] {
 /// Whether a cause lies in the seal or in a plugin. The server's data is then not at fault.
 pub(crate) fn origin(cause: &Cause<'_>) -> Option<HaltCause> {
     let any = |texts: [&str; 2]| texts.iter().any(|it| cause.line.contains(it));
-    if [SEAL_NOT_BUILT_IN, PLUGIN_CHECKSUM, PLUGIN_UNUSABLE].contains(&cause.what)
+    if [
+        SEAL_NOT_BUILT_IN,
+        PLUGIN_CHECKSUM,
+        PLUGIN_UNUSABLE,
+        REGISTRATION_FAILED,
+    ]
+    .contains(&cause.what)
         || any([DOWNLOAD_ERROR, CATALOG_ERROR])
     {
         Some(HaltCause::Plugin)
@@ -268,7 +277,13 @@ pub(crate) fn unfinished_setup(log: &[String]) -> Option<&String> {
 }
 
 pub(crate) fn is_setup_failure(cause: &Cause<'_>) -> bool {
-    [TOO_OLD_TO_LEAD, AUDIT_SETUP_FAILED, SETUP_FAILED].contains(&cause.what)
+    [
+        TOO_OLD_TO_LEAD,
+        AUDIT_SETUP_FAILED,
+        REGISTRATION_FAILED,
+        SETUP_FAILED,
+    ]
+    .contains(&cause.what)
 }
 
 /// The log lines to show as evidence: the one that names the cause. If the cause is unknown,
@@ -307,6 +322,8 @@ fn runtime_error(line: &str) -> Option<&'static str> {
         STEP_DOWN_QUEUED
     } else if says("failed to setup audit table") {
         AUDIT_SETUP_FAILED
+    } else if says(REGISTRATION_ERROR) {
+        REGISTRATION_FAILED
     } else if says("post-unseal setup failed") {
         SETUP_FAILED
     } else if says("backend failed to log") {
@@ -370,6 +387,11 @@ mod tests {
                 "Error initializing storage of type raft: invalid database",
                 CORRUPT,
                 None,
+            ),
+            (
+                "2026-01-01T00:00:00.000Z [ERROR] core: post-unseal setup failed: error=\"failed to set up declarative plugins\"",
+                "register",
+                plugin,
             ),
             ("Unknown storage type pebbledb", "storage type", None),
             ("Error initializing core: no such file", "core", None),

@@ -6,7 +6,7 @@
 //! If it is elected, it fails to become active but still passes the point of no return
 //! (`docs/facts/openbao.md` O2).
 
-use super::{gates, irreversible};
+use super::{gates, irreversible, verification};
 use crate::{
     decide::{
         Decision,
@@ -128,6 +128,18 @@ pub fn to_be_asked(decision: &Decision) -> Vec<PodName> {
             _ => None,
         })
         .collect()
+}
+
+/// The new servers that may have been elected in vain, if this decision repeats a step-down.
+pub(crate) fn failed_successors<'a>(decision: &Decision, world: &World<'a>) -> Vec<&'a Pod> {
+    match decision {
+        Decision::Act(Action::StepDown { node }) if !world.history.step_downs.is_empty() => {
+            verification::upgraded_pods(world)
+                .filter(|it| it.pod != *node)
+                .collect()
+        }
+        _ => Vec::new(),
+    }
 }
 
 /// The halt for a server that is still the leader after the maximum number of step-downs.

@@ -52,6 +52,9 @@ class User:
         for command in (step["command"] for step in steps if "command" in step):
             if command["program"] == "baoctl":
                 Baoctl(self.ctx, *command["args"], "--yes").finish()
+            elif command["program"] == "kubectl":
+                self.ctx.stack.kubectl(*command["args"])
+                self.cluster.wait()
             else:
                 shell = ("sh", "-c", 'BAO_TOKEN=$(cat) "$@"', "sh", command["program"], *command["args"])
                 pod = ("-n", NAMESPACE, self.cluster.leader())
@@ -192,6 +195,22 @@ def raised_version(ctx: Context) -> Entry:
     return entry(OLD, OLD, replicas=1, exit_code=0)
 
 
+def not_registered(ctx: Context) -> Entry:
+    """The standbys tolerate a failed download, but the first to be elected cannot register the plugin."""
+    with Cloud() as cloud:
+        user = User(ctx)
+        config = _DOWNLOADS + 'plugin_download_behavior = "continue"\n' + stanza(cloud, "auth", "ldap")
+        wrong = config.replace(checksum("auth"), "0" * 64)
+        user.cluster.helm_upgrade(image_of(NEW), extra_config=wrong, plugin_volume=True)
+        result = user.run("upgrade rolling", "--yes", *_CONSENT, expect=(5, 6))
+        halt = result["halt"]
+        check(halt["cause"] == "Plugin" and "was elected" in halt["message"], f"the halt: {halt}")
+        user.cluster.helm_upgrade(extra_config=config)
+        user.follow(result)
+        check(set(user.cluster.versions().values()) == {NEW}, f"the servers run {user.cluster.versions()}")
+    return entry(OLD, NEW, exit_code=0)
+
+
 def mistyped_tag(ctx: Context) -> Entry:
     """No client writes, so this also depends on baoctl's own Raft entries."""
     user = User(ctx)
@@ -209,5 +228,6 @@ SCENARIOS = [
     Scenario("seal-service-fails", GROUP, "the KMS denies access, and then hangs", service_fails, needs_plugins=True),
     Scenario("seal-one-server", GROUP, "one server with a denied KMS and LDAP", one_server, needs_plugins=True),
     Scenario("plugin-raised-version", GROUP, "a stanza gets a new version", raised_version, needs_plugins=True),
+    Scenario("plugin-not-registered", GROUP, "a new leader lacks a binary", not_registered, needs_plugins=True),
     Scenario("chart-mistyped-tag", GROUP, "a tag that does not exist is corrected to a lower one", mistyped_tag),
 ]
