@@ -1,5 +1,5 @@
 //! Delays the next step of an upgrade until the secrets engines and auth methods (mounts) of each
-//! upgraded server have been compared with those of the leader, which still runs the old version.
+//! upgraded server have been compared with those of the leader.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -35,8 +35,8 @@ pub(super) const PACE: (usize, Duration) = (8, Duration::from_millis(100));
 /// The progress of the comparison in this process. Pods are identified by their UID.
 #[derive(Debug, Default)]
 pub(super) struct Compared {
-    /// The upgraded pods that passed the last comparison. The comparison is repeated whenever the
-    /// set of upgraded pods changes, to cover mounts that were enabled or loaded in the meantime.
+    /// The upgraded pods that passed the last comparison. The comparison is repeated whenever
+    /// another pod is upgraded, to cover mounts that were enabled or loaded in the meantime.
     passed: Vec<String>,
     /// The leader's mounts, cached until the current comparison passes.
     backends: Option<Backends>,
@@ -78,7 +78,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Engine<'_, K, B, C> {
             return decision;
         };
         let uids: Vec<String> = pods.iter().map(|pod| pod.pod.uid.clone()).collect();
-        if run_state.mounts.passed == uids {
+        if uids.iter().all(|it| run_state.mounts.passed.contains(it)) {
             return decision;
         }
         let (leader, pods): (Pod, Vec<Pod>) = (leader.clone(), pods.into_iter().cloned().collect());

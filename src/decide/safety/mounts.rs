@@ -26,18 +26,20 @@ use crate::{
     },
 };
 
-/// The old leader and the new servers, if they must be compared before this decision.
+/// The leader and the new standbys, if they must be compared before this decision.
 pub(crate) fn to_compare<'a>(
     decision: &Decision,
     world: &World<'a>,
 ) -> Option<(&'a Pod, Vec<&'a Pod>)> {
     let run = world.run;
-    if run.abandoned.is_some() || !verification::advances(decision, world) {
+    let concludes = verification::concludes(decision, world);
+    if run.abandoned.is_some() || !concludes && !verification::advances(decision, world) {
         return None;
     }
     let leader = leadership::leader(world.observed).ok()?.pod;
     let is_old = !gates::is_new(leader, world.observed.set_of(&leader.pod.name)?, run);
-    is_old.then(|| (leader, verification::upgraded_pods(world).collect()))
+    let standbys = verification::upgraded_pods(world).filter(|it| it.pod != leader.pod);
+    (is_old || concludes).then(|| (leader, standbys.collect()))
 }
 
 /// The leader, if its mounts must be compared with those at the start before this decision. A
@@ -186,7 +188,7 @@ impl Broken {
     pub(crate) fn halt(&self, pod: &PodName, leader: &PodName) -> Halt {
         let mut halt = Halt::new(HaltReason::CannotLead, self.message(pod, leader)).about(pod);
         halt.advise([NextStep::note(format!(
-    "Give {pod} the plugin version that each mount uses and recreate the pod, or disable the mount. To replace a built-in plugin, roll back first: docs/upgrade-to-2.7.md has the order"
+    "Give {pod} the plugin version that each mount uses and recreate the pod, or disable the mount. To replace a built-in plugin, follow the order in docs/upgrade-to-2.7.md"
 ))]);
         halt
     }

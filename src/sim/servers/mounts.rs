@@ -13,6 +13,9 @@ const MISSING_FROM_2_7: [&str; 2] = ["ldap", "acme"];
 /// An external plugin that loads, but fails every request.
 const FAILING_FROM_2_7: &str = "unstable";
 
+/// An external plugin that only the first server fails to download.
+const MISSING_ON_FIRST: &str = "flaky";
+
 impl Servers {
     /// Gives tokens the rights that the operator grants for blue/green upgrades.
     #[cfg(test)]
@@ -44,7 +47,8 @@ impl Servers {
         let failure = match mount {
             None => "route entry not found.",
             Some((.., kind))
-                if MISSING_FROM_2_7.contains(&kind.as_str())
+                if (MISSING_FROM_2_7.contains(&kind.as_str())
+                    || kind == MISSING_ON_FIRST && self.nodes[node].pod.ends_with("-0"))
                     && self.nodes[node].release.from(7) =>
             {
                 "route entry found, but backend is nil."

@@ -105,3 +105,19 @@ fn a_single_server_halts_at_the_end_only_for_a_mount_that_worked_at_the_start() 
         assert_eq!(ended == DONE, expected.is_none());
     }
 }
+
+#[test]
+fn a_dead_mount_on_the_former_leader_halts_the_run() {
+    let mut cluster = Cluster::new("name: x\nto: 2.7.2\ncluster: { strategy: chart, leader: 0 }");
+    cluster
+        .world
+        .lock()
+        .servers
+        .mount("sys/mounts", "app/", "flaky");
+    assert_eq!(cluster.start(Purpose::Upgrade), HALTED);
+    let halt = cluster.result().halt.expect("a halt");
+    assert!(
+        halt.message.starts_with("prod-0 failed to load"),
+        "{halt:?}"
+    );
+}
