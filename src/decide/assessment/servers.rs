@@ -147,9 +147,26 @@ impl<'a> Context<'a> {
         let name = &pod.pod.name;
         let message = format!("pod {name} cannot start: {}", pod_state::state(pod));
         if pod_failure::own(pod) != Some(Class::CrashLoop) {
-            return Problem::new(ProblemId::StartFailing, message).steps([self.details(name)]);
+            return Problem::new(ProblemId::StartFailing, message)
+                .steps(self.recreation(pod))
+                .steps([self.details(name)]);
         }
         self.exiting(name, &message)
+    }
+
+    /// The step for a pod that keeps an image that cannot be pulled, although the template has
+    /// another. An unfinished run replaces such a pod itself.
+    fn recreation(self, pod: &Pod) -> Option<NextStep> {
+        let (name, cluster) = (&pod.pod.name, self.observed.cluster.known()?);
+        let set = self.observed.set_of(name)?;
+        let image = set
+            .image
+            .as_ref()
+            .filter(|_| pod.revision != set.update_revision && pod.image != set.image)?;
+        let is_idle = cluster.chart.is_some()
+            && cluster.run == Fact::Known(None)
+            && leadership::is_claimed(self.observed);
+        (is_idle && pod_failure::never_ran(pod)).then(|| NextStep::run(format!("To recreate the pod with the template's {image}. If that is a new version, save a snapshot first"), self.kubectl("delete pod").arg(name)))
     }
 
     /// Whether the server's log shows a failure of its seal or of a plugin.

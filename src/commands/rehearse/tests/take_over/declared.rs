@@ -289,3 +289,37 @@ fn a_lower_version_replaces_the_target_only_if_that_never_ran() {
         }
     });
 }
+
+fn recreate(cluster: &Cluster, pod: &str) {
+    let now = cluster.world.lock().now();
+    cluster
+        .world
+        .lock()
+        .kubernetes
+        .delete_pod("vault", pod, false, now);
+    cluster.wait(Duration::from_secs(60));
+}
+
+#[test]
+fn the_printed_deletion_replaces_a_pod_whose_tag_was_corrected_before_any_run() {
+    on_a_thread(|| {
+        let mut cluster = super::between(
+            "strategy: chart, leader: 0",
+            ("2.6.2", "2.7.3"),
+            Some("imageMissing"),
+        );
+        recreate(&cluster, "prod-1");
+        set_template_image(&cluster, &image("2.7.2"));
+        let steps = cluster.checked("workload.replicas-ready").next_steps;
+        let printed = steps[0].command.as_ref().expect("a command").to_string();
+        recreate(
+            &cluster,
+            printed
+                .strip_prefix("kubectl -n vault delete pod ")
+                .expect(&printed),
+        );
+        let ended = cluster
+            .paste("baoctl upgrade rolling prod -n vault --accept-one-way --allow-no-snapshot");
+        assert_eq!(ended, DONE, "{}", cluster.report());
+    });
+}
