@@ -254,7 +254,12 @@ fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
         let patch = pinned_target::patch_to_target(run, &cluster.reference);
         return Finding::fail(ID, what)
             .run("To continue, restore the target version", patch)
-            .remedy("Then repeat this command");
+            .remedy("Then repeat this command")
+            .steps(another_target::as_asked_for(
+                run,
+                &preflight.survey.observed,
+                &cluster.reference,
+            ));
     }
     let blue_green = cluster
         .status

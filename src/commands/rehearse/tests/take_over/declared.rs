@@ -323,3 +323,28 @@ fn the_printed_deletion_replaces_a_pod_whose_tag_was_corrected_before_any_run() 
         assert_eq!(ended, DONE, "{}", cluster.report());
     });
 }
+
+#[test]
+fn the_refusal_after_a_revert_prints_a_rollback_that_finishes() {
+    on_a_thread(|| {
+        let mut cluster = super::between("strategy: rollingUpdate", ("2.6.2", "2.7.2"), None);
+        cluster.paste("baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --allow-no-snapshot --until-point-of-no-return");
+        cluster.declare("2.6.2");
+        let step = cluster
+            .checked("cluster.unfinished-upgrade")
+            .next_steps
+            .pop();
+        let printed = step
+            .and_then(|it| it.command)
+            .expect("a command")
+            .to_string();
+        assert_eq!(cluster.paste(&printed), DONE, "{}", cluster.report());
+        assert!(
+            cluster
+                .status()
+                .pods
+                .iter()
+                .all(|it| it.image == Some(image("2.6.2")))
+        );
+    });
+}
