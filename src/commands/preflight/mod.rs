@@ -127,6 +127,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         .as_ref()
         .and_then(|it| it.other_change(&first.observed));
     if let Some(proposal) = &proposal {
+        proposal.check_version(arguments, &first.observed)?;
         proposal.apply(&mut first.observed);
     }
     let choice = choose(&goal(&first.beginning()), &first.beginning())?;

@@ -101,6 +101,29 @@ impl Proposal {
         })
     }
 
+    /// Fails if `--to` contradicts the proposed image, or if neither shows the version.
+    pub(super) fn check_version(
+        &self,
+        arguments: &PreflightArgs,
+        observed: &Observation,
+    ) -> Result<(), Error> {
+        let image = self.workload.image.as_deref().unwrap_or_default();
+        let is_known = image_version::by_tag(image, observed).is_some()
+            || image_version::by_server(image, observed).is_some();
+        let why = match &arguments.to {
+            Some(to) => image_version::contradiction(image, to, observed)
+                .map(|tag| format!("has version {tag}, not {to}")),
+            None => (!is_known).then(|| "has no version in its tag".to_owned()),
+        };
+        why.map_or(Ok(()), |why| {
+            Err(Error::new(
+                ExitCode::PreflightFailed,
+                format!("the proposed image {image} {why}"),
+            )
+            .hint("Repeat this command with the image's version in --to"))
+        })
+    }
+
     /// Gives the observed StatefulSet the proposed template, which makes every pod outdated.
     pub(super) fn apply(&self, observed: &mut Observation) {
         if let Fact::Known(set) = &mut observed.voters {

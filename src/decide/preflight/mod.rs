@@ -108,6 +108,8 @@ pub(crate) struct Supplement {
     pub(crate) seal_test: Option<(String, SealTest)>,
     pub(crate) start_timeout: Duration,
     pub(crate) versions: VersionData,
+    /// Whether the checked pod template has yet to be applied.
+    pub(crate) is_proposal: bool,
 }
 
 /// Evaluates every check.

@@ -48,7 +48,7 @@ pub(super) fn check(
     let audit = super::audit::check(preflight, supplement);
     let plugins = plugins::check(preflight, supplement);
     let seal = seal::removed(preflight, supplement);
-    let (data, supplement) = (&supplement.versions, &supplement.record);
+    let (data, record) = (&supplement.versions, &supplement.record);
     let first = findings.len();
     let run = preflight.run;
     let (from, to) = (&run.from, &run.target.version);
@@ -70,7 +70,7 @@ pub(super) fn check(
                  leader"
             ),
         )
-        .steps(after_point_of_no_return(preflight, supplement))
+        .steps(after_point_of_no_return(preflight, record))
     } else {
         Finding::pass(
             check_id::VERSION_NO_DOWNGRADE,
@@ -178,13 +178,16 @@ fn vulnerable(data: &VersionData, to: &Version, is_rollback: bool) -> Finding {
     Finding::warn(ID, message).remedy(remedy).steps(list)
 }
 
-fn downgrade(preflight: &Preflight<'_>, supplement: &RecordSupplement) -> Finding {
+fn downgrade(preflight: &Preflight<'_>, supplement: &Supplement) -> Finding {
     const ID: &str = check_id::VERSION_NO_DOWNGRADE;
     let run = preflight.run;
     let (from, to) = (&run.from, &run.target.version);
-    if run.kind().target_source() != TargetSource::Template {
-        return Finding::fail(ID, format!("{to} is older than {from}"))
-            .steps(by_snapshot(preflight, supplement, to));
+    if supplement.is_proposal || run.kind().target_source() != TargetSource::Template {
+        return Finding::fail(ID, format!("{to} is older than {from}")).steps(by_snapshot(
+            preflight,
+            &supplement.record,
+            to,
+        ));
     }
     let message = format!(
         "the template has {to} and the pods run {from}, so any pod that restarts is downgraded"
