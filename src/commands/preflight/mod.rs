@@ -123,10 +123,11 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
 ) -> Result<Document, Error> {
     let mut first = Box::pin(FirstObservation::take(session, &nonce())).await?;
     let proposal = Proposal::of(arguments, manifests, &first.observed)?;
-    let other_change = proposal
-        .as_ref()
-        .and_then(|it| it.other_change(&first.observed));
+    let mut other_change = None;
     if let Some(proposal) = &proposal {
+        other_change = proposal
+            .other_change(&session.kubernetes.kube, &first.observed)
+            .await;
         proposal.check_version(arguments, &first.observed)?;
         proposal.apply(&mut first.observed);
     }

@@ -9,12 +9,12 @@ use crate::{
     decide::{facts::image_version, run_choice::swap_tag},
     error::Error,
     input::{self, Limit},
-    k8s::{Manifests, Proposed},
+    k8s::{Kube, Manifests, Proposed},
     model::{
-        check_id, exit_code::ExitCode, fact::Fact, finding::Finding, image,
+        check_id, exit_code::ExitCode, fact::Fact, finding::Finding, image, names::Pool,
         observation::Observation, survey::Survey, workload::Workload,
     },
-    ports::{Clock, Inspection, of_requests, within},
+    ports::{Clock, Freshness, Inspection, of_requests, within},
 };
 
 pub(crate) struct Proposal {
@@ -175,9 +175,21 @@ impl Proposal {
     }
 
     /// The finding for a change that Helm applies at once or not at all, which the checks cannot assume.
-    pub(super) fn other_change(&self, observed: &Observation) -> Option<Finding> {
+    pub(super) async fn other_change<C: Clock + 'static>(
+        &self,
+        kube: &Kube<C>,
+        observed: &Observation,
+    ) -> Option<Finding> {
         const ID: &str = check_id::WORKLOAD_STATEFULSET;
         let (now, next) = (observed.voters.known()?, &self.workload);
+        let objects = self.objects.as_ref()?;
+        let live = match kube
+            .statefulset(&now.name, Pool::Voters, Freshness::Fresh)
+            .await
+        {
+            Ok(live) => live?,
+            Err(error) => return Some(Finding::unknown(ID, error.to_string())),
+        };
         let scaling = format!(
             "the manifests scale the StatefulSet from {} to {} replicas",
             now.replicas, next.replicas
@@ -190,13 +202,13 @@ impl Proposal {
                 )
                 .remedy("Scale the cluster in a separate change"),
             )
-        } else if next.ordered_ready != now.ordered_ready {
+        } else if let Some(field) = objects.immutable_change(&live) {
             Some(
                 Finding::fail(
                     ID,
-                    "the manifests change podManagementPolicy, which Kubernetes does not allow",
+                    format!("the manifests change {field}, which Kubernetes does not allow"),
                 )
-                .remedy("Keep the current server.podManagementPolicy"),
+                .remedy("Keep the release name and the values that set this field"),
             )
         } else {
             (next.replicas > now.replicas).then(|| {

@@ -5,7 +5,7 @@
 use std::{collections::BTreeMap, rc::Rc};
 
 use k8s_openapi::api::{
-    apps::v1::StatefulSet,
+    apps::v1::{StatefulSet, StatefulSetSpec},
     core::v1::{ConfigMap, Secret},
 };
 use serde::de::DeserializeOwned;
@@ -13,7 +13,10 @@ use serde_json::Value;
 
 use super::sources::{Source, decoded};
 use crate::{
-    k8s::{client::errors::clean, workload::statefulsets},
+    k8s::{
+        client::errors::clean,
+        workload::{quotas::thousandths, statefulsets},
+    },
     model::{image, names::ClusterRef, workload::Workload},
 };
 
@@ -126,6 +129,42 @@ impl Manifests {
     }
 }
 
+impl Proposed {
+    /// A field that differs from the `live` StatefulSet, and that Kubernetes does not let Helm change.
+    pub(crate) fn immutable_change(&self, live: &StatefulSet) -> Option<&'static str> {
+        let (now, next) = (live.spec.as_ref()?, self.set.spec.as_ref()?);
+        let is_parallel =
+            |it: &StatefulSetSpec| it.pod_management_policy.as_deref() == Some("Parallel");
+        // The API server adds defaults to a claim, and normalizes its size.
+        let claims = |it: &StatefulSetSpec| -> Vec<_> {
+            it.volume_claim_templates
+                .iter()
+                .flatten()
+                .map(|claim| {
+                    let spec = claim.spec.clone().unwrap_or_default();
+                    let size = spec
+                        .resources
+                        .and_then(|it| thousandths(it.requests?.get("storage")?).ok());
+                    (
+                        claim.metadata.name.clone(),
+                        size,
+                        spec.storage_class_name,
+                        spec.access_modes,
+                    )
+                })
+                .collect()
+        };
+        [
+            ("selector", now.selector != next.selector),
+            ("serviceName", now.service_name != next.service_name),
+            ("podManagementPolicy", is_parallel(now) != is_parallel(next)),
+            ("volumeClaimTemplates", claims(now) != claims(next)),
+        ]
+        .into_iter()
+        .find_map(|(field, differs)| differs.then_some(field))
+    }
+}
+
 fn name_of(object: &Value) -> String {
     clean(object["metadata"]["name"].as_str().unwrap_or_default())
 }
@@ -192,6 +231,19 @@ mod tests {
                 .values()
                 .collect::<Vec<_>>(),
             ["x", "z"]
+        );
+    }
+
+    #[test]
+    fn only_another_size_of_a_claim_is_an_immutable_change() {
+        let sized = |size| {
+            select(&format!("{SET}  volumeClaimTemplates:\n  - spec:\n      resources:\n        requests:\n          storage: {size}")).expect(size)
+        };
+        let live = &sized("1Gi").set;
+        assert_eq!(sized("1024Mi").immutable_change(live), None);
+        assert_eq!(
+            sized("2Gi").immutable_change(live),
+            Some("volumeClaimTemplates")
         );
     }
 

@@ -58,7 +58,7 @@ fn mounts(pod: &Pod, claim: &str) -> bool {
     claims.any(|mounted| mounted.claim_name == claim)
 }
 
-fn thousandths(quantity: &Quantity) -> Result<i64, PortError> {
+pub(in crate::k8s) fn thousandths(quantity: &Quantity) -> Result<i64, PortError> {
     quantity::thousandths(&quantity.0).ok_or_else(|| {
         PortError::Other(format!("{:?} is not a valid quantity", clean(&quantity.0)))
     })
