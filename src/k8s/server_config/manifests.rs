@@ -114,7 +114,7 @@ impl Manifests {
             );
         }
         for object in local("Secret") {
-            let mut secret: Secret = typed(object)?;
+            let mut secret: Secret = typed(&without_line_breaks(object.clone()))?;
             let plain = secret.string_data.take().unwrap_or_default();
             sources.insert(
                 Source::Secret(name_of(object)),
@@ -163,6 +163,16 @@ impl Proposed {
         .into_iter()
         .find_map(|(field, differs)| differs.then_some(field))
     }
+}
+
+/// The API server ignores line breaks in the base64 values of a Secret.
+fn without_line_breaks(mut secret: Value) -> Value {
+    for (_, value) in secret["data"].as_object_mut().into_iter().flatten() {
+        if let Value::String(text) = value {
+            text.retain(|it| !matches!(it, '\r' | '\n'));
+        }
+    }
+    secret
 }
 
 fn name_of(object: &Value) -> String {
@@ -222,7 +232,7 @@ mod tests {
     #[test]
     fn whatever_helm_would_apply_is_read() {
         let text = format!(
-            "Pulled: chart\n---\n# Source: x\n---\n{SET}---\nkind: Secret\nmetadata: {{name: s}}\ndata: {{a: eA==}}\nstringData: {{b: z}}"
+            "Pulled: chart\n---\n# Source: x\n---\n{SET}---\nkind: Secret\nmetadata: {{name: s}}\ndata: {{a: \"eA\\n==\"}}\nstringData: {{b: z}}"
         );
         let proposed = select(&text).expect("manifests");
         assert_eq!(proposed.workload.image.as_deref(), Some("bao:2.7.2"));
