@@ -356,7 +356,8 @@ fn free_bytes(run: &RunRecord, access: &Access) -> Fact<Option<u64>> {
     let folder = Path::new(file).parent();
     let folder = folder.filter(|folder| !folder.as_os_str().is_empty());
     let folder = folder.unwrap_or(Path::new("."));
-    match rustix::fs::access(folder, rustix::fs::Access::WRITE_OK)
+    // With the dot, this also fails for a regular file.
+    match rustix::fs::access(folder.join("."), rustix::fs::Access::WRITE_OK)
         .and_then(|()| rustix::fs::statvfs(folder))
     {
         Ok(disk) => Fact::Known(Some(disk.f_bavail.saturating_mul(disk.f_frsize))),
