@@ -64,7 +64,9 @@ pub(crate) fn declare(plugin: &Plugin, settings: &PluginSettings, is_chart: bool
         .as_ref()
         .map_or("the plugin's release", |_| RELEASES);
     let mut steps = vec![
-        format!("{place}. Take VERSION and the binary's SHA256 from {release}"),
+        format!(
+            "{place}. Take VERSION, with its leading v, and the binary's SHA256 from {release}"
+        ),
         format!(
             "plugin_directory = {directory:?}{download}{register} {plugin} {{ {source} version = \"VERSION\" sha256sum = \"SHA256\" }}"
         ),
@@ -107,13 +109,36 @@ pub(crate) fn switch(mount: &Backend, details: &BackendDetails, version: &str) -
     ]
 }
 
-/// The newest version of a plugin in the catalog.
+/// Whether a mount can be tuned to this version. The server adds a `v` to the requested version,
+/// but not to that of a stanza.
+pub(crate) fn is_selectable(version: &str) -> bool {
+    version.starts_with('v')
+}
+
+/// The newest selectable version of a plugin in the catalog.
 pub(crate) fn registered<'a>(plugin: &Plugin, backends: &'a Backends) -> Option<&'a str> {
     let entries = backends
         .registered
         .iter()
-        .filter(|(it, version)| it == plugin && !version.is_empty());
+        .filter(|(it, version)| it == plugin && is_selectable(version));
     entries
         .map(|(_, version)| version.as_str())
         .max_by_key(|it| it.parse::<Version>().ok())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_catalog_entry_without_a_leading_v_is_not_suggested() {
+        let plugin = Plugin::new("auth", "ldap");
+        let backends = Backends {
+            registered: ["v1.0.0", "2.0.0"]
+                .map(|it| (plugin.clone(), it.to_owned()))
+                .into(),
+            ..Backends::default()
+        };
+        assert_eq!(registered(&plugin, &backends), Some("v1.0.0"));
+    }
 }

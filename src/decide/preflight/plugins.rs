@@ -198,7 +198,8 @@ fn on_dropped(
         let successor = next
             .iter()
             .rfind(|it| it.plugin == mount.plugin)
-            .and_then(|it| it.version.as_ref());
+            .and_then(|it| it.version.as_ref())
+            .filter(|it| plugin_advice::is_selectable(it));
         later.extend(
             successor
                 .into_iter()
@@ -256,7 +257,9 @@ fn on_built_in(
                 .version
                 .as_deref()
         };
-        let version = plugin_advice::registered(&mount.plugin, backends).or_else(declared);
+        let version = plugin_advice::registered(&mount.plugin, backends)
+            .or_else(declared)
+            .filter(|it| plugin_advice::is_selectable(it));
         steps.extend(plugin_advice::switch(
             mount,
             &supplement.backends,
