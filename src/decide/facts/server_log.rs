@@ -200,6 +200,8 @@ fn startup_error(line: &str, log: &[String]) -> Option<&'static str> {
     } else if begins(DOWNLOAD_ERROR) {
         if any(&["read-only file system", "permission denied"]) {
             "it cannot write a downloaded plugin to plugin_directory"
+        } else if says("plugin hash mismatch") {
+            "a downloaded plugin does not match its sha256sum"
         } else if says("config not valid") {
             "this version does not accept a plugin stanza"
         } else if unreachable() {
@@ -391,6 +393,11 @@ mod tests {
             (
                 "2026-01-01T00:00:00.000Z [ERROR] core: post-unseal setup failed: error=\"failed to set up declarative plugins\"",
                 "register",
+                plugin,
+            ),
+            (
+                "Error downloading plugins: plugin hash mismatch",
+                "sha256sum",
                 plugin,
             ),
             ("Unknown storage type pebbledb", "storage type", None),
