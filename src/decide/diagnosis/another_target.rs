@@ -192,3 +192,31 @@ pub(crate) fn when_to_go_on(run: &RunRecord, observed: &Observation) -> String {
         format!("Set the template to {newest} or newer, or back to {from}, then run")
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        decide::example::{Example, image},
+        model::{intent::Order, workload::ContainerState},
+    };
+
+    #[test]
+    fn a_pod_that_never_ran_a_third_image_does_not_permit_a_lower_target() {
+        let mut world = Example::under_way("2.6.2", Order::LeaderLast);
+        world.silent(2);
+        for (tag, expected) in [("2.7.2", true), ("2.7.3", false)] {
+            let pod = &mut world.voters_mut().pods[2];
+            (pod.image, pod.ready) = (Some(image(tag)), false);
+            pod.container = ContainerState::Waiting {
+                reason: "ErrImagePull".to_owned(),
+                message: None,
+            };
+            assert_eq!(
+                is_on_the_way(&world.run, &Version::new(2, 6, 6), &world.observed),
+                expected,
+                "{tag}"
+            );
+        }
+    }
+}

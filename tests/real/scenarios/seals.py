@@ -211,6 +211,24 @@ def not_registered(ctx: Context) -> Entry:
     return entry(OLD, NEW, exit_code=0)
 
 
+def raised_late(ctx: Context) -> Entry:
+    """A stanza loses the version of a mount after the new version has become the leader."""
+    with Cloud() as cloud:
+        old, new = (stanza(cloud, "secret", "probe", version) for version in ("v1.0.0", "v2.0.0"))
+        user = User(ctx, extra_config=_DOWNLOADS + old, plugin_volume=True)
+        user.cluster.admin("POST", "sys/mounts/app", {"type": "probe"})
+        user.cluster.helm_upgrade(image_of(NEW))
+        user.run("upgrade rolling", "--yes", *_CONSENT, "--until-point-of-no-return", expect=7)
+        user.cluster.step_down()
+        user.cluster.helm_upgrade(extra_config=_DOWNLOADS + new)
+        failures = _failures(user.run("resume", "--yes", expect=3))
+        check("version.removed-plugins" in failures, f"the failures: {failures}")
+        user.cluster.helm_upgrade(extra_config=_DOWNLOADS + old + new)
+        user.run("resume", "--yes")
+        user.check_plugin("app")
+    return entry(OLD, NEW, exit_code=0)
+
+
 def mistyped_tag(ctx: Context) -> Entry:
     """No client writes, so this also depends on baoctl's own Raft entries."""
     user = User(ctx)
@@ -229,5 +247,6 @@ SCENARIOS = [
     Scenario("seal-one-server", GROUP, "one server with a denied KMS and LDAP", one_server, needs_plugins=True),
     Scenario("plugin-raised-version", GROUP, "a stanza gets a new version", raised_version, needs_plugins=True),
     Scenario("plugin-not-registered", GROUP, "a new leader lacks a binary", not_registered, needs_plugins=True),
+    Scenario("plugin-raised-late", GROUP, "a stanza changes after the step-down", raised_late, needs_plugins=True),
     Scenario("chart-mistyped-tag", GROUP, "a tag that does not exist is corrected to a lower one", mistyped_tag),
 ]
