@@ -85,7 +85,10 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         original_id: id.filter(|_| is_original_known).map(str::to_owned),
     };
     let may_return = |it: &&Server| {
-        it.condition == Some(ProblemId::SealStalled) || context.origin(&it.pod).is_some()
+        matches!(
+            it.condition,
+            Some(ProblemId::SealStalled | ProblemId::VolumeFull | ProblemId::CannotLead)
+        ) || context.origin(&it.pod).is_some()
     };
     let returning = assessment
         .servers
@@ -122,12 +125,17 @@ fn correct(health: &mut ClusterHealth, servers: &[Server], observed: &Observatio
             Some(ProblemId::SeveralClusters) => "member of another cluster",
             Some(ProblemId::NotReplicating) => "not replicating",
             Some(ProblemId::CannotLead) => "cannot become leader",
+            Some(ProblemId::VolumeFull) => "volume full",
             _ => continue,
         };
         if !observed.possible_voters().any(|voter| voter == *pod) {
             continue;
         }
-        if server.condition == Some(ProblemId::NotReplicating) && !health.without_vote.contains(pod)
+        if matches!(
+            server.condition,
+            Some(ProblemId::NotReplicating | ProblemId::VolumeFull)
+        ) && !health.away.contains_key(pod)
+            && !health.without_vote.contains(pod)
         {
             health.serving = health.serving.saturating_sub(1);
         }

@@ -14,7 +14,7 @@ use crate::{
 
 /// Adds a `baoctl repair` command to each problem that a repair can solve. If it may be unsafe to
 /// replace the data of a damaged or disconnected server, adds a warning to keep the volume instead.
-/// `returning` is a server that only its seal or a plugin keeps from serving.
+/// `returning` is a server whose problem is not in its data.
 pub(super) fn add_steps(
     assessment: &mut Assessment,
     observed: &Observation,

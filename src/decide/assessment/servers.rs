@@ -44,13 +44,21 @@ fn committed(observed: &Observation) -> Option<u64> {
 }
 
 /// Whether the server has a symptom that its log could explain: it is crash-looping, auto-unseal
-/// has not unsealed it, or it did not serve a test read.
+/// has not unsealed it, it has no leader, it does not replicate, or it did not serve a test read.
 pub(crate) fn shows_symptom(pod: &Pod, observed: &Observation, evidence: &Evidence) -> bool {
     let name = &pod.pod.name;
     match observed.node(name).and_then(|node| node.health.known()) {
         _ if evidence.external_seal.is_some() && leadership::stalled(observed) == Some(pod) => true,
         None => pod_failure::own(pod) == Some(Class::CrashLoop) || pod_failure::has_exited(pod),
         Some(health) if health.sealed => health.initialized && health.keys.is_none(),
+        Some(_) if !leadership::is_claimed(observed) => true,
+        Some(_)
+            if Context { observed, evidence }
+                .not_replicating(name)
+                .is_some() =>
+        {
+            true
+        }
         Some(_) => evidence
             .reads
             .get(name)
@@ -66,7 +74,55 @@ pub(super) struct Context<'a> {
 
 impl<'a> Context<'a> {
     pub(super) fn problem(self, name: &PodName) -> Option<Problem> {
-        self.stalled(name).or_else(|| self.by_health(name))
+        self.stalled(name)
+            .or_else(|| self.full(name))
+            .or_else(|| self.by_health(name))
+    }
+
+    fn full(self, name: &PodName) -> Option<Problem> {
+        // The error is out of date if the server works. Its log may have been read for another reason.
+        let has_symptom = !leadership::is_claimed(self.observed) || self.by_health(name).is_some();
+        let line = server_log::full_volume(self.log(name)).filter(|_| has_symptom)?;
+        let fix = "Expand its PersistentVolumeClaim, or remove files such as audit logs. Keep vault.db, raft/ and node-id. The server then continues";
+        Some(
+            Problem::new(
+                ProblemId::VolumeFull,
+                format!("the Raft volume of {name} is full"),
+            )
+            .evidence([log_evidence(None, line)])
+            .steps([NextStep::note(fix)]),
+        )
+    }
+
+    /// Diagnoses a server that wins elections in vain, because a newer version has led.
+    fn too_old(self, name: &PodName) -> Option<Problem> {
+        let cause =
+            server_log::causes(self.log(name)).find(|it| it.what == server_log::TOO_OLD_TO_LEAD)?;
+        let cluster = self
+            .observed
+            .cluster
+            .known()
+            .filter(|_| !leadership::is_claimed(self.observed))?;
+        let fix = if cluster.chart.is_some() {
+            NextStep::note(
+                "Set the image of the newest version that has led. Then delete the pods of the older version",
+            )
+        } else {
+            NextStep::run(
+                "To return to the newest version that has led",
+                Command::baoctl("upgrade rolling", &cluster.reference).words("--to VERSION"),
+            )
+        };
+        let problem = Problem::new(
+            ProblemId::CannotLead,
+            format!("{name} cannot become leader: {}", cause.what),
+        );
+        // An unfinished run has its own advice.
+        Some(
+            problem
+                .evidence(self.quoted(name, Some(cause)))
+                .steps(self.observed.recorded_run().is_none().then_some(fix)),
+        )
     }
 
     fn stalled(self, name: &PodName) -> Option<Problem> {
@@ -93,6 +149,7 @@ impl<'a> Context<'a> {
             (Some(_), Some(health)) if health.sealed => Some(self.sealed(name, health)),
             (Some(pod), Some(_)) => self
                 .cut_off(name)
+                .or_else(|| self.too_old(name))
                 .or_else(|| self.not_serving(name))
                 .or_else(|| self.not_replicating(name))
                 .or_else(|| pod_failure::class(pod).map(|_| self.failing(pod)))

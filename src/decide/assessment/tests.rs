@@ -494,3 +494,34 @@ fn no_quorum_recovery_is_suggested_while_the_seal_fails() {
     );
     assert!(!suggests_recovery(&case));
 }
+
+#[test]
+fn a_full_volume_is_reported_only_while_the_server_fails() {
+    let line = "2026-12-27T19:00:00.000Z [ERROR] storage.raft: failed to append to logs: error=\"write /openbao/data/raft/raft.db: no space left on device\"";
+    let mut case = Case::healthy();
+    case.evidence.logs.insert(pod(2), vec![line.to_owned()]);
+    case.expect(&[], &[], &[]);
+    case.raft(2).applied_index = Some(90);
+    case.evidence.applied_later.insert(pod(2), 90);
+    case.expect(&["volume-full"], &["raft.db", "Expand"], &["repair"]);
+    case.crashes(1, vec![line.to_owned()]);
+    case.expect(
+        &["no-leader", "volume-full", "volume-full"],
+        &["1 of 3 voters"],
+        &["repair"],
+    );
+}
+
+#[test]
+fn servers_that_are_too_old_to_lead_do_not_wait_for_an_election() {
+    let line = "2026-12-27T19:00:00.000Z [ERROR] core: post-unseal setup failed: failed to load response wrapping policy: check-and-set parameter required";
+    let mut case = Case::healthy();
+    case.raft(0).is_self = false;
+    case.health(0).standby = true;
+    case.evidence.logs.insert(pod(0), vec![line.to_owned()]);
+    case.expect(
+        &["no-leader", "cannot-lead"],
+        &["--to VERSION"],
+        &["An election"],
+    );
+}

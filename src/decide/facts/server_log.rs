@@ -269,6 +269,24 @@ fn crashed_in_database(trace: &[String]) -> bool {
     first.is_some_and(|call| call.starts_with("go.etcd.io/bbolt"))
 }
 
+/// The newest of the last lines in which a server cannot write its Raft files for lack of space.
+/// A server repeats this error for as long as it lasts.
+pub(crate) fn full_volume(log: &[String]) -> Option<&String> {
+    const RECENT_LINES: usize = 60;
+    let mut recent = log
+        .iter()
+        .rev()
+        .take(RECENT_LINES)
+        .take_while(|it| !it.contains(STARTED));
+    recent.find(|line| {
+        can_be_a_failure(line)
+            && ["no space left on device", "disk quota exceeded"]
+                .iter()
+                .any(|it| line.contains(it))
+            && ["raft", "vault.db"].iter().any(|it| line.contains(it))
+    })
+}
+
 /// A server logs this text before it loads its mounts.
 pub(crate) const SETUP: &str = "post-unseal setup starting";
 

@@ -25,7 +25,7 @@ const fn check_of(id: ProblemId) -> Option<&'static str> {
         ProblemId::CannotLead => check_id::BAO_STANDBY_READS,
         ProblemId::Removed | ProblemId::NonVoter => check_id::RAFT_VOTERS_ARE_PODS,
         ProblemId::StaleAddress => check_id::RAFT_ADDRESSES,
-        ProblemId::NotReplicating => check_id::RAFT_IN_SYNC,
+        ProblemId::VolumeFull | ProblemId::NotReplicating => check_id::RAFT_IN_SYNC,
         ProblemId::VoterWithoutPod => check_id::RAFT_NO_STRANGERS,
         // The existing findings already describe these problems, so there is nothing to add.
         ProblemId::Unavailable | ProblemId::TemplateCannotStart | ProblemId::NamespaceSealed => {

@@ -295,6 +295,7 @@ impl UpgradeStatus {
                 Some(ProblemId::StaleAddress | ProblemId::NotReplicating) => {
                     ("not replicating", true)
                 }
+                Some(ProblemId::VolumeFull) => ("volume full", false),
                 Some(ProblemId::CannotLead) => ("cannot lead", true),
                 Some(ProblemId::AuditFailing) => ("audit device fails", true),
                 _ => continue,
