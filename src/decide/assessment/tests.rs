@@ -525,3 +525,17 @@ fn servers_that_are_too_old_to_lead_do_not_wait_for_an_election() {
         &["An election"],
     );
 }
+
+#[test]
+fn a_later_setup_cancels_the_failure_of_a_standby_but_not_of_a_leader() {
+    for (kind, expected) in [("read-only ", &[][..]), ("", &["cannot-lead"])] {
+        let mut case = Case::healthy();
+        case.evidence.reads.insert(pod(2), Fact::Known(false));
+        let log = vec![
+            format!("[ERROR] core: {kind}post-unseal setup failed"),
+            "[INFO] core: post-unseal setup complete".to_owned(),
+        ];
+        case.evidence.logs.insert(pod(2), log);
+        case.expect(expected, &[], &[]);
+    }
+}

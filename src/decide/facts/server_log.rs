@@ -107,9 +107,23 @@ pub(crate) fn causes(log: &[String]) -> impl Iterator<Item = Cause<'_>> {
             && !is_resolved
             && crashed_in_database(&log[index..]);
         let what = what.or(is_corrupt.then_some(CORRUPT));
-        let what = what.or_else(|| runtime_error(text))?;
+        let what =
+            what.or_else(|| runtime_error(text).filter(|it| !has_ended(it, text, &log[index..])))?;
         Some(Cause { what, line })
     })
+}
+
+/// Whether the `later` lines show a success of the operation that failed in `line`. A failed setup
+/// as leader never ends this way, because the server then completes its setup as a standby.
+fn has_ended(what: &str, line: &str, later: &[String]) -> bool {
+    let success = match what {
+        SEAL_KEY_MISSING | UNSEAL_FAILED => "vault is unsealed",
+        SETUP_FAILED | AUDIT_SETUP_FAILED if line.contains("read-only post-unseal") => {
+            "post-unseal setup complete"
+        }
+        _ => return false,
+    };
+    later.iter().any(|it| it.contains(success))
 }
 
 /// The first line of `log`, and the following lines that belong to the same message.
