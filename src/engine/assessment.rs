@@ -55,7 +55,9 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     let logs = pods().filter(|pod| shows_symptom(pod, observed, &evidence));
     let logs = logs.map(|pod| async move { (name(pod), kube.evidence(pod, None).await.log) });
     let is_split = cluster_ids::groups(observed).len() > 1;
-    let lists = pods().filter(|_| is_split);
+    let unconfirmed =
+        leadership::sole_claimant(observed).filter(|_| leadership::followed(observed).is_none());
+    let lists = pods().filter(|pod| is_split || unconfirmed == Some(pod));
     let lists =
         lists.map(|pod| async move { (name(pod), kube.log_lines(pod, NAMES_MEMBER).await) });
     let (logs, lists) = futures::join!(join_all(logs), join_all(lists));

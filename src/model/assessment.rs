@@ -269,7 +269,8 @@ impl Serialize for ProblemId {
 pub(crate) struct Evidence {
     /// The logs of the servers that show a symptom.
     pub(crate) logs: BTreeMap<PodName, Vec<String>>,
-    /// The log lines that list Raft members, if the servers belong to several clusters.
+    /// The log lines that list Raft members, if the servers belong to several clusters or no
+    /// majority of the pods confirms the leader.
     pub(crate) member_lists: BTreeMap<PodName, Vec<String>>,
     /// Whether each server handled a read itself. A standby that redirects the read to the leader
     /// may have failed its setup.

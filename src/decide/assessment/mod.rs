@@ -15,7 +15,8 @@ pub(crate) use self::{
     template::template_problem,
 };
 use super::{
-    facts::{cluster_ids, storage_type},
+    facts::{cluster_ids, leadership, storage_type},
+    observed::voters_from_logs,
     safety::{cluster_health::cluster_health, quorum},
 };
 use crate::model::{
@@ -68,6 +69,9 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
             ..problem
         }));
     }
+    if let Some(recovered) = after_recovery(&servers, own, evidence) {
+        health = recovered;
+    }
     correct(&mut health, &servers, own);
     problems.extend(split.as_ref().map(clusters::problem));
     if storage_type::other_than_raft(own).is_none() {
@@ -100,6 +104,37 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         .problems
         .sort_by_key(|problem| (problem.severity, problem.id));
     assessment
+}
+
+/// The health of a cluster whose unfinished repair has left it with fewer voters than pods. The
+/// voters come from the leader's log, because a leader that no majority confirms gets no token.
+fn after_recovery(
+    servers: &[Server],
+    observed: &Observation,
+    evidence: &Evidence,
+) -> Option<ClusterHealth> {
+    let leader = &leadership::sole_claimant(observed)?.pod.name;
+    let names: Vec<PodName> = observed.possible_voters().collect();
+    let lines = evidence
+        .member_lists
+        .get(leader)?
+        .iter()
+        .map(String::as_str);
+    let list = voters_from_logs::newest(lines, &names)?.members;
+    // Without a blocked server, the leader could be a new cluster beside the original one.
+    let unlisted = || {
+        servers
+            .iter()
+            .filter(|it| list.peer(&it.pod).is_none() && observed.pod(&it.pod).is_some())
+            .map(|it| it.condition)
+    };
+    let is_repair = unlisted().any(|it| it == Some(ProblemId::Blocked))
+        && unlisted().all(|it| matches!(it, Some(ProblemId::Blocked | ProblemId::Empty)));
+    let health = cluster_health(observed, Some(&list));
+    (is_repair && health.serving >= health.quorum).then(|| ClusterHealth {
+        leader: Some(leader.clone()),
+        ..health
+    })
 }
 
 fn role(pod: &PodName, observed: &Observation) -> Role {

@@ -539,3 +539,30 @@ fn a_later_setup_cancels_the_failure_of_a_standby_but_not_of_a_leader() {
         case.expect(expected, &[], &[]);
     }
 }
+
+#[test]
+fn a_recovered_voter_leads_alone_beside_blocked_servers() {
+    let list = "2026-12-27T19:00:00.000Z [INFO]  storage.raft: initial configuration: index=1 servers=\"[{Suffrage:Voter ID:prod-0 Address:prod-0.prod:8201}]\"";
+    let mut case = Case::healthy();
+    case.world.observed.membership = Fact::Unknown("no majority".to_owned());
+    case.evidence
+        .member_lists
+        .insert(pod(0), vec![list.to_owned()]);
+    for ordinal in [1, 2] {
+        case.crashes(
+            ordinal,
+            vec!["error initializing storage: open vault.db: is a directory".to_owned()],
+        );
+    }
+    case.expect(
+        &["blocked", "blocked"],
+        &["repair member"],
+        &["repair quorum"],
+    );
+    case.crashes(2, recorded("corrupt"));
+    case.expect(
+        &["no-leader", "corrupt-data", "blocked"],
+        &[],
+        &["repair member"],
+    );
+}
