@@ -5,12 +5,15 @@ use std::collections::BTreeMap;
 use crate::{
     decide::facts::cluster_ids,
     model::{
-        assessment::{Evidence, Problem, ProblemId},
+        assessment::{Assessment, Evidence, Problem, ProblemId, Role},
+        command::Command,
         fact::Fact,
         names::PodName,
         next_step::NextStep,
         node::NodeView,
         observation::Observation,
+        raft::quorum,
+        repair::Goal,
     },
 };
 
@@ -146,6 +149,92 @@ pub(super) fn problem(split: &Split) -> Problem {
             .evidence(split.evidence.clone())
             .steps([NextStep::note(warning), restored])
     }
+}
+
+/// Makes an assessment treat all clusters alike, because none is known to be the original.
+pub(super) fn take_no_side(assessment: &mut Assessment, observed: &Observation) {
+    let mut pods = Vec::new();
+    for server in assessment
+        .servers
+        .iter_mut()
+        .filter(|it| it.cluster_id.is_some())
+    {
+        if server.role == Role::Foreign {
+            server.role = super::role(&server.pod, observed);
+        }
+        server.condition = Some(ProblemId::SeveralClusters);
+        pods.push(server.pod.clone());
+    }
+    for problem in &mut assessment.problems {
+        match problem.id {
+            ProblemId::NoLeader => {
+                problem.next_steps = vec![NextStep::note("First decide which cluster to keep")]
+            }
+            ProblemId::SeveralClusters => {
+                problem.pods.clone_from(&pods);
+                let command = observed
+                    .cluster
+                    .known()
+                    .map(|it| Command::baoctl("repair quorum", &it.reference));
+                problem.next_steps.extend(
+                    command.map(|it| NextStep::run("To list the ways to keep each cluster", it)),
+                );
+            }
+            _ => {}
+        }
+    }
+}
+
+/// For each cluster, the commands that keep its data and set the others' aside.
+pub(crate) fn ways_to_keep(observed: &Observation) -> Vec<NextStep> {
+    let mut steps = vec![NextStep::note(
+        "Only the original cluster accepts the tokens and logins from before the incident. A leader or a higher Raft index proves nothing",
+    )];
+    let Some(cluster) = observed.cluster.known() else {
+        return steps;
+    };
+    let voters: Vec<PodName> = observed.possible_voters().collect();
+    let except = |kept: &[&PodName]| -> Vec<PodName> {
+        voters
+            .iter()
+            .filter(|it| !kept.contains(it))
+            .cloned()
+            .collect()
+    };
+    for pods in cluster_ids::groups(observed).into_values() {
+        let condition = format!("Only if your data is on {}", joined(&pods));
+        let run = |goal: Goal| {
+            NextStep::run(
+                condition.clone(),
+                goal.command(&cluster.reference, "")
+                    .arg("--accept-data-loss"),
+            )
+        };
+        if !pods
+            .iter()
+            .any(|pod| observed.node(pod).is_some_and(NodeView::is_active))
+        {
+            let best = pods
+                .iter()
+                .copied()
+                .max_by_key(|pod| observed.node(pod)?.applied_index());
+            steps.extend(best.map(|it| {
+                run(Goal::Quorum {
+                    survivor: it.clone(),
+                    lost: except(&[it]),
+                })
+            }));
+        } else if pods.len() >= quorum(voters.len()) {
+            steps.extend(
+                except(&pods)
+                    .into_iter()
+                    .map(|pod| run(Goal::Member { pod })),
+            );
+        } else {
+            steps.push(NextStep::note(format!("{condition}, save a snapshot there with the bao CLI, and restore it with --reinitialize")));
+        }
+    }
+    steps
 }
 
 fn joined(pods: &[impl ToString]) -> String {

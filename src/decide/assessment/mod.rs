@@ -9,7 +9,7 @@ mod tests;
 
 use self::servers::Context;
 pub(crate) use self::{
-    clusters::without,
+    clusters::{ways_to_keep, without},
     repair::has_data_of,
     servers::{lagging, shows_symptom},
     template::template_problem,
@@ -100,6 +100,9 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         .find(may_return)
         .map(|it| it.pod.clone());
     repair::add_steps(&mut assessment, own, returning.as_ref());
+    if split.as_ref().is_some_and(|it| !it.is_certain) {
+        clusters::take_no_side(&mut assessment, observed);
+    }
     assessment
         .problems
         .sort_by_key(|problem| (problem.severity, problem.id));

@@ -566,3 +566,20 @@ fn a_recovered_voter_leads_alone_beside_blocked_servers() {
         &["repair member"],
     );
 }
+
+#[test]
+fn both_clusters_get_the_same_treatment_if_the_original_is_unknown() {
+    let mut case = two_volumes_lost();
+    case.raft(0).applied_index = Some(5000);
+    for server in case.assessed().servers {
+        assert_eq!(server.condition, Some(ProblemId::SeveralClusters));
+        assert_ne!(server.role, Role::Foreign);
+    }
+    let ways = next_step::lines(&ways_to_keep(&case.world.observed)).join("\n");
+    for command in [
+        "--survivor prod-2 --lost prod-0,prod-1",
+        "repair member prod -n vault prod-2",
+    ] {
+        assert!(ways.contains(command), "{ways}");
+    }
+}

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     decide::{
-        assessment::has_data_of,
+        assessment::{has_data_of, ways_to_keep},
         facts::{cluster_ids, image_version, leadership, members, versions},
         run_choice::Refusal,
         safety::irreversible,
@@ -236,9 +236,10 @@ impl<'a> Draft<'a> {
         self.known(pod)?;
         let view = self.view;
         if !is_original_known && !cluster_ids::groups(&view.observed).is_empty() {
-            return Err(self
-                .status("it is unknown which servers have the original data".to_owned())
-                .hint(ACCEPT));
+            return Err(
+                Refusal::new("it is unknown which servers have the original data")
+                    .steps(ways_to_keep(&view.observed)),
+            );
         }
         let leader = may_remove(pod, view).map_err(|why| self.status(why))?;
         if view.foreign.contains(pod) {

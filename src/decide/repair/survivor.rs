@@ -3,7 +3,8 @@
 use super::{View, held_back};
 use crate::{
     decide::{
-        facts::{leadership, unreached},
+        assessment::ways_to_keep,
+        facts::{cluster_ids, leadership, unreached},
         run_choice::Refusal,
         safety::irreversible,
     },
@@ -56,6 +57,10 @@ pub(crate) fn check_standstill(repair: &Repair, view: &View) -> Result<(), Refus
 /// data is kept. The error suggests a suitable server if there is one, but baoctl leaves the choice
 /// to the user.
 pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
+    if view.whole.original_id.is_none() && cluster_ids::groups(&view.observed).len() > 1 {
+        return Refusal::new("it is unknown which servers have the original data")
+            .steps(ways_to_keep(&view.observed));
+    }
     let status = Command::baoctl("status", cluster);
     let mut leaders = leadership::claimants(&view.observed).map(|it| &it.pod.name);
     if let Some(leader) = leaders.find(|it| view.condition(it) != Some(ProblemId::SeveralClusters))
