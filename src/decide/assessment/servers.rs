@@ -3,7 +3,7 @@
 
 use crate::{
     decide::facts::{
-        absence, leadership, members,
+        absence, held_back, leadership, members,
         pod_failure::{self, Class},
         pod_state,
         server_log::{self, Cause},
@@ -155,6 +155,15 @@ impl<'a> Context<'a> {
                 .or_else(|| pod_failure::class(pod).map(|_| self.failing(pod)))
                 .or_else(|| self.non_voter(name)),
             _ => {
+                if let Some(why) = held_back::reason(name, self.observed)
+                    .filter(|_| !leadership::is_claimed(self.observed))
+                {
+                    let claims = NextStep::run(
+                        "To see whether it has a claim",
+                        self.kubectl("get persistentvolumeclaims"),
+                    );
+                    return Some(Problem::new(ProblemId::Unavailable, why).steps([claims]));
+                }
                 let why = absence::why(name, self.observed);
                 let why = why.unwrap_or_else(|| "is terminating".to_owned());
                 let problem = Problem::new(ProblemId::Unavailable, format!("{name} {why}"));
@@ -390,8 +399,7 @@ impl<'a> Context<'a> {
 fn empty(name: &PodName) -> Problem {
     let step = NextStep::note(
         "If the cluster had data, do not initialize this server. Check that its Raft path and \
-         volume are the previous ones. If its data is gone, join it to the cluster, or restore a \
-         snapshot if no other server has the data",
+         volume are the previous ones",
     );
     Problem::new(
         ProblemId::Empty,

@@ -3,6 +3,7 @@
 pub mod absence;
 pub(crate) mod cluster_ids;
 pub(crate) mod downtime;
+pub(crate) mod held_back;
 pub(crate) mod image_version;
 pub mod leadership;
 pub mod limits;

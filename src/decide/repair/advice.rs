@@ -124,9 +124,9 @@ pub(crate) fn after_cancellation(
 ) -> Vec<NextStep> {
     let mut steps = Vec::new();
     let mut left_out: Vec<&PodName> = left_out(repair).collect();
-    if let Some(refusal) = held_back::deadlock(repair, view).filter(|_| !left_out.is_empty()) {
-        steps.push(NextStep::note(refusal.message));
-        steps.extend(refusal.next_steps);
+    if let Some(why) = held_back::deadlock(repair, &view.observed).filter(|_| !left_out.is_empty())
+    {
+        steps.extend([NextStep::note(why), NextStep::note(held_back::REMEDY)]);
     }
     let is_withdrawn = repair
         .completed()

@@ -4,7 +4,7 @@ mod advice;
 mod cancel;
 mod checks;
 mod failures;
-mod held_back;
+
 mod limits;
 mod loss;
 mod next;
@@ -30,7 +30,7 @@ pub(crate) use self::{
     survivor::{check_standstill, survivor_choice},
     temporary::containment,
 };
-use super::facts::{leadership, unreached};
+use super::facts::{held_back, leadership, unreached};
 use crate::model::{
     assessment::{Assessment, ProblemId},
     fact::Fact,
@@ -67,7 +67,8 @@ pub(crate) struct View {
     /// Whether each unsealed server still has the marker, a token that the repair creates before a
     /// restore. A server without it has applied the snapshot.
     pub(crate) markers: BTreeMap<PodName, Fact<bool>>,
-    /// The claim of each of the recorded repair's volumes, or `None` if it does not exist.
+    /// The claim of each of the recorded repair's volumes, or `None` if it does not exist. Before a
+    /// repair is recorded, the claims of the missing pods.
     pub(crate) claims: BTreeMap<PodName, Fact<Option<Claim>>>,
     /// The number of key shares that each server reports, while a temporary cluster can exist.
     pub(crate) shares: BTreeMap<PodName, u32>,

@@ -407,7 +407,7 @@ impl<'a> Draft<'a> {
         let view = self.view;
         survivor::check_lost(view).map_err(|it| self.status(it.message).steps(it.next_steps))?;
         let Some(pod) = view.observed.pod(name) else {
-            return Err(match held_back::reason(name, view) {
+            return Err(match held_back::reason(name, &view.observed) {
                 Some(why) => self.status(why).hint(held_back::REMEDY),
                 None => self.status(format!("pod {name} does not exist")),
             });
@@ -512,10 +512,11 @@ impl<'a> Draft<'a> {
             self.risk(why, remedy)?;
         }
         for pod in lost.iter().filter(|pod| view.health(pod).is_none()) {
-            self.warnings.push(match held_back::reason(pod, view) {
-                Some(why) => format!("{why}. {}", held_back::REMEDY),
-                None => format!("{pod} may hold writes that {survivor} lacks"),
-            });
+            self.warnings
+                .push(match held_back::reason(pod, &view.observed) {
+                    Some(why) => format!("{why}. {}", held_back::REMEDY),
+                    None => format!("{pod} may hold writes that {survivor} lacks"),
+                });
         }
         Ok(())
     }

@@ -11,6 +11,7 @@ use crate::{
     model::{
         assessment::ProblemId,
         command::Command,
+        fact::Fact,
         names::{ClusterRef, PodName},
         next_step::NextStep,
         repair::{Goal, Repair},
@@ -111,22 +112,40 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
         )
     };
     let Some(survivor) = candidates.max_by_key(rank).cloned() else {
-        let restore = Command::baoctl("restore", cluster).words("FILE --reinitialize");
-        return Refusal::new("no server is unsealed, so none can be the survivor")
-            .run(
-                "Unseal the servers that have data. To see the problems",
-                status,
-            )
-            .run("If no server has data, restore a snapshot", restore);
+        return no_survivor(view, cluster);
     };
     let description = format!(
         "{survivor} has the highest index. To continue with its data, and set that of the others aside"
     );
-    let missing = voters.iter().find_map(|pod| held_back::reason(pod, view));
+    let missing = voters
+        .iter()
+        .find_map(|pod| held_back::reason(pod, &view.observed));
     let start = missing.map(|why| NextStep::note(format!("{why}. {}", held_back::REMEDY)));
     let lost = voters.into_iter().filter(|pod| *pod != survivor).collect();
     Refusal::usage("name the survivor with --survivor, and the other voters with --lost")
         .steps(Vec::from_iter(start))
         .hint("Recover only if the other voters cannot return. A former leader can have the highest index and still lack writes")
         .run(description, Goal::Quorum { survivor, lost }.command(cluster, ""))
+}
+
+/// Suggests a restore only if every volume is known to lack usable data.
+fn no_survivor(view: &View, cluster: &ClusterRef) -> Refusal {
+    let refusal = Refusal::new("no server is unsealed, so none can be the survivor");
+    let is_lost = |pod: &PodName| {
+        matches!(
+            view.condition(pod),
+            Some(ProblemId::Empty | ProblemId::CorruptData | ProblemId::Blocked)
+        ) || matches!(view.claims.get(pod), Some(Fact::Known(None)))
+    };
+    let Some(pod) = view.observed.possible_voters().find(|pod| !is_lost(pod)) else {
+        let restore = Command::baoctl("restore", cluster).words("FILE --reinitialize");
+        return refusal.run("No server has usable data. To restore a snapshot", restore);
+    };
+    match held_back::reason(&pod, &view.observed) {
+        Some(why) => refusal.hint(why).hint(held_back::REMEDY),
+        None => refusal.run(
+            format!("{pod} may have intact data, so start and unseal it first. To see its problem"),
+            Command::baoctl("status", cluster),
+        ),
+    }
 }

@@ -18,6 +18,8 @@ use crate::{
         observation::Observation,
         raft::Membership,
         repair::{Goal, Repair, Step},
+        server_config::Server,
+        storage::Backing,
         workload::Workload,
     },
     ports::{
@@ -86,13 +88,9 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             let lookup = within(self.clock, LOOKUP, self.nodes.has_marker(pod, marker?));
             Some(async move { (pod.pod.name.clone(), lookup.await.into()) })
         });
-        let volumes = repair.iter().flat_map(|it| &it.volumes);
-        let claims = volumes.map(async |it| {
-            (
-                it.pod.clone(),
-                self.api(self.kube.claim(&it.claim)).await.into(),
-            )
-        });
+        let claims = claim_names(repair, &servers, &observed)
+            .into_iter()
+            .map(async |(pod, claim)| (pod, self.api(self.kube.claim(&claim)).await.into()));
         let pods = observed.workloads().flat_map(|set| &set.pods);
         let shares = pods.map(async |pod| {
             repair?.temporary_server()?;
@@ -176,4 +174,29 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let lines = ports.kube.log_lines(&leader, NAMES_MEMBER).await;
         Some(newest(lines.iter().map(String::as_str), &names)?.members)
     }
+}
+
+fn claim_names(
+    repair: Option<&Repair>,
+    servers: &Fact<Vec<Server>>,
+    observed: &Observation,
+) -> Vec<(PodName, String)> {
+    if let Some(repair) = repair {
+        return repair
+            .volumes
+            .iter()
+            .map(|it| (it.pod.clone(), it.claim.clone()))
+            .collect();
+    }
+    let missing = servers
+        .known()
+        .into_iter()
+        .flatten()
+        .filter(|it| observed.pod(&it.pod).is_none());
+    missing
+        .filter_map(|it| match it.next.data_location()?.backing {
+            Backing::Claim(claim) => Some((it.pod.clone(), claim)),
+            _ => None,
+        })
+        .collect()
 }

@@ -197,9 +197,9 @@ pub(crate) fn next(step: &Step, repair: &Repair, view: &View, memory: &Memory) -
     match (pinned, pass.divergence()) {
         (Err(refusal), _) => Decision::Fail(refusal),
         (_, Some(refusal)) => pass.halt_if_lasting(refusal),
-        _ => match held_back::deadlock(repair, view) {
-            Some(refusal) => pass.after(Grace::Startup, refusal.message.clone(), || {
-                Decision::Fail(refusal)
+        _ => match held_back::deadlock(repair, &view.observed) {
+            Some(why) => pass.after(Grace::Startup, why.clone(), || {
+                Decision::Fail(Refusal::new(why).hint(held_back::REMEDY))
             }),
             None => pass.step(step),
         },

@@ -334,3 +334,25 @@ fn a_restored_server_does_not_restart_with_another_node_id() {
             .is_err_and(|it| it.message.contains("node ID"))
     );
 }
+
+#[test]
+fn a_restore_is_suggested_only_if_no_volume_can_have_data() {
+    let mut case = member();
+    (0..3).for_each(|ordinal| case.seal(ordinal));
+    let cluster = case.world.cluster().reference.clone();
+    let suggests_restore = |view: &View| {
+        survivor_choice(view, &cluster)
+            .hints
+            .concat()
+            .contains("--reinitialize")
+    };
+    assert!(!suggests_restore(&case.view().0));
+    case.health(0).initialized = false;
+    case.world.down(1);
+    case.world.down(2);
+    case.world.voters_mut().pods.truncate(1);
+    let (mut view, _) = case.view();
+    assert!(!suggests_restore(&view));
+    view.claims = [1, 2].map(|it| (pod(it), Fact::Known(None))).into();
+    assert!(suggests_restore(&view));
+}
