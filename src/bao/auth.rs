@@ -172,6 +172,8 @@ pub(super) struct Tokens<J, C> {
     is_spare_reported: Cell<bool>,
     /// Whether the last token that was tried is a root token.
     pub(super) is_root: Cell<bool>,
+    /// Whether the user has allowed a root token.
+    pub(super) allows_root: Cell<bool>,
     /// Why the last attempt gave no token, or why the spare token is in use.
     pub(super) failure: RefCell<Option<LoginFailure>>,
     clock: C,
@@ -198,6 +200,7 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
             choice: Cell::new(Choice::Open),
             is_spare_reported: Cell::new(false),
             is_root: Cell::new(false),
+            allows_root: Cell::new(false),
             failure: RefCell::default(),
             clock,
             current: RefCell::default(),
@@ -428,10 +431,10 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
                 }
             }
         };
-        if session.has_policy("root") {
+        if session.has_policy("root") && !self.allows_root.get() {
             self.is_root.set(true);
             return refuse(
-                "baoctl does not accept a root token; use a token with the upgrade policy",
+                "baoctl does not accept a root token; use a token with the policy from `baoctl rbac`",
             );
         }
         Ok(session)

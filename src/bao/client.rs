@@ -77,6 +77,14 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         }
     }
 
+    pub(crate) fn allow_root_token(&self) {
+        self.tokens.allows_root.set(true);
+    }
+
+    pub(crate) const fn has_refused_root_token(&self) -> bool {
+        self.tokens.is_root.get()
+    }
+
     /// Allows a snapshot to overwrite an existing file.
     pub fn allow_overwriting(&self) {
         self.overwrites.set(true);

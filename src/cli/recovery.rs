@@ -211,6 +211,7 @@ pub(crate) struct RestoreArgs {
 
 /// The flags shared by `restore` and the `repair` subcommands.
 #[derive(Debug, Clone, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub(crate) struct RepairArgs {
     /// Check the cluster and show the plan, without changing anything
     #[arg(long)]
@@ -222,6 +223,10 @@ pub(crate) struct RepairArgs {
     /// the leader. Restarted servers get that image
     #[arg(long, hide_short_help = true)]
     accept_new_version: bool,
+    /// Use the token even if it is a root token
+    #[arg(long)]
+    pub(crate) allow_root_token: bool,
+
     /// Maximum time for one step. Waiting for unseal keys extends it by up to 90 minutes
     #[arg(long, value_name = "DURATION", value_parser = duration::parse, default_value = "12m")]
     pub(crate) step_timeout: Duration,

@@ -4,6 +4,7 @@ use std::{fs::File, io, path::Path};
 
 use super::{
     connect::{
+        Use,
         first_reads::FirstReads,
         session::{AccountJwt, KubeSession, Session},
     },
@@ -14,7 +15,6 @@ use super::{
 use crate::{
     bao::{BaoClient, RepairTransport},
     cli::{
-        change::WaiverArgs,
         recovery::{RepairArgs, Wish},
         target::TargetArgs,
     },
@@ -37,7 +37,7 @@ use crate::{
         halt::HaltReason,
         intent::StepDownVia,
         next_step::NextStep,
-        repair::{Event, Goal, Options, Repair, Report, Request, Snapshot, Step},
+        repair::{Event, Goal, Method, Options, Repair, Report, Request, Snapshot, Step},
     },
     ports::{Clock, PortError},
     ui::{
@@ -107,7 +107,7 @@ pub(super) async fn run(
     let reads = FirstReads::patient(target.request_timeout);
     let kubernetes = KubeSession::open(target, name, Some(&arguments.lock), reads).await?;
     let cluster = kubernetes.cluster_to_change().await?;
-    let access = (&arguments.access, Some(&WaiverArgs::default()));
+    let access = (&arguments.access, Use::Repair);
     let session = kubernetes
         .open_session(cluster, access, StepDownVia::Direct)
         .await?;
@@ -152,6 +152,9 @@ pub(super) async fn execute<T: RepairTransport, C: Clock + Clone + 'static>(
         options,
         arguments,
     } = input;
+    if arguments.allow_root_token {
+        session.nodes.allow_root_token();
+    }
     let (file, snapshot) = opened.unzip();
     let kubernetes = &session.kubernetes;
     let request = Request {
@@ -283,13 +286,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         if self.arguments.dry_run {
             let mut result = UpgradeResult::new(ExitCode::Ok);
             result.message = Some("this dry run changed nothing".to_owned());
-            let options = &self.request.options;
-            let command = (self.request.goal.command(cluster, self.file()))
-                .args(options.accepts_data_loss.then_some("--accept-data-loss"));
-            result.advise(vec![NextStep::run(
-                "To perform this plan",
-                self.command(command),
-            )]);
+            result.advise(vec![NextStep::run("To perform this plan", self.repeated())]);
             (result.warnings, result.resumed) = (warnings, is_resumed);
             return Ok(Ending {
                 result,
@@ -381,12 +378,29 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
                 "--helper-image",
                 self.arguments.helper_image.as_ref().filter(|_| is_repair),
             )
+            .args((is_repair && self.arguments.allow_root_token).then_some("--allow-root-token"))
             .optional("--backup", options.backup.as_ref().filter(|_| is_own))
             .args(
                 flags
                     .into_iter()
                     .filter_map(|(flag, is_set)| (is_own && is_set).then_some(flag)),
             )
+    }
+
+    /// The command that the user ran, without `--dry-run`.
+    fn repeated(&self) -> Command {
+        let command = self
+            .request
+            .goal
+            .command(&self.session.cluster.reference, self.file());
+        self.command(
+            command.args(
+                self.request
+                    .options
+                    .accepts_data_loss
+                    .then_some("--accept-data-loss"),
+            ),
+        )
     }
 
     fn steps(&self, steps: Vec<NextStep>) -> Vec<NextStep> {
@@ -487,12 +501,36 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             Failure::Lease(halt) => Error::new(ExitCode::Unreachable, halt.message),
             Failure::Stopped(why) => Error::new(why.exit_code(), why.text()),
         };
-        let missing = self.session.missing_flags.join(" ");
-        if missing.is_empty() || view.leader().is_none() {
+        let again = self
+            .repeated()
+            .args(self.arguments.dry_run.then_some("--dry-run"));
+        let missing = &self.session.missing_flags;
+        if view.leader().is_none() || !self.needs_token() {
+            error
+        } else if self.session.nodes.has_refused_root_token() {
+            error.run(
+                "To use the root token for this repair",
+                again.arg("--allow-root-token"),
+            )
+        } else if missing.is_empty() {
             error
         } else {
-            error.hint(format!("To use a token, pass {missing}"))
+            error.run(
+                "To use a token",
+                missing.iter().copied().fold(again, Command::words),
+            )
         }
+    }
+
+    const fn needs_token(&self) -> bool {
+        matches!(
+            self.request.goal,
+            Goal::Member { .. }
+                | Goal::Restore {
+                    method: Method::Running,
+                    ..
+                }
+        )
     }
 
     async fn halted(&self, failure: Failure, before: &View) -> (UpgradeResult, Option<Repair>) {

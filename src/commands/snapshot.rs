@@ -7,6 +7,7 @@ use jiff::Timestamp;
 
 use super::{
     connect::{
+        Use,
         first_reads::FirstReads,
         lease_holder::driver,
         session::{KubeSession, Session},
@@ -48,7 +49,7 @@ pub(super) async fn save(
     let kubernetes =
         KubeSession::open(target, arguments.operands.cluster.as_deref(), None, reads).await?;
     let cluster = kubernetes.cluster().await?;
-    let access = (&arguments.access, None);
+    let access = (&arguments.access, Use::Read);
     let session = kubernetes
         .open_session(cluster, access, StepDownVia::Direct)
         .await?;

@@ -30,6 +30,14 @@ const TOKEN_FLAG: &str = "--token-file FILE";
 
 type Source = TokenSource<AccountJwt<SystemClock>>;
 
+/// What a command does with its credential.
+#[derive(Clone, Copy)]
+pub(in crate::commands) enum Use<'a> {
+    Read,
+    Upgrade(&'a WaiverArgs),
+    Repair,
+}
+
 pub(super) struct Credential {
     pub(super) source: Source,
     /// The fallback credential, used if OpenBao or Kubernetes refuses the login with `source`.
@@ -72,14 +80,18 @@ impl From<ImplicitToken> for Credential {
 }
 
 /// Chooses the credential from the flags, the environment and the defaults for operator or Helm
-/// chart clusters. `waivers` is `None` for the commands that have no waiver flags: `status`,
-/// `snapshot save` and `support-bundle`.
+/// chart clusters.
 pub(super) async fn choose(
-    (access, waivers): (&AccessArgs, Option<&WaiverArgs>),
+    (access, used): (&AccessArgs, Use<'_>),
     kubernetes: &KubeSession<SystemClock>,
     cluster: &Cluster,
 ) -> Result<Credential, Error> {
     let role = default_role(cluster);
+    let (waivers, purpose) = match used {
+        Use::Read => (None, Purpose::Display),
+        Use::Upgrade(waivers) => (Some(waivers), Purpose::Change),
+        Use::Repair => (None, Purpose::Change),
+    };
     if waivers.is_some_and(|waivers| waivers.no_token) {
         if role.is_some() {
             let message = "--no-token is supported only for Helm chart clusters";
@@ -96,7 +108,7 @@ pub(super) async fn choose(
     let stored = cluster.run.known().and_then(Option::as_ref);
     let is_waived =
         waivers.is_some() && stored.is_some_and(|run| run.waivers.contains(&Waiver::NoToken));
-    let purpose = waivers.map_or(Purpose::Display, |_| Purpose::Change);
+
     let implicit = async |cli| {
         implicit_token::find(cli, purpose)
             .await

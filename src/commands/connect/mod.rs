@@ -13,6 +13,7 @@ pub(super) mod session;
 
 use std::rc::Rc;
 
+pub(super) use self::credential::Use;
 use self::{
     api_server::{ApiServer, logged_in, unconfigured},
     first_reads::FirstReads,
@@ -28,7 +29,7 @@ use crate::{
     bao::{Security, ServerNames, TlsTransport, TokenSource, Trust},
     cli::{
         access::{AccessArgs, ConnectChoice},
-        change::{LockArgs, OperatorAccount as Account, WaiverArgs},
+        change::{LockArgs, OperatorAccount as Account},
         target::TargetArgs,
     },
     error::Error,
@@ -164,7 +165,7 @@ impl KubeSession<SystemClock> {
     pub(super) async fn open_session(
         self,
         mut cluster: Cluster,
-        (access, waivers): (&AccessArgs, Option<&WaiverArgs>),
+        (access, used): (&AccessArgs, Use<'_>),
         step_down: StepDownVia,
     ) -> Result<Session<Tls, SystemClock>, Error> {
         let route = if forwards(access, self.in_cluster) {
@@ -192,7 +193,7 @@ impl KubeSession<SystemClock> {
         let Listeners { names, mixed_tls } = Listeners::of(&cluster);
         let transport =
             TlsTransport::new(streams, self.clock, names, security)?.with_plain_pods(mixed_tls);
-        let credential = Box::pin(credential::choose((access, waivers), &self, &cluster)).await?;
+        let credential = Box::pin(credential::choose((access, used), &self, &cluster)).await?;
         let scope = credential.scope.as_ref();
         // `token_conditions` tells the user at startup which servers may receive the `bao` CLI's
         // token. Omit it if that token is only a fallback for the login.

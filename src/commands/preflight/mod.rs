@@ -22,6 +22,7 @@ use self::{
 };
 use super::{
     connect::{
+        Use,
         first_reads::FirstReads,
         session::{KubeSession, Session},
     },
@@ -88,7 +89,7 @@ pub(super) async fn run(
     if arguments.list_targets {
         return targets::list(screen, cluster, versions);
     }
-    let access = (&arguments.access, Some(&arguments.waivers));
+    let access = (&arguments.access, Use::Upgrade(&arguments.waivers));
     let session = kubernetes
         .open_session(cluster, access, StepDownVia::Direct)
         .await?;

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 use crate::{
     cli::{Cli, Command, change::OrderArg, target::TargetArgs},
-    commands::connect::session::KubeSession,
+    commands::connect::{Use, session::KubeSession},
     decide::facts::leadership,
     engine,
     error::Error,
@@ -33,7 +33,7 @@ pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error
     };
     let cluster = kubernetes.cluster().await?;
     let session = kubernetes
-        .open_session(cluster, (&status.access, None), StepDownVia::Direct)
+        .open_session(cluster, (&status.access, Use::Read), StepDownVia::Direct)
         .await?;
     if let Some(error) = &session.no_trust {
         return Err(error.repeated());

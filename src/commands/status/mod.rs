@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use super::{
     connect::{
+        Use,
         first_reads::FirstReads,
         lease_holder::driver,
         report_unused,
@@ -104,7 +105,7 @@ pub(super) async fn run(
         },
     };
     let session = kubernetes
-        .open_session(cluster, (&arguments.access, None), StepDownVia::Direct)
+        .open_session(cluster, (&arguments.access, Use::Read), StepDownVia::Direct)
         .await?;
     session.announce_credentials(screen);
     let carried_flags = CarriedFlags::of(target, None, Some(&arguments.access))

@@ -8,7 +8,10 @@ use serde_json::json;
 
 use self::archive::{Archive, Contents};
 use super::{
-    connect::session::{KubeSession, Session},
+    connect::{
+        Use,
+        session::{KubeSession, Session},
+    },
     output::recording,
     platform::Conventions,
     preflight,
@@ -64,7 +67,7 @@ pub(super) async fn run(
             None => (kubernetes.kube.go_by_name()?, Some(error)),
         },
     };
-    let access = (&arguments.access, None);
+    let access = (&arguments.access, Use::Read);
     let session = kubernetes
         .open_session(cluster, access, StepDownVia::Direct)
         .await?;

@@ -16,7 +16,7 @@ use self::{
 };
 use super::{
     connect::{
-        Tls,
+        Tls, Use,
         first_reads::FirstReads,
         session::{KubeSession, Session},
     },
@@ -91,7 +91,7 @@ async fn open_session(
     kubernetes: KubeSession<SystemClock>,
 ) -> Result<Session<Tls, SystemClock>, Error> {
     let step_down = request.change.run.step_down_via.into();
-    let waivers = Some(&request.change.waivers);
+    let waivers = Use::Upgrade(&request.change.waivers);
     let cluster = kubernetes.cluster().await?;
     let session = kubernetes
         .open_session(cluster, (&request.change.access, waivers), step_down)

@@ -368,7 +368,9 @@ pub(crate) fn token_paths(repair: &Repair) -> Vec<(&'static str, &'static str)> 
 pub(crate) fn check_token(login: &Login, needed: &[(&str, &str)]) -> Result<(), Refusal> {
     let is_denied = |(path, capability): &&(&str, &str)| {
         let mut found = login.capabilities.iter();
-        found.any(|(it, granted)| it == path && !granted.iter().any(|it| it == capability))
+        found.any(|(it, granted)| {
+            it == path && !granted.iter().any(|it| it == capability || it == "root")
+        })
     };
     let lacking = needed.iter().filter(is_denied);
     let lacking: Vec<String> = lacking
