@@ -273,6 +273,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
         }
         status.advise(steps);
     }
+    Box::pin(complete_repairs(&mut assessment, session, &observed)).await;
     let has_list = observed.membership.known().is_some_and(|it| !it.assumed);
     let has_reads = evidence.reads.values().all(|it| it.known().is_some());
     Report {
@@ -348,6 +349,36 @@ async fn last_halt<C: Clock + Clone + 'static>(
         ),
         observed_generation: None,
     })
+}
+
+/// Adds the flags without which this cluster would refuse the suggested repairs.
+async fn complete_repairs<T: Transport, C: Clock + Clone + 'static>(
+    assessment: &mut Assessment,
+    session: &Session<T, C>,
+    observed: &Observation,
+) {
+    let steps = assessment
+        .problems
+        .iter_mut()
+        .flat_map(|it| &mut it.next_steps);
+    let commands: Vec<&mut Command> = steps
+        .filter_map(|it| it.command.as_mut())
+        .filter(|it| runs_upgrade(it))
+        .collect();
+    let Some(cluster) = observed.cluster.known().filter(|_| !commands.is_empty()) else {
+        return;
+    };
+    let is_locked = Conventions::of(cluster).has_admission_lock
+        && engine::is_locked_by_admission(session.ports(), observed).await;
+    let lacks_plain_http = session.missing_flags.contains(&"--allow-plain-http");
+    for command in commands {
+        command
+            .args
+            .extend(is_locked.then(|| "--as-operator".to_owned()));
+        command
+            .args
+            .extend(lacks_plain_http.then(|| "--allow-plain-http".to_owned()));
+    }
 }
 
 fn runs_upgrade(command: &Command) -> bool {

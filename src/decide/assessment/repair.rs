@@ -57,8 +57,11 @@ pub(super) fn add_steps(
             let is_safe = whole.original_id.is_some()
                 && observed.possible_voters().any(|voter| voter == *pod)
                 && has_quorum_without(pod, &whole, observed)
-                && (whole.health.leader.as_ref())
-                    .is_some_and(|it| has_data_of(it, pod, Some(id), observed));
+                && (whole.health.leader.as_ref()).is_some_and(|it| {
+                    // Without a token, the members are unknown. The repair reads them before it acts.
+                    observed.membership.known().is_none()
+                        || has_data_of(it, pod, Some(id), observed)
+                });
             let description = match id {
                 SeveralClusters => format!(
                     "Save any data that clients wrote to the cluster on {pod}, then replace it"
@@ -75,8 +78,7 @@ pub(super) fn add_steps(
                 None => problem.next_steps.push(NextStep::note(
                     "Do not delete its volume: it may hold data that no other server has. baoctl \
                      prints the repair once it can compare that data with the leader's, the other \
-                     voters are healthy, no blue/green upgrade is unfinished, and a token can \
-                     read the Raft configuration",
+                     voters are healthy, and no blue/green upgrade is unfinished",
                 )),
             }
         }
