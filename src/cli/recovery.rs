@@ -65,7 +65,7 @@ pub(crate) enum SnapshotCommand {
     /// This needs no cluster. The exit code is 3 if the file is damaged or is not a snapshot.
     #[command(after_help = help::SNAPSHOT_EXAMPLES)]
     Verify {
-        /// Snapshot to check
+        /// Snapshot to check, or - for standard input
         file: PathBuf,
     },
 }

@@ -16,6 +16,7 @@ mod released;
 mod repair;
 mod request;
 mod snapshot;
+mod snapshot_format;
 mod status;
 mod support_bundle;
 mod upgrade;

@@ -1,6 +1,6 @@
 //! `baoctl snapshot save` and `baoctl snapshot verify`.
 
-use std::{fs::File, io, path::Path, time::Duration};
+use std::{fs::File, io, os::fd::AsFd as _, path::Path, time::Duration};
 
 use futures::future::{Either, select};
 use jiff::Timestamp;
@@ -14,7 +14,7 @@ use super::{
     },
     output::carried_flags::CarriedFlags,
     process::signals,
-    shown, status,
+    shown, snapshot_format, status,
 };
 use crate::{
     bao::{self, ArchiveError, Transport},
@@ -192,7 +192,12 @@ async fn next_upgrader<T, C: Clock + Clone + 'static>(session: &Session<T, C>) -
 }
 
 pub(super) fn verify(screen: Screen, file: &Path) -> Result<ExitCode, Error> {
-    let Snapshot { record, contents } = open(file)?.1;
+    let opened = if file.as_os_str() == "-" {
+        io::stdin().as_fd().try_clone_to_owned().map(File::from)
+    } else {
+        File::open(file)
+    };
+    let Snapshot { record, contents } = verified(opened, file)?.1;
     let mut result = result("verified", record);
     if let Some((message, version)) = result.message.as_mut().zip(contents.version.as_ref()) {
         *message = format!("{message}, written by OpenBao {version}");
@@ -207,20 +212,26 @@ pub(super) fn verify(screen: Screen, file: &Path) -> Result<ExitCode, Error> {
 /// Opens and verifies a snapshot. The returned handle refers to the verified file even if the path
 /// is later replaced.
 pub(super) fn open(file: &Path) -> Result<(File, Snapshot), Error> {
+    verified(File::open(file), file)
+}
+
+fn verified(opened: io::Result<File>, file: &Path) -> Result<(File, Snapshot), Error> {
     let name = file.display();
     let unreadable = |error: io::Error| {
         Error::new(ExitCode::Usage, format!("cannot read {name}")).because(error)
     };
-    let opened = File::open(file).map_err(unreadable)?;
+    let opened = opened.map_err(unreadable)?;
     let modified = opened.metadata().and_then(|it| it.modified()).ok();
     let (verified, contents) = bao::inspect(&opened).map_err(|error| match error {
         ArchiveError::File(error) => unreadable(error),
-        error => Error::new(
-            ExitCode::PreflightFailed,
-            format!("{name} is not a complete snapshot"),
-        )
-        .because(error)
-        .hint("Do not rely on this file. Use another snapshot, or save a new one"),
+        error => snapshot_format::explained(&opened, file).unwrap_or_else(|| {
+            Error::new(
+                ExitCode::PreflightFailed,
+                format!("{name} is not a complete snapshot"),
+            )
+            .because(error)
+            .hint("Do not rely on this file. Use another snapshot, or save a new one")
+        }),
     })?;
     let record = SnapshotRecord {
         file: name.to_string(),

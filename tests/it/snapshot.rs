@@ -1,6 +1,6 @@
 //! `baoctl snapshot verify`, and what `snapshot save` refuses before it contacts a server.
 
-use std::fs;
+use std::{fs, process::Command};
 
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
@@ -77,4 +77,58 @@ fn save_refuses_a_path_that_it_cannot_use() {
         fs::read(directory.0.join("kept.snap")).expect("a file"),
         b"kept"
     );
+}
+
+#[test]
+fn the_printed_conversion_restores_a_repackaged_snapshot() {
+    for program in ["gzip", "gunzip"] {
+        let directory = Scratch::new(&format!("snapshot-{program}"));
+        let shell = |args: &[&str]| {
+            Command::new("sh")
+                .args(args)
+                .current_dir(&directory.0)
+                .output()
+                .expect("a shell")
+                .status
+                .success()
+        };
+        fs::write(directory.0.join("whole"), recorded_snapshot("2.7.2")).expect("written");
+        assert!(shell(&[
+            "-c",
+            &format!("{program} <whole >other; head -c 3000 other >cut")
+        ]));
+        let (code, result) = run(&directory, "verify other");
+        assert_eq!(code, Some(3));
+        let args = result["error"]["nextSteps"][0]["command"]["args"]
+            .as_array()
+            .expect("a command");
+        let args: Vec<&str> = args.iter().filter_map(Value::as_str).collect();
+        assert!(shell(&args));
+        assert!(!shell(&args), "it overwrote a file");
+        assert_eq!(run(&directory, "verify other.converted.snap").0, Some(0));
+        assert!(
+            run(&directory, "verify cut")
+                .1
+                .to_string()
+                .contains("Do not rely")
+        );
+    }
+}
+
+#[test]
+fn verify_reads_standard_input() {
+    let directory = Scratch::new("snapshot-stdin");
+    let file = directory.0.join("input");
+    for (content, code, words) in [
+        (recorded_snapshot("2.7.2"), 0, "verified"),
+        (b"H4sIAAAA".to_vec(), 3, "Base64"),
+    ] {
+        fs::write(&file, content).expect("written");
+        let output = program::command("snapshot verify - -o json")
+            .stdin(fs::File::open(&file).expect("a file"))
+            .output()
+            .expect("it runs");
+        assert_eq!(output.status.code(), Some(code));
+        assert!(String::from_utf8_lossy(&output.stdout).contains(words));
+    }
 }
