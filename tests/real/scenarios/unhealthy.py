@@ -38,17 +38,20 @@ def _restart(cluster: ChartCluster, *ordinals: int) -> None:
     until(is_back, 90, "the pods are recreated", every=0.3)
 
 
-def _empty(ctx: Context, cluster: ChartCluster, *ordinals: int) -> None:
+def empty(ctx: Context, cluster: ChartCluster, *ordinals: int) -> None:
+    """Restart these servers without their data."""
     for ordinal in ordinals:
         _shell(ctx, cluster, ordinal, f"rm -rf {_DATA}/vault.db {_DATA}/raft")
     _restart(cluster, *ordinals)
 
 
-def _initialize(cluster: ChartCluster, ordinal: int) -> None:
+def initialize(cluster: ChartCluster, ordinal: int) -> str:
+    """Start a new cluster on an empty server, and return its root token."""
     request = {"recovery_shares": 1, "recovery_threshold": 1}
     answer = cluster.node(ordinal).ask("PUT", "sys/init", request, timeout=60.0)
     check(answer.status == 200, f"sys/init responded with {answer.status}")
     until(cluster.node(ordinal).leads, 30, "the new cluster has a leader", every=0.3)
+    return str(answer.body["root_token"])
 
 
 def reported(
@@ -109,15 +112,15 @@ def two_clusters(ctx: Context) -> Entry:
     """An emptied server initializes itself and is repaired. Then two do, which leaves one copy of the data."""
     cluster = _installed(ctx)
     cluster.place_leader(2)
-    _empty(ctx, cluster, 0)
-    _initialize(cluster, 0)
+    empty(ctx, cluster, 0)
+    initialize(cluster, 0)
     problem = reported(ctx, cluster, "several-clusters", code=6)
     check("original data is on prod-1, prod-2" in problem["message"], problem["message"])
     runs = [_refused(ctx, cluster, problem)]
     follow(ctx, cluster, problem)
 
-    _empty(ctx, cluster, 0, 1)
-    _initialize(cluster, 0)
+    empty(ctx, cluster, 0, 1)
+    initialize(cluster, 0)
     cluster.join(1)
     problem = reported(ctx, cluster, "several-clusters", code=6)
     check("original data is on prod-2," in problem["message"] and not _commands(problem), str(problem))
