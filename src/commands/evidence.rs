@@ -31,6 +31,13 @@ pub(super) async fn gather<T: Transport, C: Clock + 'static>(
     let evidence = Box::pin(engine::gather_evidence(session.ports(), observed)).await;
     Evidence {
         namespaces: Box::pin(namespace_seals(session, observed)).await,
+        claims: Box::pin(engine::gather_claims(
+            session.kubernetes.kube.as_ref(),
+            &session.kubernetes.clock,
+            observed,
+            |_| false,
+        ))
+        .await,
         ..evidence
     }
 }

@@ -1,7 +1,7 @@
 //! Gathers the evidence needed to diagnose a cluster's problems: test reads, Raft indexes and logs.
 //! A healthy, idle cluster costs one request for each server.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use futures::future::join_all;
 
@@ -9,13 +9,14 @@ use super::{Kube, Ports};
 use crate::{
     decide::{
         assessment::{lagging, shows_symptom},
-        facts::{cluster_ids, leadership},
+        facts::{cluster_ids, held_back, leadership},
         observed::voters_from_logs::NAMES_MEMBER,
     },
     model::{
-        assessment::Evidence, node::NodeView, observation::Observation, seal_service, workload::Pod,
+        assessment::Evidence, fact::Fact, names::PodName, node::NodeView, observation::Observation,
+        repair::Claim, seal_service, workload::Pod,
     },
-    ports::{BaoNodes, Clock, Workloads},
+    ports::{BaoNodes, Clock, Workloads, repair::RepairKube, within},
 };
 
 /// How many times, and at what interval, to read the index of a standby that is behind. Under load,
@@ -49,6 +50,7 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
         reads: reads.into_iter().collect(),
         external_seal: Box::pin(seal_of_stalled_cluster(ports, observed)).await,
         applied_later: indexes.into_iter().flatten().collect(),
+        ready_nodes: Box::pin(ready_nodes(kube, observed)).await,
         ..Evidence::default()
     };
     // Fetch the logs after the test reads, because a server logs why a test read failed.
@@ -64,6 +66,48 @@ pub(crate) async fn gather_evidence<K: Kube, B: BaoNodes, C: Clock>(
     evidence.logs = logs.into_iter().collect();
     evidence.member_lists = lists.into_iter().collect();
     evidence
+}
+
+async fn ready_nodes(kube: &impl Workloads, observed: &Observation) -> BTreeMap<String, bool> {
+    let pods = observed.workloads().flat_map(|set| &set.pods);
+    let is_down = |pod: &&Pod| {
+        !pod.ready
+            && observed
+                .node(&pod.pod.name)
+                .is_none_or(|it| it.health.known().is_none())
+    };
+    let mut names: Vec<String> = pods
+        .filter(is_down)
+        .filter_map(|it| it.node.clone())
+        .collect();
+    names.dedup();
+    let nodes = kube.kube_nodes(&names).await.ok().flatten();
+    nodes
+        .into_iter()
+        .flatten()
+        .map(|it| (it.name, it.ready))
+        .collect()
+}
+
+/// Reads the claims of the withheld pods, and of those for which `is_wanted` is true.
+pub(crate) async fn gather_claims(
+    kube: &impl RepairKube,
+    clock: &impl Clock,
+    observed: &Observation,
+    is_wanted: impl Fn(&PodName) -> bool,
+) -> BTreeMap<PodName, Fact<Vec<Claim>>> {
+    const TIMEOUT: Duration = Duration::from_secs(15);
+    let Some(set) = observed.voters.known() else {
+        return BTreeMap::new();
+    };
+    let pods = set
+        .pod_names()
+        .filter(|pod| is_wanted(pod) || held_back::holder(pod, observed).is_some());
+    let reads = pods.map(async |pod| {
+        let claims = within(clock, TIMEOUT, kube.claims_of(&set.name, &pod)).await;
+        (pod, claims.into())
+    });
+    join_all(reads).await.into_iter().collect()
 }
 
 async fn seal_of_stalled_cluster<K, B: BaoNodes, C: Clock>(

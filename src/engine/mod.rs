@@ -41,7 +41,7 @@ mod unpaused;
 mod verification;
 mod with_deadlines;
 
-pub(crate) use assessment::gather_evidence;
+pub(crate) use assessment::{gather_claims, gather_evidence};
 pub use emit::Events;
 pub(crate) use leader_evidence::learn_from_logs;
 pub use observe::observe;

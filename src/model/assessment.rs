@@ -6,7 +6,7 @@ use serde::{Serialize, Serializer};
 
 use super::{
     backends::NamespaceSeals, cluster_health::ClusterHealth, fact::Fact, names::PodName,
-    next_step::NextStep, version::Version,
+    next_step::NextStep, repair::Claim, version::Version,
 };
 
 /// The state of each server, and the problems of the cluster.
@@ -222,6 +222,15 @@ problems! {
     TemplateCannotStart "template-cannot-start" Error false,
         "On a chart cluster, a server would exit if its pod were recreated from the current template.",
         "Correct or revert the Helm values. Restart no pod until then.";
+    NodeLost "node-lost" Error true,
+        "A server does not respond, and its node is not Ready or no longer exists.",
+        "Wait for the node. If it is off for good, give the server [a new volume](repair.md#use-a-new-volume).";
+    VolumeUnavailable "volume-unavailable" Error true,
+        "No available node can attach or mount a server's volume.",
+        "Check the volume and its node. If it is lost, give the server [a new volume](repair.md#use-a-new-volume).";
+    Withheld "withheld" Error true,
+        "There is no leader, and the StatefulSet does not create a pod that has a claim, because a lower pod is not Ready.",
+        "Unseal or fix the lower pod, or [start the missing servers](repair.md#start-missing-servers).";
     StartFailing "start-failing" Error true,
         "A pod or its server does not start.",
         "Fix the cause that the evidence shows.";
@@ -280,6 +289,11 @@ pub(crate) struct Evidence {
     pub(crate) namespaces: NamespaceSeals,
     /// The type of an external seal. It is read only if the elected leader does not respond.
     pub(crate) external_seal: Option<String>,
+    /// Whether the node of each unavailable pod is Ready. Empty if baoctl may not read nodes.
+    pub(crate) ready_nodes: BTreeMap<String, bool>,
+    /// The claims that the StatefulSet has created for a pod. They are read for missing pods, and for
+    /// those that a repair may give new volumes.
+    pub(crate) claims: BTreeMap<PodName, Fact<Vec<Claim>>>,
 }
 
 #[cfg(test)]

@@ -89,6 +89,9 @@ pub(crate) trait RepairKube {
     /// Returns a PersistentVolumeClaim, or `None` if it does not exist.
     async fn claim(&self, name: &str) -> Result<Option<Claim>, PortError>;
 
+    /// Returns the claims that exist for a pod from its StatefulSet's claim templates.
+    async fn claims_of(&self, statefulset: &str, pod: &PodName) -> Result<Vec<Claim>, PortError>;
+
     /// Performs [`FileOperation::Inspect`] in the server's running container, and returns its output.
     async fn inspect_in_server(&self, volume: &Volume) -> Result<String, PortError>;
 

@@ -1,6 +1,7 @@
 //! Assesses a cluster from what its servers report. `docs/problems.md` describes the result.
 
 mod clusters;
+mod infrastructure;
 mod repair;
 mod servers;
 mod template;

@@ -3,7 +3,7 @@
 
 use crate::{
     decide::facts::{
-        absence, held_back, leadership, members,
+        absence, leadership, members,
         pod_failure::{self, Class},
         pod_state,
         server_log::{self, Cause},
@@ -74,7 +74,8 @@ pub(super) struct Context<'a> {
 
 impl<'a> Context<'a> {
     pub(super) fn problem(self, name: &PodName) -> Option<Problem> {
-        self.stalled(name)
+        self.infrastructure(name)
+            .or_else(|| self.stalled(name))
             .or_else(|| self.full(name))
             .or_else(|| self.by_health(name))
     }
@@ -155,15 +156,6 @@ impl<'a> Context<'a> {
                 .or_else(|| pod_failure::class(pod).map(|_| self.failing(pod)))
                 .or_else(|| self.non_voter(name)),
             _ => {
-                if let Some(why) = held_back::reason(name, self.observed)
-                    .filter(|_| !leadership::is_claimed(self.observed))
-                {
-                    let claims = NextStep::run(
-                        "To see whether it has a claim",
-                        self.kubectl("get persistentvolumeclaims"),
-                    );
-                    return Some(Problem::new(ProblemId::Unavailable, why).steps([claims]));
-                }
                 let why = absence::why(name, self.observed);
                 let why = why.unwrap_or_else(|| "is terminating".to_owned());
                 let problem = Problem::new(ProblemId::Unavailable, format!("{name} {why}"));
@@ -177,7 +169,7 @@ impl<'a> Context<'a> {
         Command::kubectl(cluster.map_or("", |it| &it.reference.namespace), words)
     }
 
-    fn details(self, name: &PodName) -> NextStep {
+    pub(super) fn details(self, name: &PodName) -> NextStep {
         let command = match self.observed.set_of(name) {
             Some(set) if self.observed.pod(name).is_none() => {
                 self.kubectl("describe statefulset").arg(&set.name)

@@ -16,7 +16,8 @@ pub(crate) fn reason(pod: &PodName, observed: &Observation) -> Option<String> {
     ))
 }
 
-fn holder<'a>(pod: &PodName, observed: &'a Observation) -> Option<&'a PodName> {
+/// The pod that must be Ready before this missing one is created.
+pub(crate) fn holder<'a>(pod: &PodName, observed: &'a Observation) -> Option<&'a PodName> {
     let set = observed
         .voters
         .known()

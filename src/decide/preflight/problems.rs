@@ -14,9 +14,12 @@ const fn check_of(id: ProblemId) -> Option<&'static str> {
     Some(match id {
         ProblemId::SeveralClusters => check_id::BAO_ONE_CLUSTER_ID,
         ProblemId::NoLeader | ProblemId::SealStalled => check_id::RAFT_ONE_LEADER,
-        ProblemId::Blocked | ProblemId::CorruptData | ProblemId::StartFailing => {
-            check_id::WORKLOAD_REPLICAS_READY
-        }
+        ProblemId::NodeLost
+        | ProblemId::VolumeUnavailable
+        | ProblemId::Withheld
+        | ProblemId::Blocked
+        | ProblemId::CorruptData
+        | ProblemId::StartFailing => check_id::WORKLOAD_REPLICAS_READY,
         ProblemId::SealKeyMissing
         | ProblemId::UnsealFailing
         | ProblemId::Sealed

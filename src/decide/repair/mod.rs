@@ -67,9 +67,10 @@ pub(crate) struct View {
     /// Whether each unsealed server still has the marker, a token that the repair creates before a
     /// restore. A server without it has applied the snapshot.
     pub(crate) markers: BTreeMap<PodName, Fact<bool>>,
-    /// The claim of each of the recorded repair's volumes, or `None` if it does not exist. Before a
-    /// repair is recorded, the claims of the missing pods.
+    /// The claim of each of the recorded repair's volumes, or `None` if it does not exist.
     pub(crate) claims: BTreeMap<PodName, Fact<Option<Claim>>>,
+    /// All claims of a pod, as in the evidence of an assessment.
+    pub(crate) own_claims: BTreeMap<PodName, Fact<Vec<Claim>>>,
     /// The number of key shares that each server reports, while a temporary cluster can exist.
     pub(crate) shares: BTreeMap<PodName, u32>,
     /// Whether a server logs that a peer has another Raft TLS key. Read only during a restart.
@@ -105,6 +106,10 @@ impl View {
 
     fn claim(&self, pod: &PodName) -> Option<&Claim> {
         self.claims.get(pod)?.known()?.as_ref()
+    }
+
+    fn claims_of(&self, pod: &PodName) -> Option<&[Claim]> {
+        self.own_claims.get(pod)?.known().map(Vec::as_slice)
     }
 
     fn index(&self, pod: &PodName) -> Option<u64> {

@@ -11,7 +11,6 @@ use crate::{
     model::{
         assessment::ProblemId,
         command::Command,
-        fact::Fact,
         names::{ClusterRef, PodName},
         next_step::NextStep,
         repair::{Goal, Repair},
@@ -135,7 +134,7 @@ fn no_survivor(view: &View, cluster: &ClusterRef) -> Refusal {
         matches!(
             view.condition(pod),
             Some(ProblemId::Empty | ProblemId::CorruptData | ProblemId::Blocked)
-        ) || matches!(view.claims.get(pod), Some(Fact::Known(None)))
+        ) || view.observed.pod(pod).is_none() && view.claims_of(pod) == Some(&[])
     };
     let Some(pod) = view.observed.possible_voters().find(|pod| !is_lost(pod)) else {
         let restore = Command::baoctl("restore", cluster).words("FILE --reinitialize");

@@ -35,6 +35,7 @@ struct Case {
     servers: Vec<Server>,
     details: Vec<ServerDetails>,
     has_self_init: bool,
+    claims: BTreeMap<PodName, Fact<Vec<Claim>>>,
     markers: BTreeMap<PodName, Fact<bool>>,
     request: Request,
 }
@@ -121,6 +122,7 @@ impl Case {
             servers: (0..3).map(server).collect(),
             details: (0..3).map(details).collect(),
             has_self_init: false,
+            claims: BTreeMap::new(),
             markers: BTreeMap::new(),
             request: Request {
                 goal,
@@ -199,6 +201,7 @@ impl Case {
             other_list: None,
             markers: self.markers.clone(),
             claims: BTreeMap::new(),
+            own_claims: self.claims.clone(),
             shares: BTreeMap::new(),
             has_tls_mismatch: false,
         };

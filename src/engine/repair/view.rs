@@ -10,7 +10,7 @@ use crate::{
         observed::voters_from_logs::{NAMES_MEMBER, newest},
         repair::{View, kept_cluster},
     },
-    engine::{Kube, gather_evidence, observe},
+    engine::{Kube, gather_claims, gather_evidence, observe},
     model::{
         fact::Fact,
         names::PodName,
@@ -18,8 +18,6 @@ use crate::{
         observation::Observation,
         raft::Membership,
         repair::{Goal, Repair, Step},
-        server_config::Server,
-        storage::Backing,
         workload::Workload,
     },
     ports::{
@@ -53,7 +51,11 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         {
             cluster.run = self.run.borrow().clone();
         }
-        let evidence = Box::pin(gather_evidence(ports, &all)).await;
+        let mut evidence = Box::pin(gather_evidence(ports, &all)).await;
+        evidence.claims = Box::pin(gather_claims(self.kube, self.clock, &all, |_| {
+            repair.is_none()
+        }))
+        .await;
         let whole = assess(&all, &evidence);
         let id = match repair {
             Some(repair) => repair.cluster_id.clone(),
@@ -88,9 +90,13 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             let lookup = within(self.clock, LOOKUP, self.nodes.has_marker(pod, marker?));
             Some(async move { (pod.pod.name.clone(), lookup.await.into()) })
         });
-        let claims = claim_names(repair, &servers, &observed)
-            .into_iter()
-            .map(async |(pod, claim)| (pod, self.api(self.kube.claim(&claim)).await.into()));
+        let volumes = repair.iter().flat_map(|it| &it.volumes);
+        let claims = volumes.map(async |it| {
+            (
+                it.pod.clone(),
+                self.api(self.kube.claim(&it.claim)).await.into(),
+            )
+        });
         let pods = observed.workloads().flat_map(|set| &set.pods);
         let shares = pods.map(async |pod| {
             repair?.temporary_server()?;
@@ -107,6 +113,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             has_tls_mismatch: Box::pin(self.has_tls_mismatch(repair, &observed)).await,
             has_self_init: self.api(self.kube.has_self_init()).await.into(),
             assessment: assess(&observed, &evidence),
+            own_claims: evidence.claims,
             details: self.kube.details(),
             observed,
             foreign,
@@ -174,29 +181,4 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let lines = ports.kube.log_lines(&leader, NAMES_MEMBER).await;
         Some(newest(lines.iter().map(String::as_str), &names)?.members)
     }
-}
-
-fn claim_names(
-    repair: Option<&Repair>,
-    servers: &Fact<Vec<Server>>,
-    observed: &Observation,
-) -> Vec<(PodName, String)> {
-    if let Some(repair) = repair {
-        return repair
-            .volumes
-            .iter()
-            .map(|it| (it.pod.clone(), it.claim.clone()))
-            .collect();
-    }
-    let missing = servers
-        .known()
-        .into_iter()
-        .flatten()
-        .filter(|it| observed.pod(&it.pod).is_none());
-    missing
-        .filter_map(|it| match it.next.data_location()?.backing {
-            Backing::Claim(claim) => Some((it.pod.clone(), claim)),
-            _ => None,
-        })
-        .collect()
 }

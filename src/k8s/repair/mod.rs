@@ -1,10 +1,16 @@
 //! Implements the `RepairKube` trait, which provides the Kubernetes operations of a repair.
 
+mod claims;
 mod helper_pod;
 mod record;
 
+use std::rc::Rc;
+
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod};
+use k8s_openapi::api::{
+    apps::v1::StatefulSet,
+    core::v1::{ConfigMap, Pod},
+};
 use kube::ResourceExt;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -23,7 +29,7 @@ use super::{
 use crate::{
     model::{
         names::{PodName, PodRef, Pool},
-        repair::{Claim, ClaimState, Repair, Volume},
+        repair::{Claim, Repair, Volume},
         server_details::ServerDetails,
     },
     ports::{
@@ -46,6 +52,13 @@ impl<C: Clock + 'static> Kube<C> {
     ) -> Result<Option<T>, PortError> {
         let path = core_path(&self.reference.namespace, &format!("{kind}s"), name);
         wire::get(&self.own, &format!("{kind} {name}"), &path).await
+    }
+
+    async fn voters_object(&self, name: &str) -> Result<Rc<StatefulSet>, PortError> {
+        let set = self
+            .statefulset(name, Pool::Voters, Freshness::Fresh)
+            .await?;
+        set.ok_or_else(|| PortError::NotFound(format!("statefulset {name}")))
     }
 
     fn locked<'a>(&self, kind: &str, object: &'a impl ResourceExt) -> LockedObject<'a> {
@@ -141,24 +154,19 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
     }
 
     async fn claim(&self, name: &str) -> Result<Option<Claim>, PortError> {
-        let found = self.core_object::<PersistentVolumeClaim>("persistentvolumeclaim", name);
-        Ok(found.await?.map(|claim| {
-            let spec = claim.spec.unwrap_or_default();
-            let mut modes = spec.access_modes.iter().flatten();
-            let state = if claim.metadata.deletion_timestamp.is_some() {
-                ClaimState::Deleting
-            } else if modes.any(|mode| mode == "ReadWriteOncePod") {
-                ClaimState::Exclusive
-            } else if spec.volume_name.is_none_or(|name| name.is_empty()) {
-                ClaimState::Pending
-            } else {
-                ClaimState::Bound
-            };
-            Claim {
-                uid: claim.metadata.uid.unwrap_or_default(),
-                state,
-            }
-        }))
+        Ok(self
+            .core_object(claims::KIND, name)
+            .await?
+            .map(claims::parse))
+    }
+
+    async fn claims_of(&self, statefulset: &str, pod: &PodName) -> Result<Vec<Claim>, PortError> {
+        let set = self.voters_object(statefulset).await?;
+        let mut found = Vec::new();
+        for (_, name) in claims::names(&set, pod) {
+            found.extend(self.claim(&name).await?);
+        }
+        Ok(found)
     }
 
     async fn inspect_in_server(&self, volume: &Volume) -> Result<String, PortError> {

@@ -54,7 +54,10 @@ pub(crate) struct Usage {
 /// A volume claim that exists.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Claim {
+    pub(crate) name: String,
     pub(crate) uid: String,
+    /// The PersistentVolume that the claim is bound to.
+    pub(crate) volume: Option<String>,
     pub(crate) state: ClaimState,
 }
 

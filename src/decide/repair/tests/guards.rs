@@ -118,6 +118,8 @@ fn a_replaced_claim_halts_a_repair_and_its_cancellation_leaves_the_claim_unchang
     for uid in ["old", "new"] {
         let mut view = case.view().0;
         let claim = Claim {
+            name: "data-prod-2".to_owned(),
+            volume: None,
             uid: uid.to_owned(),
             state: ClaimState::Bound,
         };
@@ -353,6 +355,6 @@ fn a_restore_is_suggested_only_if_no_volume_can_have_data() {
     case.world.voters_mut().pods.truncate(1);
     let (mut view, _) = case.view();
     assert!(!suggests_restore(&view));
-    view.claims = [1, 2].map(|it| (pod(it), Fact::Known(None))).into();
+    view.own_claims = [1, 2].map(|it| (pod(it), Fact::Known(Vec::new()))).into();
     assert!(suggests_restore(&view));
 }

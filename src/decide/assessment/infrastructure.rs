@@ -1,0 +1,104 @@
+//! Diagnoses a server that is down because of its node, its volume or its StatefulSet.
+
+use super::servers::Context;
+use crate::{
+    decide::facts::{
+        held_back, leadership,
+        pod_failure::{self, Class},
+    },
+    model::{
+        assessment::{Problem, ProblemId},
+        fact::Fact,
+        names::PodName,
+        next_step::NextStep,
+        workload::{Disruption, Pod},
+    },
+};
+
+impl Context<'_> {
+    pub(super) fn infrastructure(self, name: &PodName) -> Option<Problem> {
+        let responds = self
+            .observed
+            .node(name)
+            .is_some_and(|it| it.health.known().is_some());
+        match self.observed.pod(name) {
+            Some(pod) if pod.ready || responds => None,
+            Some(pod) => self.lost_node(pod).or_else(|| self.unavailable_volume(pod)),
+            None => self.withheld(name),
+        }
+    }
+
+    fn lost_node(self, pod: &Pod) -> Option<Problem> {
+        let (name, node) = (&pod.pod.name, pod.node.as_ref()?);
+        let is_lost = self
+            .evidence
+            .ready_nodes
+            .get(node)
+            .map_or_else(|| shows_lost_node(pod), |is_ready| !is_ready);
+        is_lost.then(|| Problem::new(ProblemId::NodeLost, format!("{name} does not respond, and its node {node} is not Ready")).steps([NextStep::note(format!("If {node} returns, or Kubernetes can attach the volume to another node, {name} continues with its data"))]))
+    }
+
+    fn unavailable_volume(self, pod: &Pod) -> Option<Problem> {
+        let is_about_volume = |text: &&String| {
+            let text = text.to_lowercase();
+            [
+                "volume node affinity",
+                "volume's node affinity",
+                "non-existent persistentvolume",
+                "persistentvolume \"",
+                "is being deleted",
+                "for volume \"pvc-",
+                "attach",
+            ]
+            .iter()
+            .any(|it| text.contains(it))
+                && !text.contains("unable to attach or mount")
+        };
+        let warning = pod_failure::told(pod)
+            .filter(|it| it.0 == Class::Volume)
+            .map(|it| &it.1.message);
+        let (name, why) = (
+            &pod.pod.name,
+            pod.unschedulable
+                .iter()
+                .chain(warning)
+                .find(is_about_volume)?,
+        );
+        Some(
+            Problem::new(
+                ProblemId::VolumeUnavailable,
+                format!("pod {name} cannot start, because its volume is unavailable"),
+            )
+            .evidence([why.clone()])
+            .steps([self.details(name)]),
+        )
+    }
+
+    fn withheld(self, name: &PodName) -> Option<Problem> {
+        let why = held_back::reason(name, self.observed)
+            .filter(|_| !leadership::is_claimed(self.observed))?;
+        let evidence = match self.evidence.claims.get(name) {
+            Some(Fact::Known(claims)) if claims.is_empty() => return None,
+            Some(Fact::Known(claims)) => claims
+                .iter()
+                .map(|it| {
+                    format!(
+                        "claim {} has the volume {}",
+                        it.name,
+                        it.volume.as_deref().unwrap_or("(none)")
+                    )
+                })
+                .collect(),
+            Some(Fact::Unknown(why)) => vec![format!("its claims are unknown: {why}")],
+            None => Vec::new(),
+        };
+        Some(Problem::new(ProblemId::Withheld, why).evidence(evidence))
+    }
+}
+
+/// The node controller marks a pod as not Ready, but only the kubelet updates its containers.
+fn shows_lost_node(pod: &Pod) -> bool {
+    pod.container_ready && pod.other_containers.is_empty() && pod.unmet_gates.is_empty()
+        || pod.disruption.as_ref().is_some_and(Disruption::is_by_taint)
+        || pod_failure::class(pod) == Some(Class::NodeLost)
+}
