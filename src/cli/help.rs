@@ -224,6 +224,7 @@ Examples:
 pub(super) const REPAIR_EXAMPLES: &str = "\
 Examples:
   baoctl repair member prod prod-2 -n vault
+  baoctl repair start prod -n vault
   baoctl repair quorum prod -n vault
   baoctl repair quorum prod -n vault --survivor prod-1 --lost prod-0,prod-2
   baoctl repair cancel prod -n vault";

@@ -122,6 +122,17 @@ pub(crate) enum RepairCommand {
         #[command(flatten)]
         arguments: RepairArgs,
     },
+    /// Create the missing pods that wait for a broken one
+    ///
+    /// A StatefulSet creates no pod while a lower one is not Ready. This starts those servers on
+    /// their existing claims, which can restore quorum without losing data.
+    #[command(after_help = help::REPAIR_EXAMPLES)]
+    Start {
+        /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
+        cluster: Option<String>,
+        #[command(flatten)]
+        arguments: RepairArgs,
+    },
     /// End an unfinished repair or restore
     ///
     /// Data that was set aside is put back, unless the cluster has continued without it.
@@ -374,6 +385,9 @@ impl RecoveryCommand {
                     });
                     (cluster, goal.map_or(Wish::Survivors, Wish::Goal), arguments)
                 }
+                RepairCommand::Start { cluster, arguments } => {
+                    (cluster, Wish::Goal(Goal::Start), arguments)
+                }
                 RepairCommand::Cancel {
                     cluster,
                     skip_unreachable,
@@ -410,6 +424,7 @@ impl RecoveryCommand {
                 RepairCommand::Quorum {
                     cluster, arguments, ..
                 }
+                | RepairCommand::Start { cluster, arguments }
                 | RepairCommand::Cancel {
                     cluster, arguments, ..
                 } => (cluster, &mut arguments.access),

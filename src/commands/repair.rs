@@ -20,8 +20,8 @@ use crate::{
     },
     decide::{
         repair::{
-            View, after_cancellation, after_success, continues, report, survivor_choice,
-            to_continue,
+            View, after_cancellation, after_success, continues, remaining_problems, report,
+            survivor_choice, to_continue,
         },
         run_choice::Refusal,
     },
@@ -326,6 +326,8 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
                     if repair.goal == Goal::Cancel {
                         let left = self.engine.view(Some(&repair)).await;
                         steps.extend(after_cancellation(&repair, cluster, &left));
+                    } else if repair.goal == Goal::Start {
+                        steps.extend(remaining_problems(&self.engine.view(None).await));
                     }
                     let mut result = UpgradeResult::new(ExitCode::Ok);
                     result.message = Some(message);

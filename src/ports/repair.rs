@@ -11,7 +11,7 @@ use crate::model::{
     record::RunRecord,
     repair::{Claim, FileOperation, Marker, Repair, SealKey, Volume},
     server_details::ServerDetails,
-    workload::Pod,
+    workload::{Pod, Workload},
 };
 
 /// The records stored in the run annotation: an unfinished repair, an unfinished upgrade, or both.
@@ -104,6 +104,14 @@ pub(crate) trait RepairKube {
     async fn helper(&self, server: &PodName) -> Result<Option<HelperState>, PortError>;
 
     async fn delete_helper(&self, server: &PodName) -> Result<(), PortError>;
+
+    /// Creates a server's pod as its StatefulSet would, unless the template has changed since `set`.
+    async fn create_server(
+        &self,
+        set: &Workload,
+        pod: &PodName,
+        mode: WriteMode,
+    ) -> Result<(), PortError>;
 
     /// Deletes a server's pod, unless it was already deleted or replaced. The operator's admission
     /// policy denies this without `--as-operator` or `--maintenance-override`.

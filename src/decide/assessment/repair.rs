@@ -1,7 +1,7 @@
 //! Decides whether it is safe to replace a server's data, and suggests `baoctl repair` commands.
 
 use crate::{
-    decide::facts::{members, unreached},
+    decide::facts::{held_back, members, unreached},
     model::{
         assessment::{Assessment, ProblemId, Role, Server},
         command::Command,
@@ -30,7 +30,9 @@ pub(super) fn add_steps(
             Blocked, CorruptData, Empty, NoLeader, Removed, SeveralClusters, StaleAddress,
         };
         let id = problem.id;
-        if let (NoLeader, Some(pod)) = (id, returning) {
+        if let (NoLeader, Some(cluster), true) = (id, cluster, is_deadlocked(&whole, observed)) {
+            problem.next_steps = vec![held_back::remedy(cluster)];
+        } else if let (NoLeader, Some(pod)) = (id, returning) {
             problem.next_steps = vec![NextStep::note(format!(
                 "Fix the problem of {pod} first. It does not mean that data is lost"
             ))];
@@ -83,6 +85,26 @@ pub(super) fn add_steps(
             }
         }
     }
+}
+
+/// Whether a pod with a claim waits for one that cannot become Ready without a repair.
+fn is_deadlocked(assessment: &Assessment, observed: &Observation) -> bool {
+    use ProblemId::{
+        Blocked, CorruptData, Empty, NodeLost, VolumeFull, VolumeUnavailable, Withheld,
+    };
+    let servers = || assessment.servers.iter();
+    let mut holders = servers()
+        .filter(|it| it.condition == Some(Withheld))
+        .filter_map(|it| held_back::holder(&it.pod, observed));
+    holders.any(|pod| {
+        servers().any(|it| {
+            it.pod == *pod
+                && matches!(
+                    it.condition,
+                    Some(Blocked | CorruptData | Empty | NodeLost | VolumeFull | VolumeUnavailable)
+                )
+        })
+    })
 }
 
 /// Whether the data of `pod` may be replaced with the leader's. Any one of these is enough: the

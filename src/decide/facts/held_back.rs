@@ -1,12 +1,18 @@
 //! Servers that `OrderedReady` does not recreate while a lower pod is not Ready.
 
 use crate::model::{
-    names::PodName,
+    names::{ClusterRef, PodName},
+    next_step::NextStep,
     observation::Observation,
-    repair::{Repair, Step},
+    repair::{Goal, Repair, Step},
 };
 
-pub(crate) const REMEDY: &str = "To start it, delete the StatefulSet with --cascade=orphan, and recreate it with podManagementPolicy Parallel (Helm: server.podManagementPolicy)";
+pub(crate) fn remedy(cluster: &ClusterRef) -> NextStep {
+    NextStep::run(
+        "To start the missing servers on their claims",
+        Goal::Start.command(cluster, ""),
+    )
+}
 
 /// Says why this pod does not exist, if it waits for a lower one.
 pub(crate) fn reason(pod: &PodName, observed: &Observation) -> Option<String> {
@@ -25,8 +31,8 @@ pub(crate) fn holder<'a>(pod: &PodName, observed: &'a Observation) -> Option<&'a
     Some(&set.held_up_by(pod)?.pod.name)
 }
 
-/// Detects that a server with data waits for an emptied one, which in turn waits for a leader.
-pub(crate) fn deadlock(repair: &Repair, observed: &Observation) -> Option<String> {
+/// Returns a server with data that waits for an emptied one, which in turn waits for a leader.
+pub(crate) fn deadlock(repair: &Repair, observed: &Observation) -> Option<PodName> {
     let set = observed
         .voters
         .known()
@@ -39,8 +45,7 @@ pub(crate) fn deadlock(repair: &Repair, observed: &Observation) -> Option<String
                 .and_then(|it| it.health.known())
                 .is_none_or(|it| !it.initialized)
     };
-    let pod = set.pod_names().find(|pod| {
+    set.pod_names().find(|pod| {
         !repair.steps.contains(&set_aside(pod)) && holder(pod, observed).is_some_and(is_emptied)
-    })?;
-    reason(&pod, observed)
+    })
 }

@@ -124,9 +124,8 @@ pub(crate) fn after_cancellation(
 ) -> Vec<NextStep> {
     let mut steps = Vec::new();
     let mut left_out: Vec<&PodName> = left_out(repair).collect();
-    if let Some(why) = held_back::deadlock(repair, &view.observed).filter(|_| !left_out.is_empty())
-    {
-        steps.extend([NextStep::note(why), NextStep::note(held_back::REMEDY)]);
+    if held_back::deadlock(repair, &view.observed).is_some() && !left_out.is_empty() {
+        steps.push(held_back::remedy(cluster));
     }
     let is_withdrawn = repair
         .completed()
@@ -191,6 +190,14 @@ pub(crate) fn after_cancellation(
     steps
 }
 
+/// The problems that remain, each followed by its next steps.
+pub(crate) fn remaining_problems(view: &View) -> Vec<NextStep> {
+    let problems = view.whole.problems.iter();
+    problems
+        .flat_map(|it| [vec![NextStep::note(&it.message)], it.next_steps.clone()].concat())
+        .collect()
+}
+
 /// The message and the next steps of a repair whose steps are all complete.
 pub(crate) fn after_success(
     repair: &Repair,
@@ -210,6 +217,7 @@ pub(crate) fn after_success(
         Goal::Quorum { survivor, .. } => {
             format!("{cluster} has a quorum again, with the data of {survivor}")
         }
+        Goal::Start => format!("the missing pods of {cluster} were created"),
         Goal::Cancel => format!("the repair of {cluster} is cancelled"),
     };
     match (&repair.goal, &repair.backup) {

@@ -210,6 +210,14 @@ pub(super) fn next_image<'a>(pod: &PodName, set: &'a Workload) -> Option<&'a Str
     held.map_or(set.image.as_ref(), |it| it.image.as_ref())
 }
 
+/// Refuses to create a pod that the partition keeps on an earlier template.
+pub(super) fn gets_template(pod: &PodName, set: &Workload) -> Result<(), Refusal> {
+    match set.strategy {
+  UpdateStrategy::RollingUpdate { partition, .. } if set.current_revision != set.update_revision && set.pod_names().take(partition as usize).any(|it| it == *pod) => Err(Refusal::new(format!("baoctl cannot create {pod}, because the StatefulSet's partition keeps it on an earlier template")).hint("Fix the pod that is not Ready, so that Kubernetes creates it")),
+  _ => Ok(()),
+ }
+}
+
 /// Refuses to recreate a pod with an image other than that of the pod `reference`. If the new pod
 /// became the leader, it would upgrade the cluster without checks or consent.
 pub(super) fn keeps_image(pod: &PodName, reference: &Pod, set: &Workload) -> Result<(), Refusal> {

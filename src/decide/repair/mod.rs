@@ -20,7 +20,7 @@ mod tests;
 use std::collections::BTreeMap;
 
 pub(crate) use self::{
-    advice::{after_cancellation, after_success, report, to_continue},
+    advice::{after_cancellation, after_success, remaining_problems, report, to_continue},
     cancel::after_withdrawal,
     checks::{check_claim, check_token, token_paths},
     limits::{check_room, check_upload},
@@ -110,6 +110,11 @@ impl View {
 
     fn claims_of(&self, pod: &PodName) -> Option<&[Claim]> {
         self.own_claims.get(pod)?.known().map(Vec::as_slice)
+    }
+
+    /// Whether a pod that may have a claim is missing because a lower one is not Ready.
+    fn is_withheld(&self, pod: &PodName) -> bool {
+        held_back::holder(pod, &self.observed).is_some() && self.claims_of(pod) != Some(&[])
     }
 
     fn index(&self, pod: &PodName) -> Option<u64> {

@@ -55,7 +55,7 @@ pub(crate) fn kept_cluster(
         Goal::Quorum { survivor, .. } => {
             cluster_ids::of(observed.node(survivor)?).map(str::to_owned)
         }
-        Goal::Restore { .. } | Goal::Cancel => None,
+        Goal::Restore { .. } | Goal::Start | Goal::Cancel => None,
     }
 }
 
@@ -110,6 +110,7 @@ pub(crate) fn plan(
             ..
         } => draft.reinitialize()?,
         Goal::Quorum { survivor, lost } => draft.quorum(survivor, lost)?,
+        Goal::Start => draft.start()?,
         Goal::Cancel => {
             return Err(Refusal::new(
                 "this cluster has no unfinished repair or restore",
@@ -281,6 +282,30 @@ impl<'a> Draft<'a> {
         ])
     }
 
+    fn start(&mut self) -> Result<Vec<Step>, Refusal> {
+        let (view, set) = (self.view, self.set);
+        let pods: Vec<PodName> = set
+            .pod_names()
+            .filter(|pod| view.is_withheld(pod))
+            .collect();
+        if pods.is_empty() {
+            return Err(self.status("the StatefulSet withholds no pod that has a claim".to_owned()));
+        }
+        for pod in &pods {
+            checks::gets_template(pod, set)?;
+            for other in set
+                .pods
+                .iter()
+                .filter(|it| view.is_unsealed(&it.pod.name) || view.is_sealed(&it.pod.name))
+            {
+                checks::rejoins(pod, other, set, view)?;
+            }
+        }
+        let image = set.image.as_deref().unwrap_or_default();
+        self.warnings.push(format!("The servers start with {image}. If an older version wrote their data, that can upgrade it irreversibly"));
+        Ok(vec![Step::Start { pods }])
+    }
+
     /// The checks and the warning that both methods of restoring share.
     fn restores(&mut self, pods: &[PodName]) -> Result<(), Refusal> {
         let snapshot = self.request.snapshot.as_ref();
@@ -408,7 +433,9 @@ impl<'a> Draft<'a> {
         survivor::check_lost(view).map_err(|it| self.status(it.message).steps(it.next_steps))?;
         let Some(pod) = view.observed.pod(name) else {
             return Err(match held_back::reason(name, &view.observed) {
-                Some(why) => self.status(why).hint(held_back::REMEDY),
+                Some(why) => self
+                    .status(why)
+                    .steps([held_back::remedy(&self.cluster.reference)]),
                 None => self.status(format!("pod {name} does not exist")),
             });
         };
@@ -514,7 +541,7 @@ impl<'a> Draft<'a> {
         for pod in lost.iter().filter(|pod| view.health(pod).is_none()) {
             self.warnings
                 .push(match held_back::reason(pod, &view.observed) {
-                    Some(why) => format!("{why}. {}", held_back::REMEDY),
+                    Some(why) => format!("{why}. Try `baoctl repair start` first"),
                     None => format!("{pod} may hold writes that {survivor} lacks"),
                 });
         }

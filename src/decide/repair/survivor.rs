@@ -12,7 +12,6 @@ use crate::{
         assessment::ProblemId,
         command::Command,
         names::{ClusterRef, PodName},
-        next_step::NextStep,
         repair::{Goal, Repair},
     },
 };
@@ -116,10 +115,10 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
     let description = format!(
         "{survivor} has the highest index. To continue with its data, and set that of the others aside"
     );
-    let missing = voters
+    let start = voters
         .iter()
-        .find_map(|pod| held_back::reason(pod, &view.observed));
-    let start = missing.map(|why| NextStep::note(format!("{why}. {}", held_back::REMEDY)));
+        .any(|pod| view.is_withheld(pod))
+        .then(|| held_back::remedy(cluster));
     let lost = voters.into_iter().filter(|pod| *pod != survivor).collect();
     Refusal::usage("name the survivor with --survivor, and the other voters with --lost")
         .steps(Vec::from_iter(start))
@@ -141,7 +140,7 @@ fn no_survivor(view: &View, cluster: &ClusterRef) -> Refusal {
         return refusal.run("No server has usable data. To restore a snapshot", restore);
     };
     match held_back::reason(&pod, &view.observed) {
-        Some(why) => refusal.hint(why).hint(held_back::REMEDY),
+        Some(why) => refusal.hint(why).steps([held_back::remedy(cluster)]),
         None => refusal.run(
             format!("{pod} may have intact data, so start and unseal it first. To see its problem"),
             Command::baoctl("status", cluster),

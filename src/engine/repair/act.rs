@@ -68,6 +68,15 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                         .await
                         .map(Some);
                 }
+                Act::Create(name) => {
+                    let set = view
+                        .observed
+                        .voters
+                        .known()
+                        .ok_or_else(|| gone("the StatefulSet".to_owned()))?;
+                    self.api(kube.create_server(set, name, WriteMode::Real))
+                        .await?;
+                }
                 Act::Delete(pods) => {
                     for pod in pods {
                         self.api(kube.delete_server(pod, WriteMode::Real)).await?;

@@ -186,6 +186,13 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         }
         for step in repair.remaining() {
             match step {
+                Step::Start { pods } => {
+                    let missing = pods.iter().find(|it| view.observed.pod(it).is_none());
+                    if let Some((set, pod)) = view.observed.voters.known().zip(missing) {
+                        self.api(self.kube.create_server(set, pod, WriteMode::DryRun))
+                            .await?;
+                    }
+                }
                 Step::HideSelfInit => {
                     self.api(self.kube.hide_self_init(WriteMode::DryRun))
                         .await?;

@@ -3,6 +3,7 @@
 mod claims;
 mod helper_pod;
 mod record;
+mod server_pod;
 
 use std::rc::Rc;
 
@@ -31,6 +32,7 @@ use crate::{
         names::{PodName, PodRef, Pool},
         repair::{Claim, Repair, Volume},
         server_details::ServerDetails,
+        workload::Workload,
     },
     ports::{
         Clock, Freshness, PortError, WriteMode,
@@ -236,6 +238,41 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
             Err(PortError::NotFound(_)) => Ok(()),
             result => result,
         }
+    }
+
+    async fn create_server(
+        &self,
+        set: &Workload,
+        pod: &PodName,
+        mode: WriteMode,
+    ) -> Result<(), PortError> {
+        let object = self.voters_object(&set.name).await?;
+        if (object.uid().as_ref(), object.metadata.generation)
+            != (Some(&set.uid), Some(set.generation))
+        {
+            return Err(PortError::Conflict {
+                what: format!("statefulset {}", set.name),
+            });
+        }
+        let mut body = server_pod::manifest(&object, &set.update_revision, pod);
+        if self.maintenance_override {
+            for key in [MAINTENANCE, MAINTENANCE_OURS] {
+                body["metadata"]["annotations"][key] = json!("true");
+            }
+        }
+        let path = format!("/api/v1/namespaces/{}/pods", self.reference.namespace);
+        let created: Pod =
+            wire::create(&self.locked, &format!("pod {pod}"), &path, &body, mode).await?;
+        if self.maintenance_override && mode == WriteMode::Real {
+            // An empty write removes the annotations again.
+            let object = LockedObject {
+                version: None,
+                ..self.locked("pod", &created)
+            };
+            self.write_locked::<Value>(&object, Patch::Merge, json!({}), mode)
+                .await?;
+        }
+        Ok(())
     }
 
     async fn delete_server(&self, pod: &PodRef, mode: WriteMode) -> Result<(), PortError> {

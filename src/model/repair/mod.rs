@@ -37,6 +37,8 @@ pub(crate) enum Goal {
         survivor: PodName,
         lost: Vec<PodName>,
     },
+    /// Create the missing pods that have claims.
+    Start,
     /// End the recorded repair, and undo it as far as that is safe.
     Cancel,
 }
@@ -66,6 +68,7 @@ impl Goal {
             Self::Member { .. } => "member repair",
             Self::Restore { .. } => "restore",
             Self::Quorum { .. } => "quorum recovery",
+            Self::Start => "start of missing servers",
             Self::Cancel => "cancellation",
         }
     }
@@ -85,6 +88,7 @@ impl Goal {
                     .flag("--survivor", survivor)
                     .optional("--lost", (!lost.is_empty()).then(|| lost.join(",")))
             }
+            Self::Start => Command::baoctl("repair start", cluster),
             Self::Cancel => Command::baoctl("repair cancel", cluster),
         }
     }

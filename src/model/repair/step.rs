@@ -89,6 +89,10 @@ pub(crate) enum Step {
     },
     /// Blocks a server that is the only one to have applied a snapshot.
     Compare,
+    /// Creates the pods that the StatefulSet withholds, and waits for their servers.
+    Start {
+        pods: Vec<PodName>,
+    },
 }
 
 impl Step {
@@ -159,6 +163,10 @@ impl fmt::Display for Step {
             Self::PutBack { pod } => write!(f, "Put the data of {pod} back"),
             Self::Revive { .. } => f.write_str("Start the servers that are not running"),
             Self::Reload { pod, .. } => write!(f, "Restart the server of {pod}"),
+            Self::Start { pods } => {
+                let names: Vec<&str> = pods.iter().map(PodName::as_str).collect();
+                write!(f, "Create {} on the existing claims", names.join(", "))
+            }
             Self::Compare => f.write_str("Check that the servers have the same data"),
             Self::Withdraw { pod } => write!(f, "Remove an unread peers.json from {pod}"),
         }

@@ -18,6 +18,28 @@ impl Kubernetes {
         }
     }
 
+    /// Starts a pod that a client has created for a StatefulSet. Returns `None` for any other pod.
+    pub(in crate::sim) fn create_member(&mut self, pod: &Value) -> Option<()> {
+        let (owner, labels) = (
+            &pod["metadata"]["ownerReferences"][0],
+            &pod["metadata"]["labels"],
+        );
+        let set = self
+            .sets
+            .values()
+            .find(|it| owner["uid"] == it.uid)?
+            .clone();
+        self.create_pod(
+            &set,
+            labels["apps.kubernetes.io/pod-index"]
+                .as_str()?
+                .parse()
+                .ok()?,
+            labels["controller-revision-hash"].as_str()?,
+        );
+        Some(())
+    }
+
     pub(in crate::sim) fn force_delete(&mut self, key: &Key) {
         self.erase(key);
     }

@@ -30,6 +30,8 @@ pub(crate) enum Change {
     Minority(usize),
     DeadNode(usize),
     Corrupt(usize),
+    /// A server's pod is deleted.
+    Deleted(usize),
     /// A server exits at every start, although its data is intact.
     Crashing(usize),
     /// An administrator fixes the crashing servers, and moves their files back.
@@ -82,6 +84,9 @@ impl World {
                     .faults()
                     .crashing
                     .insert(PODS[pod].to_owned(), 1);
+                self.kubernetes.delete_pod(NAMESPACE, PODS[pod], true, now);
+            }
+            Change::Deleted(pod) => {
                 self.kubernetes.delete_pod(NAMESPACE, PODS[pod], true, now);
             }
             Change::Return => self.return_crashing_servers(),

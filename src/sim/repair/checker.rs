@@ -186,7 +186,8 @@ impl Checker {
             );
         }
         // baoctl cannot notice a failure that follows its last observation.
-        if world.repair.is_change_late {
+        // `repair start` leaves the broken server as it is.
+        if world.repair.is_change_late || self.has("start") {
             return Ok(());
         }
         let pods: Vec<&str> = PODS

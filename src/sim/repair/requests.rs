@@ -34,6 +34,15 @@ fn body(request: &Request<Bytes>) -> Value {
     serde_json::from_slice(request.body()).unwrap_or_default()
 }
 
+pub(super) fn reply(status: u16, text: String) -> Reply {
+    Reply::Whole(
+        Response::builder()
+            .status(status)
+            .body(text.into())
+            .expect("a response"),
+    )
+}
+
 fn last_segment(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or_default()
 }
@@ -152,12 +161,13 @@ impl World {
             let (status, text) = self
                 .exec(pod, &command)
                 .map_or((500, failure.to_string()), |it| (200, it));
-            return Reply::Whole(
-                Response::builder()
-                    .status(status)
-                    .body(text.into())
-                    .expect("a response"),
-            );
+            return reply(status, text);
+        }
+        if request.method() == Method::POST
+            && write_effect::is_write(request)
+            && self.kubernetes.create_member(&body(request)).is_some()
+        {
+            return reply(201, body(request).to_string());
         }
         match self.kubernetes.handle(request, caller, self.now) {
             Handled::Whole(response) => Reply::Whole(response),

@@ -7,6 +7,7 @@ mod bootstrap;
 mod join;
 mod recover;
 mod restore;
+mod start;
 mod stop;
 mod undo;
 
@@ -40,6 +41,7 @@ pub(crate) enum Act {
         is_required: bool,
     },
     Files(PodName, FileOperation),
+    Create(PodName),
     Delete(Vec<PodRef>),
     RemovePeer {
         id: String,
@@ -198,9 +200,7 @@ pub(crate) fn next(step: &Step, repair: &Repair, view: &View, memory: &Memory) -
         (Err(refusal), _) => Decision::Fail(refusal),
         (_, Some(refusal)) => pass.halt_if_lasting(refusal),
         _ => match held_back::deadlock(repair, &view.observed) {
-            Some(why) => pass.after(Grace::Startup, why.clone(), || {
-                Decision::Fail(Refusal::new(why).hint(held_back::REMEDY))
-            }),
+            Some(pod) => pass.create(&pod),
             None => pass.step(step),
         },
     }
@@ -255,6 +255,7 @@ impl<'a> Pass<'a> {
             Step::Withdraw { pod } => files(pod, FileOperation::Withdraw),
             Step::Revive { pods } => self.revive(pods),
             Step::Reload { pod, restart } => self.reload(pod, *restart),
+            Step::Start { pods } => self.start(pods),
             Step::Compare => self.compare(),
         }
     }

@@ -278,7 +278,7 @@ fn a_shamir_join_starts_again_after_a_leader_change() {
 }
 
 #[test]
-fn a_survivor_that_waits_for_a_blocked_pod_is_named() {
+fn a_survivor_that_waits_for_a_blocked_pod_is_created() {
     let mut case = quorum();
     let repair = case.at(|it| matches!(it, Step::Recover { .. }));
     case.world.down(2);
@@ -286,8 +286,11 @@ fn a_survivor_that_waits_for_a_blocked_pod_is_named() {
     for is_ordered in [true, false] {
         case.world.voters_mut().ordered_ready = is_ordered;
         let decision = case.next(&repair, &Memory::default());
-        let is_named = matches!(&decision, Decision::Allow(_, why) if why.starts_with("prod-2 may have intact data"));
-        assert_eq!(is_named, is_ordered, "{decision:?}");
+        assert_eq!(
+            decision == Decision::Act(Act::Create(pod(2))),
+            is_ordered,
+            "{decision:?}"
+        );
     }
 }
 

@@ -190,3 +190,10 @@ fn the_printed_restart_ends_the_old_policies_after_a_skipped_step() {
     let terminal = passes("restore start:after:upload#1:none cancel:after:lease#1:corrupt-2");
     assert!(transcript(&terminal).contains("$ baoctl upgrade rolling"));
 }
+
+#[test]
+fn status_leads_from_withheld_pods_to_healthy_voters() {
+    let history = passes("withheld").history;
+    let commands: Vec<&str> = history.iter().map(|it| it.command[2].as_str()).collect();
+    assert_eq!(commands, ["start", "member"]);
+}

@@ -77,6 +77,19 @@ pub(super) const VARIANTS: &[Setup] = &[
         QUORUM,
         damaged(ORDERED, Damage::LostClaims(&[0, 1])),
     ),
+    setup(
+        "withheld",
+        "baoctl repair start prod -n vault",
+        damaged(
+            SHAMIR,
+            Damage::Changes(&[
+                Change::Corrupt(0),
+                Change::Deleted(0),
+                Change::Deleted(1),
+                Change::Deleted(2),
+            ]),
+        ),
+    ),
     setup("restore-shamir", RESTORE, SHAMIR),
     setup("restore-operator", RESTORE, OPERATOR),
     setup(

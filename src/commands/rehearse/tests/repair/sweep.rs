@@ -17,9 +17,8 @@ use sha2::{Digest as _, Sha256};
 use super::{
     case,
     setups::{MAIN, Setup, VARIANTS},
-    user,
 };
-use crate::sim::repair::{Invariant, Violation};
+use crate::sim::repair::Violation;
 
 const CHANGES: [&str; 9] = [
     "none",
@@ -130,23 +129,15 @@ fn covering_cases() -> Vec<String> {
 fn sweep(cases: &[String]) {
     assert!(!cases.is_empty(), "no case is selected");
     println!("running {} cases", cases.len());
-    let (next, exempt) = (AtomicUsize::new(0), AtomicUsize::new(0));
+    let next = AtomicUsize::new(0);
     let failures = Mutex::new(BTreeMap::<String, Vec<&str>>::new());
     let work = || {
         while let Some(case) = cases.get(next.fetch_add(1, Ordering::Relaxed)) {
-            let (terminal, result) = case::run(case);
+            let (_, result) = case::run(case);
             println!("{case}: {result:?}");
             let Err(Violation(invariant, why)) = result else {
                 continue;
             };
-            // baoctl cannot yet create the pods that `OrderedReady` withholds behind a corrupt one.
-            if invariant == Invariant::AdviceWorks
-                && user::has_withheld_pod(&terminal)
-                && case.contains(":corrupt-")
-            {
-                exempt.fetch_add(1, Ordering::Relaxed);
-                continue;
-            }
             let group = format!(
                 "{invariant:?}: {}",
                 why.replace(|it: char| it.is_ascii_digit(), "N")
@@ -172,11 +163,7 @@ fn sweep(cases: &[String]) {
             cases[..cases.len().min(6)].join("\n    ")
         );
     }
-    println!(
-        "ran {} cases: {failed} failed, {} exempt",
-        cases.len(),
-        exempt.into_inner()
-    );
+    println!("ran {} cases: {failed} failed", cases.len());
     assert_eq!(
         failed, 0,
         "for a transcript, run: BAOCTL_REPAIR_CASE='CASE' cargo test --lib repair::sweep::whole -- --ignored --nocapture"

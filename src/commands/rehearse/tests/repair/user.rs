@@ -57,11 +57,6 @@ pub(super) fn follow_advice(terminal: &mut Terminal, accepts_loss: bool) -> Resu
     })
 }
 
-/// Whether the StatefulSet withholds a pod because one with a lower ordinal is not Ready.
-pub(super) fn has_withheld_pod(terminal: &Terminal) -> bool {
-    terminal.world.lock().kubernetes.pods().len() < PODS.len()
-}
-
 /// The commands among `steps` that change the cluster, as a shell would parse them.
 fn commands(steps: &[NextStep]) -> Vec<Vec<String>> {
     let is_optional = |it: &NextStep| {
