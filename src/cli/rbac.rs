@@ -58,7 +58,7 @@ pub struct RbacArgs {
 
 /// The values of `--for` that name recovery commands, as (value, purpose, help text). They are not
 /// in [`PurposeArg`], because adding variants would break the public API.
-const RECOVERY: [(&str, RecoveryPurpose, &str); 3] = [
+const RECOVERY: [(&str, RecoveryPurpose, &str); 4] = [
     (
         "snapshot",
         RecoveryPurpose::Snapshot,
@@ -70,6 +70,11 @@ const RECOVERY: [(&str, RecoveryPurpose, &str); 3] = [
         "`baoctl repair` and `baoctl restore`",
     ),
     ("restore", RecoveryPurpose::Repair, "The same as repair"),
+    (
+        "new-volume",
+        RecoveryPurpose::NewVolume,
+        "A repair that gives a server a new volume. This adds a ClusterRole",
+    ),
 ];
 
 /// Returns the parser for `--for`. A `RECOVERY` value parses as `PurposeArg::Status`, because the

@@ -87,7 +87,7 @@ pub(crate) enum RepairCommand {
         #[command(flatten)]
         operands: Operands,
         #[command(flatten)]
-        loss: LossArg,
+        replacement: ReplacementArgs,
         #[command(flatten)]
         config: ConfigArg,
         #[command(flatten)]
@@ -116,7 +116,7 @@ pub(crate) enum RepairCommand {
         #[command(flatten)]
         backup: BackupArg,
         #[command(flatten)]
-        loss: LossArg,
+        replacement: ReplacementArgs,
         #[command(flatten)]
         config: ConfigArg,
         #[command(flatten)]
@@ -258,11 +258,30 @@ pub(crate) struct BackupArg {
 }
 
 #[derive(Debug, Clone, Args)]
-pub(crate) struct LossArg {
+pub(crate) struct ReplacementArgs {
     /// Continue although a server that is replaced may have data that the others lack. Its
     /// files are still set aside
     #[arg(long)]
     accept_data_loss: bool,
+    /// Give each replaced server new claims, and retain its old PersistentVolumes
+    ///
+    /// baoctl does this without the flag if a node is lost, or a volume is unavailable, full or
+    /// ReadWriteOncePod.
+    #[arg(long)]
+    new_volume: bool,
+    /// State that these nodes are powered off, which lets baoctl force-delete their servers' pods
+    ///
+    /// If such a node is only disconnected, its servers can keep serving the old data.
+    #[arg(long, value_name = "NODE,...", value_delimiter = ',')]
+    node_off: Vec<String>,
+}
+
+impl ReplacementArgs {
+    fn apply(&self, options: &mut Options) {
+        options.accepts_data_loss = self.accept_data_loss;
+        options.wants_new_volume = self.new_volume;
+        options.nodes_off.clone_from(&self.node_off);
+    }
 }
 
 #[derive(Debug, Clone, Args)]
@@ -351,11 +370,11 @@ impl RecoveryCommand {
             Self::Repair(command) => match &**command {
                 RepairCommand::Member {
                     operands,
-                    loss,
+                    replacement,
                     config,
                     arguments,
                 } => {
-                    options.accepts_data_loss = loss.accept_data_loss;
+                    replacement.apply(&mut options);
                     config.apply(&mut options);
                     let pod = pod(&operands.value().to_string_lossy());
                     (
@@ -369,12 +388,12 @@ impl RecoveryCommand {
                     survivor,
                     lost,
                     backup,
-                    loss,
+                    replacement,
                     config,
                     arguments,
                 } => {
                     options.backup.clone_from(&backup.backup);
-                    options.accepts_data_loss = loss.accept_data_loss;
+                    replacement.apply(&mut options);
                     config.apply(&mut options);
                     let mut lost: Vec<PodName> = lost.iter().map(|name| pod(name)).collect();
                     lost.sort();

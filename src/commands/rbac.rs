@@ -166,7 +166,10 @@ pub(super) fn for_cluster(
 
 impl Account {
     fn writes(&self, purpose: Purpose) -> bool {
-        purpose != Purpose::Status || self.recovery == Some(RecoveryPurpose::Repair)
+        purpose != Purpose::Status
+            || self
+                .recovery
+                .is_some_and(|it| it != RecoveryPurpose::Snapshot)
     }
 
     fn grants(

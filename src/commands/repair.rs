@@ -371,11 +371,17 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         let flags = [
             ("--accept-new-version", options.accepts_new_version),
             ("--allow-unread-config", options.allows_unread_config),
+            ("--new-volume", options.wants_new_volume),
             ("--allow-init-script", options.allows_init_script),
             ("--allow-slow-restore", options.allows_slow_restore),
             ("--skip-unreachable", options.skips_unreachable),
         ];
+        let given = command.args.clone();
+        let lacks = |flag: &str| is_own && given.iter().all(|it| it != flag);
+        let nodes =
+            Some(options.nodes_off.join(",")).filter(|it| !it.is_empty() && lacks("--node-off"));
         command
+            .optional("--node-off", nodes)
             .optional(
                 "--helper-image",
                 self.arguments.helper_image.as_ref().filter(|_| is_repair),
@@ -385,24 +391,13 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             .args(
                 flags
                     .into_iter()
-                    .filter_map(|(flag, is_set)| (is_own && is_set).then_some(flag)),
+                    .filter_map(|(flag, is_set)| (is_set && lacks(flag)).then_some(flag)),
             )
     }
 
     /// The command that the user ran, without `--dry-run`.
     fn repeated(&self) -> Command {
-        let command = self
-            .request
-            .goal
-            .command(&self.session.cluster.reference, self.file());
-        self.command(
-            command.args(
-                self.request
-                    .options
-                    .accepts_data_loss
-                    .then_some("--accept-data-loss"),
-            ),
-        )
+        self.command(self.request.command(&self.session.cluster.reference))
     }
 
     fn steps(&self, steps: Vec<NextStep>) -> Vec<NextStep> {
@@ -495,7 +490,8 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
                 Error::from(error).hint("If this is the operator's admission lock, pass --as-operator or --maintenance-override")
             }
             Failure::Port(error @ PortError::Forbidden(_)) => {
-                let rbac = Command::baoctl("rbac", &self.session.cluster.reference).words("--for repair");
+                let purpose = if error.to_string().contains("persistentvolume") { "new-volume" } else { "repair" };
+let rbac = Command::baoctl("rbac", &self.session.cluster.reference).flag("--for", purpose);
                 Error::from(error).run("To print the Kubernetes permissions. Add --openbao-policy for the token's", rbac)
             }
             Failure::Port(error) => Error::from(error),

@@ -45,6 +45,8 @@ pub(crate) struct HelperTask<'a> {
     pub(crate) selinux_level: Option<&'a str>,
 }
 
+/// How long copying or uploading gigabytes may take.
+pub(crate) const TRANSFER: Duration = Duration::from_secs(30 * 60);
 /// How long a helper pod may take to start. One that starts later does nothing.
 pub(crate) const HELPER_START: Duration = Duration::from_secs(120);
 
@@ -63,6 +65,13 @@ pub(crate) enum Signal {
     /// Only checks that the process can be signalled.
     Probe,
     Terminate,
+}
+
+/// Whether the deletion of a pod waits until its kubelet has stopped it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Deletion {
+    Graceful,
+    Forced,
 }
 
 pub(crate) trait RepairKube {
@@ -92,8 +101,16 @@ pub(crate) trait RepairKube {
     /// Returns the claims that exist for a pod from its StatefulSet's claim templates.
     async fn claims_of(&self, statefulset: &str, pod: &PodName) -> Result<Vec<Claim>, PortError>;
 
-    /// Performs [`FileOperation::Inspect`] in the server's running container, and returns its output.
-    async fn inspect_in_server(&self, volume: &Volume) -> Result<String, PortError>;
+    /// Sets the reclaim policy of a claim's volume to `Retain`, and then deletes the claim.
+    async fn retire_claim(&self, claim: &Claim, mode: WriteMode) -> Result<(), PortError>;
+
+    /// Performs an operation in the server's running container, and returns its output.
+    async fn run_in_server(
+        &self,
+        volume: &Volume,
+        directory: &str,
+        operation: &FileOperation,
+    ) -> Result<String, PortError>;
 
     /// Returns the security label of the processes in a server's running container.
     async fn process_label(&self, server: &PodName) -> Result<String, PortError>;
@@ -103,7 +120,9 @@ pub(crate) trait RepairKube {
 
     async fn helper(&self, server: &PodName) -> Result<Option<HelperState>, PortError>;
 
-    async fn delete_helper(&self, server: &PodName) -> Result<(), PortError>;
+    /// The deletion is also forced if no kubelet has confirmed an earlier one, and the helper can no
+    /// longer start.
+    async fn delete_helper(&self, server: &PodName, deletion: Deletion) -> Result<(), PortError>;
 
     /// Creates a server's pod as its StatefulSet would, unless the template has changed since `set`.
     async fn create_server(
@@ -115,7 +134,12 @@ pub(crate) trait RepairKube {
 
     /// Deletes a server's pod, unless it was already deleted or replaced. The operator's admission
     /// policy denies this without `--as-operator` or `--maintenance-override`.
-    async fn delete_server(&self, pod: &PodRef, mode: WriteMode) -> Result<(), PortError>;
+    async fn delete_server(
+        &self,
+        pod: &PodRef,
+        deletion: Deletion,
+        mode: WriteMode,
+    ) -> Result<(), PortError>;
 
     async fn signal(&self, pod: &PodName, signal: Signal) -> Result<(), PortError>;
 }

@@ -205,11 +205,17 @@ fn kept(out: &mut dyn Write, look: Look, report: &Report) -> io::Result<()> {
         .set_aside
         .iter()
         .map(|it| format!("{}: {} on claim {}", it.pod, it.path, it.claim));
+    let volumes = report.retained.iter().map(|it| {
+        format!(
+            "{}: PersistentVolume {}, formerly of claim {}",
+            it.pod, it.volume, it.claim
+        )
+    });
     outcome::section(
         out,
         look,
         "Old data",
         Tone::Normal,
-        &backup.chain(files).collect::<Vec<_>>(),
+        &backup.chain(files).chain(volumes).collect::<Vec<_>>(),
     )
 }

@@ -511,9 +511,9 @@
 
 - file: src/decide/repair/next/stop.rs
   rule: |
-    fn may_stop(self, pod: &PodName) -> Option<Decision> {
+    pub(super) fn may_stop(self, pod: &PodName) -> Option<Decision> {
   wrong: |
-    fn may_stop(self, pod: &PodName) -> Option<Decision> {
+    pub(super) fn may_stop(self, pod: &PodName) -> Option<Decision> {
         if bugs::has(Bug::StopsNeededVoter) {
             return None;
         }

@@ -204,7 +204,10 @@ impl CarriedFlags {
         let (at, mut flags) = match command.program.as_str() {
             Command::KUBECTL => {
                 let at = after_namespace.unwrap_or(0);
-                (at, self.for_kubectl(args.get(at)))
+                (
+                    at,
+                    self.for_kubectl(after_namespace.and_then(|at| args.get(at))),
+                )
             }
             Command::BAOCTL => (
                 after_namespace.unwrap_or(args.len()),

@@ -27,7 +27,8 @@ pub(super) fn add_steps(
     let (whole, cluster) = (assessment.clone(), cluster.map(|it| &it.reference));
     for problem in &mut assessment.problems {
         use ProblemId::{
-            Blocked, CorruptData, Empty, NoLeader, Removed, SeveralClusters, StaleAddress,
+            Blocked, CorruptData, Empty, NoLeader, NodeLost, Removed, SeveralClusters,
+            StaleAddress, VolumeFull, VolumeUnavailable,
         };
         let id = problem.id;
         if let (NoLeader, Some(cluster), true) = (id, cluster, is_deadlocked(&whole, observed)) {
@@ -51,7 +52,15 @@ pub(super) fn add_steps(
         }
         if !matches!(
             id,
-            Blocked | CorruptData | Empty | Removed | SeveralClusters | StaleAddress
+            Blocked
+                | CorruptData
+                | Empty
+                | Removed
+                | SeveralClusters
+                | StaleAddress
+                | NodeLost
+                | VolumeFull
+                | VolumeUnavailable
         ) {
             continue;
         }
@@ -64,7 +73,17 @@ pub(super) fn add_steps(
                     observed.membership.known().is_none()
                         || has_data_of(it, pod, Some(id), observed)
                 });
+            let node = observed
+                .pod(pod)
+                .and_then(|it| it.node.as_ref())
+                .filter(|_| id == NodeLost);
             let description = match id {
+                NodeLost => {
+                    format!("Only if that node is powered off for good, give {pod} a new volume")
+                }
+                VolumeFull | VolumeUnavailable => {
+                    format!("If you cannot fix the volume, retain it and give {pod} a new one")
+                }
                 SeveralClusters => format!(
                     "Save any data that clients wrote to the cluster on {pod}, then replace it"
                 ),
@@ -73,10 +92,15 @@ pub(super) fn add_steps(
             };
             match cluster.filter(|_| is_safe) {
                 Some(cluster) => {
-                    let command = Goal::Member { pod: pod.clone() }.command(cluster, "");
+                    let command = Goal::Member { pod: pod.clone() }
+                        .command(cluster, "")
+                        .optional("--node-off", node);
                     problem.next_steps.push(NextStep::run(description, command));
                 }
-                None if matches!(id, SeveralClusters | Empty) => {}
+                None if matches!(
+                    id,
+                    SeveralClusters | Empty | NodeLost | VolumeFull | VolumeUnavailable
+                ) => {}
                 None => problem.next_steps.push(NextStep::note(
                     "Do not delete its volume: it may hold data that no other server has. baoctl \
                      prints the repair once it can compare that data with the leader's, the other \

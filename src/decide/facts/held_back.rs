@@ -37,15 +37,20 @@ pub(crate) fn deadlock(repair: &Repair, observed: &Observation) -> Option<PodNam
         .voters
         .known()
         .filter(|_| !super::leadership::is_claimed(observed))?;
-    let set_aside = |pod: &PodName| Step::SetAside { pod: pod.clone() };
+    let empties = |step: &Step, pod: &PodName| {
+        step.renews(pod) || *step == Step::SetAside { pod: pod.clone() }
+    };
     let is_emptied = |pod: &PodName| {
-        repair.completed().any(|it| *it == set_aside(pod))
+        repair.completed().any(|it| empties(it, pod))
             && observed
                 .node(pod)
                 .and_then(|it| it.health.known())
                 .is_none_or(|it| !it.initialized)
     };
     set.pod_names().find(|pod| {
-        !repair.steps.contains(&set_aside(pod)) && holder(pod, observed).is_some_and(is_emptied)
+        !repair.reinitializes()
+            && !repair.goal.replaced().contains(pod)
+            && !repair.steps.iter().any(|it| empties(it, pod))
+            && holder(pod, observed).is_some_and(is_emptied)
     })
 }

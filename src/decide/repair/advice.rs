@@ -7,7 +7,7 @@ use crate::model::{
     names::{ClusterRef, PodName},
     next_step::NextStep,
     record::RunRecord,
-    repair::{Goal, Method, Repair, Report, SealKey, ServerRow, SetAside, Step, StepRow},
+    repair::{Goal, Method, Repair, Report, Retained, SealKey, ServerRow, SetAside, Step, StepRow},
     server_config::{SHAMIR, Server},
 };
 
@@ -54,10 +54,27 @@ pub(crate) fn report(repair: Option<&Repair>, before: &View) -> Report {
         servers,
         steps: steps.collect(),
         set_aside: kept(repair),
+        retained: retained(repair),
         backup: repair.backup.clone(),
         later_backups: repair.later_backups.clone(),
         unchecked: Vec::new(),
     }
+}
+
+fn retained(repair: &Repair) -> Vec<Retained> {
+    let mut all = Vec::new();
+    for step in repair.completed() {
+        if let Step::Renew { pod, claims } = step {
+            all.extend(claims.iter().filter_map(|it| {
+                Some(Retained {
+                    pod: pod.clone(),
+                    claim: it.name.clone(),
+                    volume: it.volume.clone()?,
+                })
+            }));
+        }
+    }
+    all
 }
 
 /// The directories in which the repair has set Raft files aside and not put them back.
@@ -256,6 +273,18 @@ pub(crate) fn after_success(
         NextStep::run(description, exec(&it.pod).words("rm -r").arg(&it.path))
     };
     steps.extend(kept.iter().map(remove));
+    steps.extend(retained(repair).iter().map(|it| {
+        let patch = serde_json::json!({ "spec": { "persistentVolumeReclaimPolicy": "Delete" } });
+        NextStep::run(
+            format!(
+                "When you no longer need the old volume of claim {}, let Kubernetes delete it",
+                it.claim
+            ),
+            Command::new(Command::KUBECTL, "patch persistentvolume")
+                .arg(&it.volume)
+                .merge_patch(&patch),
+        )
+    }));
     if let Some(run) = run.filter(|_| !repair.has_reinitialized()) {
         steps.insert(
             0,

@@ -5,7 +5,7 @@ use crate::{
     decide::run_choice::Refusal,
     model::{
         names::PodName,
-        repair::{Goal, Repair, Request, Restart, Step},
+        repair::{ClaimState, Goal, Repair, Request, Restart, Step},
         workload::Workload,
     },
 };
@@ -23,20 +23,28 @@ pub(super) fn cancellation(
         stored.clone()
     } else {
         let mut steps = undo(stored, view, &mut warnings);
+        if let Some(Step::Renew { pod, .. }) =
+            stored.step().filter(|it| has_retired_claim(it, view))
+        {
+            warnings.push(format!(
+                "A claim of {pod} is already deleted, so its next pod gets an empty volume"
+            ));
+        }
         if stored.steps.contains(&Step::HideSelfInit) {
             steps.push(Step::ShowSelfInit);
         }
         // Keep the old steps in the record, because they show where data was set aside.
         let interrupted = stored.step().filter(|it| {
-            matches!(
-                it,
-                Step::SetAside { .. }
-                    | Step::Recover { .. }
-                    | Step::Lead {
-                        restart: Restart::After(_) | Restart::NotNeeded,
-                        ..
-                    }
-            )
+            has_retired_claim(it, view)
+                || matches!(
+                    it,
+                    Step::SetAside { .. }
+                        | Step::Recover { .. }
+                        | Step::Lead {
+                            restart: Restart::After(_) | Restart::NotNeeded,
+                            ..
+                        }
+                )
         });
         let kept: Vec<Step> = stored.completed().chain(interrupted).cloned().collect();
         Repair {
@@ -63,6 +71,17 @@ pub(super) fn cancellation(
         }
     }
     Ok(Plan { repair, warnings })
+}
+
+fn has_retired_claim(step: &Step, view: &View) -> bool {
+    let Step::Renew { pod, claims } = step else {
+        return false;
+    };
+    let now = view.claims_of(pod).unwrap_or_default();
+    claims.iter().any(|old| {
+        now.iter()
+            .all(|it| it.uid != old.uid || it.state == ClaimState::Deleting)
+    })
 }
 
 fn undo(stored: &Repair, view: &View, warnings: &mut Vec<String>) -> Vec<Step> {

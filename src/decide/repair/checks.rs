@@ -337,17 +337,23 @@ pub(super) fn keeps_seal(pod: &PodName, view: &View) -> Result<(), Refusal> {
 
 /// Returns true if the claim is bound, and false if it is missing or pending. Refuses a claim that
 /// the helper pod, which moves the Raft files, cannot mount.
-pub(crate) fn check_claim(volume: &Volume, state: Option<ClaimState>) -> Result<bool, Refusal> {
+pub(crate) fn check_claim(
+    volume: &Volume,
+    repair: &Repair,
+    state: Option<ClaimState>,
+) -> Result<bool, Refusal> {
     let Volume { pod, claim, .. } = volume;
     match state {
         Some(ClaimState::Bound) => Ok(true),
+// The survivor is running, so its own container can change its files.
+Some(ClaimState::Exclusive) if repair.steps.iter().any(|it| matches!(it, Step::Recover { pod: survivor, .. } if survivor == pod)) => Ok(true),
         None | Some(ClaimState::Pending) => Ok(false),
         Some(ClaimState::Deleting) => Err(Refusal::new(format!("claim {claim} is being deleted"))
             .hint(format!("To keep its data, set the reclaim policy of its PersistentVolume to Retain. Then delete pod {pod}"))),
         Some(ClaimState::Exclusive) => Err(Refusal::new(format!(
             "claim {claim} is ReadWriteOncePod, so a helper pod cannot mount it beside {pod}"
         ))
-        .hint("Follow the steps in docs/repair.md under \"If a volume cannot be reached\"")),
+        .hint("Restore into running servers, for example those of a new release")),
     }
 }
 

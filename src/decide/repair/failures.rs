@@ -47,11 +47,9 @@ impl Refusal {
         }
     }
 
-    /// The refusal for a volume that a helper pod cannot inspect. It suggests no command, because
-    /// the volume can hold the only copy of the data.
+    /// The refusal for a volume that a helper pod cannot inspect.
     pub(crate) fn unreachable_volume(volume: &Volume, error: &str) -> Self {
         Self::new(format!("cannot inspect claim {}: {error}", volume.claim))
             .hint("If the servers' image has no shell, pass one that has with --helper-image")
-            .hint("If the node or volume is gone for good, see docs/repair.md under \"If a volume cannot be reached\"")
     }
 }

@@ -7,6 +7,7 @@ mod failures;
 
 mod limits;
 mod loss;
+mod new_volume;
 mod next;
 mod pins;
 mod plan;
@@ -75,6 +76,8 @@ pub(crate) struct View {
     pub(crate) shares: BTreeMap<PodName, u32>,
     /// Whether a server logs that a peer has another Raft TLS key. Read only during a restart.
     pub(crate) has_tls_mismatch: bool,
+    /// The value of `--node-off`.
+    pub(crate) nodes_off: Vec<String>,
 }
 
 impl View {
@@ -96,7 +99,22 @@ impl View {
     /// Whether a server may be running although it does not respond.
     pub(crate) fn is_unreached(&self, name: &PodName) -> bool {
         let pod = self.observed.pod(name).filter(|_| !self.responds(name));
-        pod.is_some_and(|it| unreached::may_run(it, &self.observed))
+        pod.is_some_and(|it| unreached::may_run(it, &self.observed)) && !self.is_node_off(name)
+    }
+
+    /// The node of a server, if both have stopped responding.
+    fn lost_node(&self, pod: &PodName) -> Option<&String> {
+        self.observed
+            .pod(pod)?
+            .node
+            .as_ref()
+            .filter(|_| self.condition(pod) == Some(ProblemId::NodeLost))
+    }
+
+    /// The user's statement counts only for a node that Kubernetes has also lost.
+    fn is_node_off(&self, pod: &PodName) -> bool {
+        self.lost_node(pod)
+            .is_some_and(|it| self.nodes_off.contains(it))
     }
 
     /// Whether a server reports that it has the marker. An expired marker is also absent.
@@ -108,7 +126,7 @@ impl View {
         self.claims.get(pod)?.known()?.as_ref()
     }
 
-    fn claims_of(&self, pod: &PodName) -> Option<&[Claim]> {
+    pub(crate) fn claims_of(&self, pod: &PodName) -> Option<&[Claim]> {
         self.own_claims.get(pod)?.known().map(Vec::as_slice)
     }
 

@@ -76,11 +76,9 @@ pub(super) fn node_ids(repair: &Repair, view: &View) -> Result<(), Refusal> {
     {
         return Err(Refusal::new("the node ID setting has changed, so a rebuilt server would not be a Raft member after its restart").hint(UNDO));
     }
-    let keeps_data = |it: &&Volume| {
-        repair.goal == Goal::Cancel
-            || !repair.steps.contains(&Step::SetAside {
-                pod: it.pod.clone(),
-            })
+    let keeps_data = |it: &&Volume| match repair.goal {
+        Goal::Cancel => !repair.steps.iter().any(|step| step.renews(&it.pod)),
+        _ => !repair.reinitializes() && !repair.goal.replaced().contains(&it.pod),
     };
     for Volume { pod, node_id, .. } in repair.volumes.iter().filter(keeps_data) {
         let (Some(old), Some(server)) = (node_id, view.server(pod)) else {

@@ -3,7 +3,7 @@
 use super::{
     View, checks, held_back, joined, limits,
     loss::{self, Loss},
-    pins, resume,
+    new_volume, pins, resume,
     steps::{consequences, upload_steps},
     survivor,
 };
@@ -117,10 +117,11 @@ pub(crate) fn plan(
             ));
         }
     };
-    let first = Step::Unblock {
-        pod: PodName::of(&set.name, 0),
-    };
-    if view.has_self_init.known() == Some(&true) && steps.contains(&first) {
+    let first = PodName::of(&set.name, 0);
+    let empties_first = steps
+        .iter()
+        .any(|it| matches!(it, Step::Unblock { pod } | Step::Join { pod, .. } if *pod == first));
+    if view.has_self_init.known() == Some(&true) && empties_first {
         steps.insert(0, Step::HideSelfInit);
         steps.push(Step::ShowSelfInit);
     }
@@ -209,6 +210,18 @@ impl<'a> Draft<'a> {
         checks::starts_empty(pod, self.view, self.request)
     }
 
+    /// Like `empties`, and returns the step that takes the old data from a replaced member.
+    fn clears(&mut self, pod: &PodName) -> Result<Step, Refusal> {
+        self.empties(pod)?;
+        let volume = checks::volume(pod, self.view)?;
+        let Some(why) = new_volume::reason(&volume, self.request, self.view) else {
+            return Ok(Step::SetAside { pod: pod.clone() });
+        };
+        let (step, warning) = new_volume::step(&volume, why, self.view)?;
+        self.warnings.push(warning);
+        Ok(step)
+    }
+
     /// The steps that start a server empty and join it to the cluster, after its data was set
     /// aside. The pod is replaced first, which ends its restart backoff.
     fn rebuilds(&self, pod: &PodName) -> [Step; 3] {
@@ -269,8 +282,16 @@ impl<'a> Draft<'a> {
         if view.observed.recorded_run().is_none() {
             checks::keeps_seal(&leader.pod.name, view)?;
         }
-        self.empties(pod)?;
+        new_volume::check_nodes_off(&self.request.goal, view)?;
         let name = || pod.clone();
+        // Nothing blocks a server on a new volume, so it must have left Raft before it starts.
+        if let renew @ Step::Renew { .. } = self.clears(pod)? {
+            return Ok(vec![
+                Step::RemovePeer { pod: name() },
+                renew,
+                self.join(pod),
+            ]);
+        }
         // Stop the server before removing it from Raft, so that it can neither become the leader
         // nor join again in the meantime.
         Ok(vec![
@@ -399,6 +420,13 @@ impl<'a> Draft<'a> {
                 .push("The unfinished upgrade is discarded".to_owned());
         }
         checks::no_read_replicas(view)?;
+        if let Some(node) = pods.iter().find_map(|pod| view.lost_node(pod)) {
+            return Err(self
+                .status(format!(
+                    "node {node} is not Ready, so baoctl cannot set the data there aside"
+                ))
+                .hint("Repair that member first, or restore into a new release"));
+        }
         pods.iter().try_for_each(|pod| self.empties(pod))?;
         self.restores(&pods)?;
         let image = self.set.image.as_deref().unwrap_or_default();
@@ -461,13 +489,18 @@ impl<'a> Draft<'a> {
         }
         let survivor = self.survivor(name)?;
         checks::no_read_replicas(view)?;
+        new_volume::check_nodes_off(&self.request.goal, view)?;
         self.compare(name, &others)?;
         self.may_lead(survivor)?;
         self.volumes.push(checks::volume(name, view)?);
         checks::keeps_seal(name, view)?;
+        let (mut blocked, mut renewals) = (Vec::new(), Vec::new());
         for pod in &others {
             checks::rejoins(pod, survivor, self.set, view)?;
-            self.empties(pod)?;
+            match self.clears(pod)? {
+                Step::SetAside { pod } => blocked.push(pod),
+                step => renewals.push(step),
+            }
         }
         let address = raft_address(survivor, view).ok_or_else(|| {
             Refusal::new(format!("the Raft address of {name} is unknown")).hint(
@@ -477,10 +510,15 @@ impl<'a> Draft<'a> {
         let mut steps = vec![Step::TrySave { pod: name.clone() }];
         // Stop the other servers first. If they returned, they could elect a leader with the old
         // data and depose the survivor.
-        steps.extend(others.iter().map(|pod| Step::SetAside { pod: pod.clone() }));
-        steps.extend((!others.is_empty()).then(|| Step::Replace {
-            pods: others.clone(),
+        steps.extend(
+            blocked
+                .iter()
+                .map(|pod| Step::SetAside { pod: pod.clone() }),
+        );
+        steps.extend((!blocked.is_empty()).then(|| Step::Replace {
+            pods: blocked.clone(),
         }));
+        steps.extend(renewals);
         steps.push(Step::Recover {
             pod: name.clone(),
             address,
@@ -489,7 +527,13 @@ impl<'a> Draft<'a> {
             pod: name.clone(),
             restart: Restart::Undecided,
         });
-        steps.extend(others.iter().flat_map(|pod| self.rebuilds(pod)));
+        for pod in &others {
+            if blocked.contains(pod) {
+                steps.extend(self.rebuilds(pod));
+            } else {
+                steps.push(self.join(pod));
+            }
+        }
         steps.push(Step::Verify);
         Ok(steps)
     }

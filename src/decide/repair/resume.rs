@@ -172,7 +172,7 @@ fn continuation(
     }
     if stored.pins != repair.pins {
         for step in stored.remaining() {
-            if let Step::Unblock { pod } = step {
+            if let Step::Unblock { pod } | Step::Renew { pod, .. } = step {
                 checks::starts_empty(pod, view, request)?;
             }
         }

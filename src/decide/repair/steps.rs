@@ -17,7 +17,7 @@ pub(super) fn consequences(repair: &Repair, view: &View) -> Vec<String> {
                 "Writes that {pod} has not received are lost, and writes in its log that were never committed take effect. \
                  If your last backup is newer, restore that instead"
             ),
-            Step::Unblock { pod } => checks::init_warning(pod, view),
+            Step::Unblock { pod } | Step::Renew { pod, .. } => checks::init_warning(pod, view),
             _ => continue,
         };
         if !warnings.contains(&warning) {

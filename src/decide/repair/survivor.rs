@@ -1,6 +1,6 @@
 //! Whether quorum is lost, and which server a recovery may continue from.
 
-use super::{View, held_back};
+use super::{View, held_back, new_volume};
 use crate::{
     decide::{
         assessment::ways_to_keep,
@@ -12,6 +12,7 @@ use crate::{
         assessment::ProblemId,
         command::Command,
         names::{ClusterRef, PodName},
+        next_step::NextStep,
         repair::{Goal, Repair},
     },
 };
@@ -67,10 +68,14 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
         let refusal = Refusal::new(format!("{leader} is the leader, so quorum is not lost"))
             .run("To see the problems", status);
         let is_damaged = |pod: &PodName| {
-            use ProblemId::{Blocked, CorruptData, Empty, SeveralClusters};
+            use ProblemId::{
+                Blocked, CorruptData, Empty, NodeLost, SeveralClusters, VolumeUnavailable,
+            };
             matches!(
                 view.condition(pod),
-                Some(Blocked | CorruptData | Empty | SeveralClusters)
+                Some(
+                    Blocked | CorruptData | Empty | NodeLost | SeveralClusters | VolumeUnavailable
+                )
             )
         };
         let mut damaged: Vec<PodName> =
@@ -79,10 +84,11 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
             damaged.push(PodName("POD".to_owned()));
         }
         return damaged.into_iter().fold(refusal, |refusal, pod| {
-            refusal.run(
-                "To replace a server that is down",
-                Goal::Member { pod }.command(cluster, ""),
-            )
+            let command = Goal::Member { pod: pod.clone() }.command(cluster, "");
+            let step = new_volume::with_nodes_off(command.clone(), &[pod], view);
+            refusal
+                .steps([step
+                    .unwrap_or_else(|| NextStep::run("To replace a server that is down", command))])
         });
     }
     if let Err(refusal) = check_reached(view) {
@@ -119,11 +125,23 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
         .iter()
         .any(|pod| view.is_withheld(pod))
         .then(|| held_back::remedy(cluster));
-    let lost = voters.into_iter().filter(|pod| *pod != survivor).collect();
+    let lost: Vec<PodName> = voters.into_iter().filter(|pod| *pod != survivor).collect();
+    let command = Goal::Quorum {
+        survivor,
+        lost: lost.clone(),
+    }
+    .command(cluster, "");
+    let recovery = match new_volume::with_nodes_off(command.clone(), &lost, view) {
+        Some(step) => NextStep {
+            description: format!("{description}. {}", step.description),
+            ..step
+        },
+        None => NextStep::run(description, command),
+    };
     Refusal::usage("name the survivor with --survivor, and the other voters with --lost")
         .steps(Vec::from_iter(start))
         .hint("Recover only if the other voters cannot return. A former leader can have the highest index and still lack writes")
-        .run(description, Goal::Quorum { survivor, lost }.command(cluster, ""))
+        .steps([recovery])
 }
 
 /// Suggests a restore only if every volume is known to lack usable data.

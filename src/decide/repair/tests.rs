@@ -204,6 +204,7 @@ impl Case {
             own_claims: self.claims.clone(),
             shares: BTreeMap::new(),
             has_tls_mismatch: false,
+            nodes_off: self.request.options.nodes_off.clone(),
         };
         (view, id)
     }
@@ -485,9 +486,9 @@ fn quorum_is_recovered_only_from_the_best_survivor() {
 fn a_volume_needs_a_mountable_claim_and_room_and_a_token_needs_its_paths() {
     let repair = member().plan(None).expect("a plan");
     let volume = &repair.volumes[0];
-    assert!(check_claim(volume, Some(ClaimState::Deleting)).is_err());
-    assert!(check_claim(volume, Some(ClaimState::Exclusive)).is_err());
-    assert_eq!(check_claim(volume, None), Ok(false));
+    assert!(check_claim(volume, &repair, Some(ClaimState::Deleting)).is_err());
+    assert!(check_claim(volume, &repair, Some(ClaimState::Exclusive)).is_err());
+    assert_eq!(check_claim(volume, &repair, None), Ok(false));
     let fits = |used_kib, restored_kib: u64| {
         let mut case = reinitialize();
         case.contents().bytes = restored_kib * 512;

@@ -13,7 +13,7 @@ use crate::{
     },
     ports::{
         BaoNodes, Clock, PortError, WriteMode,
-        repair::{RepairKube, RepairNodes, Signal, TemporaryRoot},
+        repair::{Deletion, RepairKube, RepairNodes, Signal, TemporaryRoot},
         within,
     },
 };
@@ -79,7 +79,30 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                 }
                 Act::Delete(pods) => {
                     for pod in pods {
-                        self.api(kube.delete_server(pod, WriteMode::Real)).await?;
+                        self.api(kube.delete_server(pod, Deletion::Graceful, WriteMode::Real))
+                            .await?;
+                    }
+                }
+                Act::Retire {
+                    server,
+                    claims,
+                    pod,
+                    is_node_off,
+                } => {
+                    for claim in claims {
+                        self.api(kube.retire_claim(claim, WriteMode::Real)).await?;
+                    }
+                    // A helper on a dead node would hold its claim forever.
+                    self.api(kube.delete_helper(server, Deletion::Forced))
+                        .await?;
+                    if let Some(pod) = pod {
+                        let deletion = if *is_node_off {
+                            Deletion::Forced
+                        } else {
+                            Deletion::Graceful
+                        };
+                        self.api(kube.delete_server(pod, deletion, WriteMode::Real))
+                            .await?;
                     }
                 }
                 Act::RemovePeer { id } => {

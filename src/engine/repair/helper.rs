@@ -8,11 +8,11 @@ use crate::{
     engine::{Kube, lease::Ownership},
     model::{
         names::PodName,
-        repair::{FileOperation, Repair, Volume},
+        repair::{ClaimState, FileOperation, Repair, Volume},
     },
     ports::{
         BaoNodes, Clock, PortError, WriteMode,
-        repair::{HELPER_START, HelperState, HelperTask, RepairKube, RepairNodes},
+        repair::{Deletion, HELPER_START, HelperState, HelperTask, RepairKube, RepairNodes},
     },
 };
 
@@ -77,7 +77,10 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let decided = self.clock.monotonic();
         self.remove_earlier_helper(server, lease).await?;
         let claim = self.api(kube.claim(&volume.claim)).await?;
-        let is_bound = check_claim(volume, claim.as_ref().map(|it| it.state))
+        let is_exclusive = claim
+            .as_ref()
+            .is_some_and(|it| it.state == ClaimState::Exclusive);
+        let is_bound = check_claim(volume, job.repair, claim.as_ref().map(|it| it.state))
             .map_err(|it| PortError::Invalid(it.message))?;
         let claim_uid = claim.filter(|_| is_bound).map(|it| it.uid);
         if volume.claim_uid.is_some() && volume.claim_uid != claim_uid {
@@ -86,6 +89,13 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let Some(claim_uid) = claim_uid else {
             return Ok(None);
         };
+        if is_exclusive {
+            let directory = job.repair.directory();
+            let output = self
+                .guarded(lease, kube.run_in_server(volume, &directory, job.operation))
+                .await?;
+            return Ok(Some(Finished { output, claim_uid }));
+        }
         // A pod with another level would relabel the volume, and lock the running server out.
         let label = if view.responds(server) || view.is_unreached(server) {
             self.api(kube.process_label(server))
@@ -134,8 +144,11 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                 }
             }
         };
-        self.guarded(lease, self.api(kube.delete_helper(server)))
-            .await?;
+        self.guarded(
+            lease,
+            self.api(kube.delete_helper(server, Deletion::Graceful)),
+        )
+        .await?;
         result
     }
 
@@ -148,8 +161,11 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let began = self.clock.monotonic();
         while let Some(state) = self.api(self.kube.helper(server)).await? {
             if !matches!(state, HelperState::Running) {
-                self.guarded(lease, self.api(self.kube.delete_helper(server)))
-                    .await?;
+                self.guarded(
+                    lease,
+                    self.api(self.kube.delete_helper(server, Deletion::Graceful)),
+                )
+                .await?;
             }
             if self.since(began) > HELPER_START {
                 return Err(PortError::Invalid(format!(
@@ -168,7 +184,10 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             match self.api(self.kube.helper(server)).await {
                 Ok(Some(HelperState::Pending(_))) => {
                     let _ = self
-                        .guarded(lease, self.api(self.kube.delete_helper(server)))
+                        .guarded(
+                            lease,
+                            self.api(self.kube.delete_helper(server, Deletion::Graceful)),
+                        )
                         .await;
                 }
                 Ok(_) => {}

@@ -17,7 +17,7 @@ use crate::{
     model::repair::{FileOperation, Repair, Usage, Volume},
     ports::{
         BaoNodes, Clock, PortError,
-        repair::{RepairKube, RepairNodes},
+        repair::{Deletion, RepairKube, RepairNodes},
         within,
     },
 };
@@ -86,16 +86,17 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         view: &View,
         findings: &mut Findings,
     ) -> Result<(), Refusal> {
-        let usages = join_all(
+        let volumes = || {
             repair
                 .volumes
                 .iter()
-                .map(|it| self.usage_in_server(it, view)),
-        )
-        .await;
-        for (volume, usage) in repair.volumes.iter().zip(usages) {
+                .filter(|it| !repair.steps.iter().any(|step| step.renews(&it.pod)))
+        };
+        let usages = join_all(volumes().map(|it| self.usage_in_server(it, view))).await;
+        for (volume, usage) in volumes().zip(usages) {
             match usage {
-                Some(usage) => check_room(volume, &usage, self.settings.request)?,
+                Some(usage) => check_room(volume, &usage, self.settings.request)
+                    .map_err(|it| it.or_new_volume(volume, self.settings.request, view))?,
                 None => findings
                     .unchecked
                     .push(format!("the free disk space of claim {}", volume.claim)),
@@ -106,7 +107,15 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
 
     async fn usage_in_server(&self, volume: &Volume, view: &View) -> Option<Usage> {
         (view.responds(&volume.pod) || view.is_unreached(&volume.pod)).then_some(())?;
-        parse_usage(&self.api(self.kube.inspect_in_server(volume)).await.ok()?)
+        parse_usage(
+            &self
+                .api(
+                    self.kube
+                        .run_in_server(volume, "unused", &FileOperation::Inspect),
+                )
+                .await
+                .ok()?,
+        )
     }
 
     /// Checks a volume's free space, and that a helper pod can change it if the repair needs that.
@@ -132,7 +141,9 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             let result = Box::pin(self.run_helper(job, &async || true, lease)).await;
             if result.is_err() {
                 // The repair has no record yet, so no later run would delete this pod.
-                let _ = self.api(self.kube.delete_helper(pod)).await;
+                let _ = self
+                    .api(self.kube.delete_helper(pod, Deletion::Graceful))
+                    .await;
             }
             Ok::<_, PortError>(result?.map(|it| it.output).unwrap_or_default())
         };
@@ -155,14 +166,14 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         };
         let why = match usage.await {
             Ok(Some(usage)) => {
-                check_room(volume, &usage, self.settings.request)?;
+                check_room(volume, &usage, self.settings.request).map_err(|it| it.or_new_volume(volume, self.settings.request, view))?;
                 return Ok(Volume {
                     has_data: usage.used_kib > 0,
                     node_id: volume.node_id.clone().or(usage.node_id),
                     ..volume.clone()
                 });
             }
-            Err(error) if repair.changes_files_of(pod) => return Err(Refusal::unreachable_volume(volume, &error.to_string()).into()),
+            Err(error) if repair.changes_files_of(pod) => return Err(Refusal::unreachable_volume(volume, &error.to_string()).or_new_volume(volume, self.settings.request, view).into()),
             Err(error) => error.to_string(),
             Ok(None) => "on a node with SELinux, a helper pod could lock the running server out of its files".to_owned(),
         };

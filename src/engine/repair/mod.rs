@@ -36,7 +36,7 @@ use crate::{
     },
     ports::{
         BaoNodes, Clock, PortError, of_requests,
-        repair::{RecordWrite, RepairKube, RepairNodes, TemporaryRoot},
+        repair::{Deletion, RecordWrite, RepairKube, RepairNodes, TRANSFER, TemporaryRoot},
         within,
     },
 };
@@ -44,8 +44,6 @@ use crate::{
 const POLL: Duration = Duration::from_millis(500);
 /// The pause after a write that failed.
 const RETRY: Duration = Duration::from_secs(2);
-/// How long copying or uploading gigabytes may take.
-const TRANSFER: Duration = Duration::from_secs(30 * 60);
 /// How long to retry a failed write of the repair record before the repair halts.
 const RECORD_PATIENCE: Duration = Duration::from_secs(60);
 
@@ -315,8 +313,11 @@ impl<'a, K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a,
 
     async fn finish(&self, repair: Repair, lease: &Ownership) -> Result<Repair, Failure> {
         for volume in &repair.volumes {
-            self.guarded(lease, self.api(self.kube.delete_helper(&volume.pod)))
-                .await?;
+            self.guarded(
+                lease,
+                self.api(self.kube.delete_helper(&volume.pod, Deletion::Graceful)),
+            )
+            .await?;
         }
         let write = if repair.has_reinitialized() {
             RecordWrite::FinishWithRun

@@ -14,7 +14,7 @@ use crate::{
     model::repair::{ClaimState, FileOperation, Goal, Repair, Restart, Step},
     ports::{
         BaoNodes, Clock, Inspection, PortError, WriteMode,
-        repair::{RepairKube, RepairNodes, Signal},
+        repair::{Deletion, RepairKube, RepairNodes, Signal},
     },
 };
 
@@ -55,7 +55,11 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let (view, id) = Box::pin(self.survey(stored, Inspection::Containers)).await;
         let mut plan = plan(self.settings.request, stored, id, &view);
         if let (Ok(plan), None) = (&mut plan, stored) {
-            for volume in &mut plan.repair.volumes {
+            let Repair { volumes, steps, .. } = &mut plan.repair;
+            for volume in volumes
+                .iter_mut()
+                .filter(|it| !steps.iter().any(|step| step.renews(&it.pod)))
+            {
                 let claim = self.api(self.kube.claim(&volume.claim)).await?;
                 volume.claim_uid = claim
                     .filter(|it| it.state != ClaimState::Pending)
@@ -147,7 +151,10 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let deletes = repair.remaining().any(|it| {
             matches!(
                 it,
-                Step::Replace { .. } | Step::RollingRestart | Step::Revive { .. }
+                Step::Renew { .. }
+                    | Step::Replace { .. }
+                    | Step::RollingRestart
+                    | Step::Revive { .. }
             )
         });
         if let Some(pod) = view
@@ -156,8 +163,11 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             .flat_map(|set| &set.pods)
             .find(|_| deletes)
         {
-            self.api(self.kube.delete_server(&pod.pod, WriteMode::DryRun))
-                .await?;
+            self.api(
+                self.kube
+                    .delete_server(&pod.pod, Deletion::Graceful, WriteMode::DryRun),
+            )
+            .await?;
         }
         for volume in &repair.volumes {
             if repair
@@ -168,6 +178,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             }
             check_claim(
                 volume,
+                repair,
                 self.api(self.kube.claim(&volume.claim))
                     .await?
                     .map(|it| it.state),
@@ -190,6 +201,12 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                     let missing = pods.iter().find(|it| view.observed.pod(it).is_none());
                     if let Some((set, pod)) = view.observed.voters.known().zip(missing) {
                         self.api(self.kube.create_server(set, pod, WriteMode::DryRun))
+                            .await?;
+                    }
+                }
+                Step::Renew { pod, .. } => {
+                    for claim in view.claims_of(pod).unwrap_or_default() {
+                        self.api(self.kube.retire_claim(claim, WriteMode::DryRun))
                             .await?;
                     }
                 }

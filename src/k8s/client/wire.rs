@@ -104,6 +104,18 @@ pub(crate) async fn delete(
     uid: &str,
     mode: WriteMode,
 ) -> Result<(), PortError> {
+    delete_within(client, what, path, uid, None, mode).await
+}
+
+/// With a grace period of 0, a pod is removed without waiting for its kubelet.
+pub(crate) async fn delete_within(
+    client: &Client,
+    what: &str,
+    path: &str,
+    uid: &str,
+    grace_seconds: Option<u32>,
+    mode: WriteMode,
+) -> Result<(), PortError> {
     let mut options = json!({
         "apiVersion": "v1",
         "kind": "DeleteOptions",
@@ -112,6 +124,9 @@ pub(crate) async fn delete(
     });
     if mode == WriteMode::DryRun {
         options["dryRun"] = json!(["All"]);
+    }
+    if let Some(seconds) = grace_seconds {
+        options["gracePeriodSeconds"] = json!(seconds);
     }
     let request = Request::delete(path).header(http::header::CONTENT_TYPE, "application/json");
     send::<Value>(client, what, request, &options)

@@ -103,6 +103,16 @@ impl<C: Clock + 'static> Kube<C> {
         uid: &str,
         mode: WriteMode,
     ) -> Result<(), PortError> {
+        self.delete_locked_within(object, uid, None, mode).await
+    }
+
+    pub(crate) async fn delete_locked_within(
+        &self,
+        object: &LockedObject<'_>,
+        uid: &str,
+        grace_seconds: Option<u32>,
+        mode: WriteMode,
+    ) -> Result<(), PortError> {
         let (what, path) = (&object.what, &object.path);
         if self.maintenance_override && !object.open {
             let body = json!({
@@ -117,6 +127,6 @@ impl<C: Clock + 'static> Kube<C> {
                 return Ok(());
             }
         }
-        wire::delete(&self.locked, what, path, uid, mode).await
+        wire::delete_within(&self.locked, what, path, uid, grace_seconds, mode).await
     }
 }

@@ -2,10 +2,18 @@
 
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::PersistentVolumeClaim};
 use kube::ResourceExt as _;
+use serde_json::{Value, json};
 
-use crate::model::{
-    names::PodName,
-    repair::{Claim, ClaimState},
+use crate::{
+    k8s::{
+        adapter::Kube,
+        client::wire::{self, Patch},
+    },
+    model::{
+        names::PodName,
+        repair::{Claim, ClaimState},
+    },
+    ports::{Clock, PortError, WriteMode},
 };
 
 pub(super) const KIND: &str = "persistentvolumeclaim";
@@ -39,5 +47,53 @@ pub(super) fn parse(claim: PersistentVolumeClaim) -> Claim {
         uid: claim.metadata.uid.unwrap_or_default(),
         volume,
         state,
+    }
+}
+
+impl<C: Clock + 'static> Kube<C> {
+    pub(super) async fn retain_and_delete(
+        &self,
+        claim: &Claim,
+        mode: WriteMode,
+    ) -> Result<(), PortError> {
+        let found = self
+            .core_object::<PersistentVolumeClaim>(KIND, &claim.name)
+            .await?;
+        let Some(found) = found.filter(|it| it.uid().as_ref() == Some(&claim.uid)) else {
+            return Ok(());
+        };
+        if let Some(volume) = parse(found.clone()).volume {
+            self.retain(&volume, mode).await?;
+        }
+        match self
+            .delete_locked(&self.locked(KIND, &found), &claim.uid, mode)
+            .await
+        {
+            Err(PortError::NotFound(_)) => Ok(()),
+            result => result,
+        }
+    }
+
+    async fn retain(&self, volume: &str, mode: WriteMode) -> Result<(), PortError> {
+        const POLICY: &str = "persistentVolumeReclaimPolicy";
+        let (what, path) = (
+            format!("persistentvolume {volume}"),
+            format!("/api/v1/persistentvolumes/{volume}"),
+        );
+        let is_retained = |it: &Value| it["spec"][POLICY] == "Retain";
+        if wire::get(&self.own, &what, &path)
+            .await?
+            .as_ref()
+            .is_none_or(is_retained)
+        {
+            return Ok(());
+        }
+        let body = json!({ "spec": { POLICY: "Retain" } });
+        if is_retained(&wire::patch(&self.own, &what, &path, Patch::Merge, &body, mode).await?) {
+            return Ok(());
+        }
+        Err(PortError::Invalid(format!(
+            "admission has reverted the reclaim policy of {what}, so deleting its claim would delete the data"
+        )))
     }
 }

@@ -1,5 +1,5 @@
 # Changes the Raft files of one server, and deletes no data. It runs in a helper pod, except that
-# `inspect` also runs in a server's container. Arguments: the operation, the Raft path, the
+# some operations also run in the server's. Arguments: the operation, the Raft path, the
 # subdirectory for the old files, peers.json, and the latest Unix time at which a helper may start.
 #
 # The script can be killed between any two commands. Repeating or undoing the operation recovers.
@@ -106,7 +106,7 @@ put-back)
 		rmdir "$aside" 2>/dev/null || true
 	fi
 	;;
-recover)
+copy | recover)
 	# The server deletes peers.json when it reads it, and must never get it a second time.
 	if [ ! -e "$aside/.copied" ]; then
 		mkdir -p "$aside"
@@ -116,7 +116,7 @@ recover)
 		flush
 		: >"$aside/.copied"
 	fi
-	[ ! -e "$aside/.peers.json" ] || mv "$aside/.peers.json" raft/peers.json
+	[ "$operation" = copy ] || [ ! -e "$aside/.peers.json" ] || mv "$aside/.peers.json" raft/peers.json
 	;;
 withdraw)
 	[ ! -e raft/peers.json ] || [ ! -e "$aside/.copied" ] || mv raft/peers.json "$aside/.withdrawn"

@@ -30,14 +30,15 @@ use super::{
 use crate::{
     model::{
         names::{PodName, PodRef, Pool},
-        repair::{Claim, Repair, Volume},
+        repair::{Claim, FileOperation, Repair, Volume},
         server_details::ServerDetails,
         workload::Workload,
     },
     ports::{
         Clock, Freshness, PortError, WriteMode,
         repair::{
-            HELPER_START, HelperState, HelperTask, RecordWrite, Recorded, RepairKube, Signal,
+            Deletion, HELPER_START, HelperState, HelperTask, RecordWrite, Recorded, RepairKube,
+            Signal, TRANSFER,
         },
     },
 };
@@ -171,19 +172,34 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
         Ok(found)
     }
 
-    async fn inspect_in_server(&self, volume: &Volume) -> Result<String, PortError> {
-        let command = [
-            "/bin/sh",
-            "-c",
-            helper_pod::SCRIPT,
-            "sh",
-            "inspect",
-            &volume.path,
-            "unused",
-        ];
-        Ok(clean(
-            self.exec(volume.pod.as_str(), &command).await?.trim(),
-        ))
+    async fn retire_claim(&self, claim: &Claim, mode: WriteMode) -> Result<(), PortError> {
+        self.retain_and_delete(claim, mode).await
+    }
+
+    async fn run_in_server(
+        &self,
+        volume: &Volume,
+        directory: &str,
+        operation: &FileOperation,
+    ) -> Result<String, PortError> {
+        let (pod, (name, peers)) = (volume.pod.as_str(), helper_pod::arguments(operation));
+        let command = |name| {
+            [
+                "/bin/sh",
+                "-c",
+                helper_pod::SCRIPT,
+                "sh",
+                name,
+                &volume.path,
+                directory,
+                peers,
+            ]
+        };
+        // A copy can outlive baoctl, so it must not also publish peers.json.
+        if matches!(operation, FileOperation::Recover(_)) {
+            self.exec_within(TRANSFER, pod, &command("copy")).await?;
+        }
+        Ok(clean(self.exec(pod, &command(name)).await?.trim()))
     }
 
     async fn process_label(&self, server: &PodName) -> Result<String, PortError> {
@@ -227,14 +243,24 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
         Ok(self.helper_pod(server).await?.map(helper_pod::state))
     }
 
-    async fn delete_helper(&self, server: &PodName) -> Result<(), PortError> {
-        let pod = self.helper_pod(server).await?;
-        let Some(pod) = pod.filter(|it| it.metadata.deletion_timestamp.is_none()) else {
+    async fn delete_helper(&self, server: &PodName, deletion: Deletion) -> Result<(), PortError> {
+        let Some(pod) = self.helper_pod(server).await? else {
             return Ok(());
+        };
+        let is_overdue = |at: Timestamp| {
+            at.saturating_add(HELPER_START)
+                .is_ok_and(|it| it < self.clock.wall())
+                && !matches!(helper_pod::state(pod.clone()), HelperState::Running)
+        };
+        let grace = match &pod.metadata.deletion_timestamp {
+            _ if deletion == Deletion::Forced => Some(0),
+            Some(at) if is_overdue(at.0) => Some(0),
+            Some(_) => return Ok(()),
+            None => None,
         };
         let (LockedObject { what, path, .. }, uid) = (self.locked("pod", &pod), pod.uid());
         let uid = uid.unwrap_or_default();
-        match wire::delete(&self.own, &what, &path, &uid, WriteMode::Real).await {
+        match wire::delete_within(&self.own, &what, &path, &uid, grace, WriteMode::Real).await {
             Err(PortError::NotFound(_)) => Ok(()),
             result => result,
         }
@@ -275,7 +301,12 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
         Ok(())
     }
 
-    async fn delete_server(&self, pod: &PodRef, mode: WriteMode) -> Result<(), PortError> {
+    async fn delete_server(
+        &self,
+        pod: &PodRef,
+        deletion: Deletion,
+        mode: WriteMode,
+    ) -> Result<(), PortError> {
         let found = self.core_object::<Pod>("pod", pod.name.as_str()).await?;
         let Some(found) = found.filter(|it| it.uid().as_ref() == Some(&pod.uid)) else {
             return Ok(());
@@ -283,7 +314,12 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
         // Apply `--as-operator` or `--maintenance-override` to any pod. Only the operator's pods
         // need them, but the maintenance annotation does not harm the Helm chart's pods.
         match self
-            .delete_locked(&self.locked("pod", &found), &pod.uid, mode)
+            .delete_locked_within(
+                &self.locked("pod", &found),
+                &pod.uid,
+                (deletion == Deletion::Forced).then_some(0),
+                mode,
+            )
             .await
         {
             Err(PortError::NotFound(_)) => Ok(()),

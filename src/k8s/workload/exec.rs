@@ -19,6 +19,15 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 impl<C: Clock + 'static> Kube<C> {
     /// Returns the standard output of a command that succeeds.
     pub(crate) async fn exec(&self, pod: &str, command: &[&str]) -> Result<String, PortError> {
+        self.exec_within(TIMEOUT, pod, command).await
+    }
+
+    pub(crate) async fn exec_within(
+        &self,
+        timeout: Duration,
+        pod: &str,
+        command: &[&str],
+    ) -> Result<String, PortError> {
         let run = async {
             #[cfg(test)]
             if self.has_plain_exec.get() {
@@ -45,7 +54,7 @@ impl<C: Clock + 'static> Kube<C> {
             let program = command.first().unwrap_or(&"the command");
             Err(PortError::Other(format!("{program} did not succeed")))
         };
-        within(self.clock.as_ref(), TIMEOUT, run).await
+        within(self.clock.as_ref(), timeout, run).await
     }
 
     /// Sends the command as an ordinary request, whose response is the command's output.

@@ -8,9 +8,9 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::{
-    report::{Event, Report, ServerRow, SetAside, StepRow},
+    report::{Event, Report, Retained, ServerRow, SetAside, StepRow},
     step::{Restart, Step},
-    volume::{Claim, ClaimState, FileOperation, Usage, Volume},
+    volume::{Claim, ClaimState, FileOperation, OldClaim, Usage, Volume},
 };
 use super::{
     command::Command,
@@ -73,6 +73,15 @@ impl Goal {
         }
     }
 
+    /// The members that receive another server's data.
+    pub(crate) fn replaced(&self) -> &[PodName] {
+        match self {
+            Self::Member { pod } => std::slice::from_ref(pod),
+            Self::Quorum { lost, .. } => lost,
+            _ => &[],
+        }
+    }
+
     /// Returns the baoctl command for this goal. `file` is the snapshot file, used only for a
     /// restore.
     pub(crate) fn command(&self, cluster: &ClusterRef, file: &str) -> Command {
@@ -125,11 +134,24 @@ pub(crate) struct Options {
     pub(crate) allows_unread_config: bool,
     pub(crate) allows_init_script: bool,
     pub(crate) allows_slow_restore: bool,
+    pub(crate) wants_new_volume: bool,
+    /// The nodes that the user states to be powered off.
+    pub(crate) nodes_off: Vec<String>,
     /// Whether a cancellation may skip a step whose volume or server it cannot reach.
     pub(crate) skips_unreachable: bool,
 }
 
 impl Request {
+    /// The command for this goal, with the user's consent to a loss.
+    pub(crate) fn command(&self, cluster: &ClusterRef) -> Command {
+        let file = self.snapshot.as_ref().map_or("FILE", |it| &it.record.file);
+        self.goal.command(cluster, file).args(
+            self.options
+                .accepts_data_loss
+                .then_some("--accept-data-loss"),
+        )
+    }
+
     /// Returns the path for the backup of the current data. Each backup after the first gets a
     /// number appended. The path is `--backup` or a default name, never the one in the repair
     /// record, because a path stored in the cluster is not trusted.

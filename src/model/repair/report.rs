@@ -37,6 +37,9 @@ pub(crate) struct Report {
     pub(crate) steps: Vec<StepRow>,
     /// Where the old Raft files are kept.
     pub(crate) set_aside: Vec<SetAside>,
+    /// The volumes with the old data of the servers that received new ones.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) retained: Vec<Retained>,
     /// The snapshot of the data before the repair, or null if none was saved.
     pub(crate) backup: Option<SnapshotRecord>,
     /// The snapshots that were saved before an upload with an unknown outcome was repeated.
@@ -83,4 +86,16 @@ pub(crate) struct SetAside {
     pub(crate) claim: String,
     /// The directory that holds the files, as a path in the server's container.
     pub(crate) path: String,
+}
+
+/// A volume whose claim was deleted.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct Retained {
+    /// The pod that used the volume.
+    pub(crate) pod: PodName,
+    /// The name of the former claim, which the new claim also has.
+    pub(crate) claim: String,
+    /// The name of the PersistentVolume.
+    pub(crate) volume: String,
 }

@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::OldClaim;
 use crate::model::names::PodName;
 
 /// One step. A step that was interrupted is done again, so each must be repeatable.
@@ -89,6 +90,11 @@ pub(crate) enum Step {
     },
     /// Blocks a server that is the only one to have applied a snapshot.
     Compare,
+    /// Deletes these claims and the pod, so that the StatefulSet creates new ones.
+    Renew {
+        pod: PodName,
+        claims: Vec<OldClaim>,
+    },
     /// Creates the pods that the StatefulSet withholds, and waits for their servers.
     Start {
         pods: Vec<PodName>,
@@ -100,6 +106,10 @@ impl Step {
         Self::Replace {
             pods: vec![pod.clone()],
         }
+    }
+
+    pub(crate) fn renews(&self, server: &PodName) -> bool {
+        matches!(self, Self::Renew { pod, .. } if pod == server)
     }
 
     /// The server whose files this step changes.
@@ -167,6 +177,10 @@ impl fmt::Display for Step {
                 let names: Vec<&str> = pods.iter().map(PodName::as_str).collect();
                 write!(f, "Create {} on the existing claims", names.join(", "))
             }
+            Self::Renew { pod, .. } => write!(
+                f,
+                "Retain the volumes of {pod}, and replace its claims and its pod"
+            ),
             Self::Compare => f.write_str("Check that the servers have the same data"),
             Self::Withdraw { pod } => write!(f, "Remove an unread peers.json from {pod}"),
         }

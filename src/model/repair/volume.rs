@@ -10,7 +10,8 @@ use crate::model::names::PodName;
 pub(crate) struct Volume {
     pub(crate) pod: PodName,
     pub(crate) claim: String,
-    /// The UID of the claim when the repair first used it. `None` if it was not bound.
+    /// The UID of the claim when the repair first used it. `None` if it was not bound, or if the
+    /// repair replaces it.
     pub(crate) claim_uid: Option<String>,
     /// The Raft path within the volume.
     pub(crate) directory: String,
@@ -49,6 +50,15 @@ pub(crate) struct Usage {
     pub(crate) used_kib: u64,
     pub(crate) free_kib: u64,
     pub(crate) node_id: Option<String>,
+}
+
+/// A claim that a repair deletes, after it has made Kubernetes retain the volume.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct OldClaim {
+    pub(crate) name: String,
+    pub(crate) uid: String,
+    pub(crate) volume: Option<String>,
 }
 
 /// A volume claim that exists.

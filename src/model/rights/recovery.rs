@@ -3,7 +3,7 @@
 //! These commands have their own enum, because adding a variant to the public [`super::Purpose`]
 //! would break library users.
 
-use super::{ClusterKind, Grants, PathNeed, Purpose, Rule, policy_needs};
+use super::{ClusterKind, Grants, PathNeed, Purpose, Role, Rule, policy_needs};
 use crate::model::{names::ClusterRef, platform::ApiGroup};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -12,6 +12,8 @@ pub(crate) enum RecoveryPurpose {
     Snapshot,
     /// `repair` and `restore`.
     Repair,
+    /// A repair that gives a server new volumes.
+    NewVolume,
 }
 
 const fn need(
@@ -48,7 +50,7 @@ impl RecoveryPurpose {
     pub(crate) fn policy_needs(self) -> impl Iterator<Item = &'static PathNeed> {
         let own = match self {
             Self::Snapshot => SNAPSHOT,
-            Self::Repair => REPAIR,
+            Self::Repair | Self::NewVolume => REPAIR,
         };
         own.iter().chain(policy_needs(Purpose::Status))
     }
@@ -62,6 +64,9 @@ impl RecoveryPurpose {
         groups: &[ApiGroup],
         lock: LockAccess,
     ) {
+        if self == Self::NewVolume {
+            allow_new_volumes(grants, cluster, lock);
+        }
         let (role, name) = (&mut grants.roles[0], &cluster.name);
         if self == Self::Snapshot {
             role.name = format!("baoctl-{name}-snapshot");
@@ -144,6 +149,38 @@ impl RecoveryPurpose {
             );
         }
     }
+}
+
+fn allow_new_volumes(grants: &mut Grants, cluster: &ClusterRef, lock: LockAccess) {
+    let rule = |resource, verbs: &[&'static str], why| Rule {
+        group: "",
+        resource,
+        objects: Vec::new(),
+        verbs: verbs.to_vec(),
+        why: vec![why],
+    };
+    let verbs: &[&str] = if lock == LockAccess::Maintenance {
+        &["delete", "patch"]
+    } else {
+        &["delete"]
+    };
+    grants.roles[0].rules.push(rule(
+        "persistentvolumeclaims",
+        verbs,
+        "to replace a server's claims",
+    ));
+    grants.roles.push(Role {
+        name: format!("baoctl-{}-{}-volumes", cluster.namespace, cluster.name),
+        namespace: None,
+        rules: vec![
+            rule(
+                "persistentvolumes",
+                &["get", "patch"],
+                "to retain the old volumes",
+            ),
+            rule("nodes", &["get"], "to recognize a lost node"),
+        ],
+    });
 }
 
 /// How an account passes the admission policy that protects the operator's objects: with no flag,

@@ -34,7 +34,7 @@ impl Kubernetes {
     /// once.
     pub(super) fn begin_deletion(&mut self, key: &Key, grace: Option<u64>) -> Option<Arc<Object>> {
         #[cfg(test)]
-        if self.keeps_helper(key) {
+        if grace != Some(0) && self.keeps_helper(key) {
             return self.store.get(key).cloned();
         }
         let object = self.store.get(key)?.clone();

@@ -83,6 +83,7 @@ impl Installation {
             }
         }
         wait(&mut world, 60);
+        world.servers.forget_deletions();
         (world, snapshot)
     }
 

@@ -8,8 +8,12 @@ mod installation;
 mod requests;
 mod shell;
 mod transport;
+mod volumes;
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 pub(crate) use self::{
     change::Change,
@@ -44,6 +48,8 @@ pub(crate) struct Environment {
     changes: Vec<(Change, SimTime)>,
     /// Whether a failure hit a healthy cluster, and baoctl has only cleaned up since then.
     is_change_late: bool,
+    /// The PersistentVolumes whose reclaim policy is `Retain`.
+    retained: BTreeSet<String>,
     next_tick: SimTime,
     next_client_write: SimTime,
     /// The pods that the StatefulSet was already about to start when the template changed.

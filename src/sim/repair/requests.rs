@@ -30,7 +30,7 @@ pub(crate) struct Interruption {
     pub(crate) change: Change,
 }
 
-fn body(request: &Request<Bytes>) -> Value {
+pub(super) fn body(request: &Request<Bytes>) -> Value {
     serde_json::from_slice(request.body()).unwrap_or_default()
 }
 
@@ -169,7 +169,14 @@ impl World {
         {
             return reply(201, body(request).to_string());
         }
-        match self.kubernetes.handle(request, caller, self.now) {
+        if let Some(reply) = self.handle_cluster_scope(request) {
+            return reply;
+        }
+        let handled = self.kubernetes.handle(request, caller, self.now);
+        if body(request)["gracePeriodSeconds"] == 0 {
+            self.leave_dead_nodes();
+        }
+        match handled {
             Handled::Whole(response) => Reply::Whole(response),
             Handled::Watch(watching) => Reply::Watch(watching),
         }

@@ -88,6 +88,8 @@ class FolderProvisioner:
         ours = metadata.get("annotations", {}).get("pv.kubernetes.io/provisioned-by") == _PROVISIONER
         if not ours or volume.get("status", {}).get("phase") != "Released":
             return
+        if volume["spec"]["persistentVolumeReclaimPolicy"] != "Delete":
+            return
         shutil.rmtree(self._folder / metadata["name"], ignore_errors=True)
         self._tolerating(404, "DELETE", f"/api/v1/persistentvolumes/{metadata['name']}")
 

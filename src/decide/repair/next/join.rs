@@ -10,16 +10,35 @@ use crate::{
 };
 
 impl Pass<'_> {
-    pub(super) fn unblock(self, name: &PodName) -> Decision {
+    /// Checks that an empty server would not initialize itself. Returns `None` if so. If the operator
+    /// has restored its stanzas in the meantime, hides them again, and continues with the steps `then`.
+    pub(super) fn may_start_empty(self, name: &PodName, then: &[Step]) -> Option<Decision> {
         let view = self.view;
         if let Some(why) = view.has_self_init.unknown() {
-            return Decision::Wait(format!("cannot read the configuration: {why}"));
+            return Some(Decision::Wait(format!(
+                "cannot read the configuration: {why}"
+            )));
         }
         if view
             .details(name)
             .is_some_and(|it| it.next.initializes_itself)
         {
-            return Decision::Fail(checks::initializes_itself(name));
+            return Some(Decision::Fail(checks::initializes_itself(name)));
+        }
+        (*name == PodName::of(&self.set.name, 0) && view.has_self_init.known() == Some(&true)).then(
+            || {
+                store(
+                    self.repair
+                        .preceded_by([&[Step::HideSelfInit], then].concat()),
+                )
+            },
+        )
+    }
+
+    pub(super) fn unblock(self, name: &PodName) -> Decision {
+        let view = self.view;
+        if let Some(decision) = self.may_start_empty(name, &[Step::replace(name)]) {
+            return decision;
         }
         // Wait until the pod is scheduled, because the helper pod must run on the same node.
         let Some(pod) = view
@@ -29,12 +48,6 @@ impl Pass<'_> {
         else {
             return self.wait_for(name);
         };
-        // The operator has restored its `initialize` stanzas in the meantime, so this pod may have
-        // them. Hide them again, and replace the pod.
-        if pod.ordinal == 0 && view.has_self_init.known() == Some(&true) {
-            let again = [Step::HideSelfInit, Step::replace(name)];
-            return store(self.repair.preceded_by(again));
-        }
         let is_blocked = !view.responds(name) && !self.repair.was_never_blocked(name);
         if is_blocked && pins::is_outdated(pod, view) {
             return store(self.repair.preceded_by([Step::replace(name)]));
@@ -95,7 +108,7 @@ impl Pass<'_> {
     pub(super) fn correct_image(self) -> Option<Decision> {
         let (repair, view) = (self.repair, self.view);
         let name = repair.completed().find_map(|step| match step {
-            Step::Unblock { pod } => {
+            Step::Unblock { pod } | Step::Renew { pod, .. } => {
                 pins::has_other_image(view.observed.pod(pod)?, self.set, view).then_some(pod)
             }
             _ => None,
@@ -106,7 +119,9 @@ impl Pass<'_> {
             return Some(Decision::Wait(why));
         }
         Some(store(match view.health(name) {
-            Some(health) if !health.initialized => repair.preceded_by(steps::rejoin(name)),
+            Some(health) if !health.initialized && repair.changes_files_of(name) => {
+                repair.preceded_by(steps::rejoin(name))
+            }
             _ => repair.preceded_by([Step::replace(name)]),
         }))
     }

@@ -6,6 +6,7 @@
 mod bootstrap;
 mod join;
 mod recover;
+mod renew;
 mod restore;
 mod start;
 mod stop;
@@ -23,7 +24,7 @@ use crate::{
         assessment::ProblemId,
         names::{ClusterRef, PodName, PodRef},
         next_step::NextStep,
-        repair::{Contents, FileOperation, Goal, Options, Repair, SealKey, Step},
+        repair::{Claim, Contents, FileOperation, Goal, Options, Repair, SealKey, Step},
         workload::{Pod, Workload},
     },
 };
@@ -43,6 +44,13 @@ pub(crate) enum Act {
     Files(PodName, FileOperation),
     Create(PodName),
     Delete(Vec<PodRef>),
+    /// Retains the volumes of these claims, and deletes the claims and the pods that use them.
+    Retire {
+        server: PodName,
+        claims: Vec<Claim>,
+        pod: Option<PodRef>,
+        is_node_off: bool,
+    },
     RemovePeer {
         id: String,
     },
@@ -226,6 +234,16 @@ struct Pass<'a> {
 
 impl<'a> Pass<'a> {
     fn step(self, step: &Step) -> Decision {
+        // A helper on a lost node would not start, and would hold the claim.
+        if let Some(node) = step
+            .changes_files_of()
+            .and_then(|pod| self.view.lost_node(pod))
+        {
+            let cancel = Goal::Cancel
+                .command(self.cluster, "")
+                .arg("--skip-unreachable");
+            return self.halt_if_lasting(Refusal::new(format!("node {node} is not Ready, so baoctl cannot change the volume there")).run("If the node cannot return, end this repair. `baoctl status` then prints one that uses a new volume", cancel));
+        }
         match step {
             Step::HideSelfInit => Decision::Finish(Act::HideSelfInit),
             Step::ShowSelfInit => Decision::Finish(Act::ShowSelfInit),
@@ -256,6 +274,7 @@ impl<'a> Pass<'a> {
             Step::Revive { pods } => self.revive(pods),
             Step::Reload { pod, restart } => self.reload(pod, *restart),
             Step::Start { pods } => self.start(pods),
+            Step::Renew { pod, claims } => self.renew(pod, claims),
             Step::Compare => self.compare(),
         }
     }

@@ -19,7 +19,10 @@ impl Pass<'_> {
     fn may_disturb(self, pod: &PodName) -> Option<Decision> {
         let (repair, view) = (self.repair, self.view);
         let is_ahead = |is_it: fn(&Step) -> bool| repair.remaining().any(is_it);
-        if is_ahead(|it| matches!(it, Step::RemovePeer { .. } | Step::Compare)) {
+        let is_member = matches!(repair.goal, Goal::Member { .. });
+        if is_ahead(|it| matches!(it, Step::RemovePeer { .. } | Step::Compare))
+            || is_member && is_ahead(|it| matches!(it, Step::Renew { .. }))
+        {
             return plan::may_remove(pod, view).err().map(Decision::Wait);
         }
         match &repair.goal {
@@ -44,7 +47,7 @@ impl Pass<'_> {
     }
 
     /// Like `may_disturb`, but also waits while the StatefulSet would not recreate a member's pod.
-    fn may_stop(self, pod: &PodName) -> Option<Decision> {
+    pub(super) fn may_stop(self, pod: &PodName) -> Option<Decision> {
         let lower = self.set.held_up_by(pod).map(|it| &it.pod.name);
         let is_member = matches!(self.repair.goal, Goal::Member { .. });
         let lower = lower.filter(|it| is_member && !self.view.foreign.contains(it));
@@ -52,19 +55,21 @@ impl Pass<'_> {
             .or_else(|| lower.map(|it| self.wait_for(it)))
     }
 
-    /// Waits while a blocked server other than `kept` may still run on its old data.
+    /// Waits while a server other than `kept` may still run on its old data.
     pub(super) fn others_stopped(self, kept: &PodName) -> Option<Decision> {
         let view = self.view;
-        let runs = |pod: &PodName| view.responds(pod) || view.is_unreached(pod);
-        let mut others = self
-            .set
-            .pod_names()
-            .filter(|pod| pod != kept && !self.repair.was_never_blocked(pod));
-        others.find(runs).map(|pod| {
-            Decision::Wait(format!(
-                "{pod} may still be running, although it was blocked"
-            ))
-        })
+        let runs = |pod: &PodName| {
+            if self.repair.was_never_blocked(pod) {
+                matches!(self.repair.goal, Goal::Quorum { .. })
+                    && (view.is_sealed(pod) || view.is_unsealed(pod) || view.is_unreached(pod))
+            } else {
+                view.responds(pod) || view.is_unreached(pod)
+            }
+        };
+        let mut others = self.set.pod_names().filter(|pod| pod != kept);
+        others
+            .find(runs)
+            .map(|pod| Decision::Wait(format!("{pod} may still be running on its old data")))
     }
 
     pub(super) fn set_aside(self, pod: &PodName) -> Decision {
@@ -148,7 +153,9 @@ impl Pass<'_> {
         });
         // Do not remove a server that has already rejoined. That can happen if its volume was new,
         // because the repair then did not block it from starting and joining.
-        let has_rejoined = self.view.is_unsealed(pod) && self.view.peer(pod).is_some();
+        let has_rejoined = self.view.is_unsealed(pod)
+            && self.view.peer(pod).is_some()
+            && !self.repair.remaining().any(|it| it.renews(pod));
         match peer.filter(|_| !has_rejoined) {
             Some(peer) => self.request(
                 Act::RemovePeer {

@@ -30,8 +30,9 @@ impl Pass<'_> {
         if let Some(volume) = volume.filter(|it| pins::is_replaced(it, self.view)) {
             return skip(&format!("claim {} was deleted or replaced", volume.claim));
         }
+        let is_lost = volume.is_some_and(|it| self.view.lost_node(&it.pod).is_some());
         let decision = match step {
-            Step::Unblock { pod } => files(pod, FileOperation::Unblock),
+            Step::Unblock { pod } if !is_lost => files(pod, FileOperation::Unblock),
             _ => self.step(step),
         };
         if !self.memory.options.skips_unreachable {
@@ -42,7 +43,7 @@ impl Pass<'_> {
         });
         match decision {
             _ if has_failed => skip("it failed"),
-            Decision::Fail(refusal) if volume.is_none() => skip(&refusal.message),
+            Decision::Fail(refusal) if volume.is_none() || is_lost => skip(&refusal.message),
             Decision::Wait(why) => self.after(Grace::Skip, why.clone(), || skip(&why)),
             decision => decision,
         }

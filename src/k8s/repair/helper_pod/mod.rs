@@ -25,6 +25,20 @@ pub(super) fn name(server: &PodName) -> String {
     format!("baoctl-{server}")
 }
 
+/// The script's name for an operation, and the content of `peers.json`.
+pub(super) fn arguments(operation: &FileOperation) -> (&'static str, &str) {
+    match operation {
+        FileOperation::ProbeNode => ("probe-node", ""),
+        FileOperation::Inspect => ("inspect", ""),
+        FileOperation::SetAside => ("set-aside", ""),
+        FileOperation::Discard => ("discard", ""),
+        FileOperation::Unblock => ("unblock", ""),
+        FileOperation::PutBack => ("put-back", ""),
+        FileOperation::Recover(peers) => ("recover", peers.as_str()),
+        FileOperation::Withdraw => ("withdraw", ""),
+    }
+}
+
 /// Builds the helper pod, which does nothing if it starts after `deadline`.
 /// `template` is the StatefulSet's pod spec. `server` is the spec of the
 /// server's pod, or also the template if that pod does not exist.
@@ -51,16 +65,7 @@ pub(super) fn manifest(
             .get_or_insert_with(|| level.to_owned());
     }
     let mounted = |list: Value| (*task.operation != FileOperation::ProbeNode).then_some(list);
-    let (operation, peers) = match task.operation {
-        FileOperation::ProbeNode => ("probe-node", ""),
-        FileOperation::Inspect => ("inspect", ""),
-        FileOperation::SetAside => ("set-aside", ""),
-        FileOperation::Discard => ("discard", ""),
-        FileOperation::Unblock => ("unblock", ""),
-        FileOperation::PutBack => ("put-back", ""),
-        FileOperation::Recover(peers) => ("recover", peers.as_str()),
-        FileOperation::Withdraw => ("withdraw", ""),
-    };
+    let (operation, peers) = arguments(task.operation);
     let path = format!("/volume/{}", task.volume.directory);
     let command = [
         "/bin/sh",

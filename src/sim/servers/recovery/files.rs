@@ -82,7 +82,30 @@ impl Servers {
     }
 
     pub(in crate::sim::servers) fn discard_files(&mut self, pod: &str) {
-        self.recovery.disks.remove(pod);
+        let files = self.recovery.disks.remove(pod).unwrap_or_default();
+        if let Some(at) = self.recovery.retained.iter().position(|it| it == pod) {
+            self.recovery.retained.remove(at);
+            let kept = files
+                .into_iter()
+                .map(|(path, it)| (format!("retained/{path}"), it));
+            let name = format!("volume {}", self.serial());
+            self.recovery.disks.insert(name, kept.collect());
+        } else {
+            self.recovery
+                .history
+                .push(Incident::Deleted(format!("the volume of {pod}")));
+        }
+    }
+
+    pub(in crate::sim) fn retain_volume(&mut self, pod: &str) {
+        self.recovery.retained.push(pod.to_owned());
+    }
+
+    /// Keeps the damage that a test starts from out of the checker's history.
+    pub(in crate::sim) fn forget_deletions(&mut self) {
+        self.recovery
+            .history
+            .retain(|it| !matches!(it, Incident::Deleted(_)));
     }
 
     pub(crate) fn is_blocked(&self, pod: &str) -> bool {

@@ -23,6 +23,8 @@ pub(super) struct Recovery {
     pub(super) is_enabled: bool,
     /// The files in each pod's Raft path.
     disks: BTreeMap<String, Files>,
+    /// The pods whose current volume outlives its claim.
+    retained: Vec<String>,
     /// The pods that the `retry_join` stanzas list.
     retry_join: Vec<String>,
     history: Vec<Incident>,

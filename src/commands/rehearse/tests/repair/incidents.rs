@@ -197,3 +197,21 @@ fn status_leads_from_withheld_pods_to_healthy_voters() {
     let commands: Vec<&str> = history.iter().map(|it| it.command[2].as_str()).collect();
     assert_eq!(commands, ["start", "member"]);
 }
+
+#[test]
+fn a_pod_on_a_dead_node_is_deleted_only_with_the_printed_statement() {
+    let (mut terminal, _) = case::begin("dead-node");
+    assert_eq!(
+        terminal.baoctl(&words(
+            "baoctl repair member prod -n vault prod-2 --accept-data-loss"
+        )),
+        Ok(())
+    );
+    assert_eq!(terminal.world.lock().repair.writes, [""; 0]);
+    let printed = terminal.history[0].steps[0]
+        .command
+        .clone()
+        .expect("a command");
+    assert_eq!(terminal.baoctl(&words(&printed.to_string())), Ok(()));
+    assert_eq!(terminal.world.lock().check_health(), Ok(()));
+}

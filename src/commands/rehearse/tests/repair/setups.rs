@@ -59,6 +59,19 @@ pub(super) const MAIN: &[Setup] = &[
     setup("member", MEMBER, PARALLEL),
     setup("quorum", QUORUM, damaged(PARALLEL, TWO_CORRUPT)),
     setup("restore", RESTORE, PARALLEL),
+    setup(
+        "new-volume",
+        "baoctl repair member prod -n vault prod-2 --new-volume",
+        PARALLEL,
+    ),
+    setup(
+        "dead-nodes",
+        "baoctl repair quorum prod -n vault --survivor prod-0 --lost prod-1,prod-2 --node-off node-1",
+        damaged(
+            ORDERED,
+            Damage::Changes(&[Change::DeadNode(1), Change::DeadNode(2)]),
+        ),
+    ),
     setup("reinitialize", REINITIALIZE, PARALLEL),
     setup(
         "new-release",
@@ -89,6 +102,11 @@ pub(super) const VARIANTS: &[Setup] = &[
                 Change::Deleted(2),
             ]),
         ),
+    ),
+    setup(
+        "dead-node",
+        "baoctl repair member prod -n vault prod-2 --node-off node-1",
+        damaged(SHAMIR, Damage::Changes(&[Change::DeadNode(2)])),
     ),
     setup("restore-shamir", RESTORE, SHAMIR),
     setup("restore-operator", RESTORE, OPERATOR),

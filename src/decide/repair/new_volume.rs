@@ -1,0 +1,122 @@
+//! When a replaced server gets a new volume, instead of an emptied one.
+
+use super::View;
+use crate::{
+    decide::run_choice::Refusal,
+    model::{
+        assessment::ProblemId,
+        command::Command,
+        fact::Fact,
+        names::PodName,
+        next_step::NextStep,
+        repair::{ClaimState, Goal, OldClaim, Request, Step, Volume},
+    },
+};
+
+/// Why the files cannot be set aside on this volume, if they cannot.
+pub(super) fn reason(volume: &Volume, request: &Request, view: &View) -> Option<&'static str> {
+    let mut claims = view.claims_of(&volume.pod).into_iter().flatten();
+    let state = claims.find(|it| it.name == volume.claim).map(|it| it.state);
+    Some(match (view.condition(&volume.pod), state) {
+        (Some(ProblemId::NodeLost), _) => "its node is lost",
+        (Some(ProblemId::VolumeUnavailable), _) => "its volume is unavailable",
+        (Some(ProblemId::VolumeFull), _) => "its volume is full",
+        (_, Some(ClaimState::Exclusive)) => "its claim is ReadWriteOncePod",
+        (_, Some(ClaimState::Deleting)) => "its claim is being deleted",
+        (_, Some(_)) if request.options.wants_new_volume => "--new-volume is set",
+        _ => return None,
+    })
+}
+
+/// The step that replaces every claim of a pod, and its warning. A remaining claim, such as that
+/// of an audit log, could tie the pod to the lost node.
+pub(super) fn step(volume: &Volume, why: &str, view: &View) -> Result<(Step, String), Refusal> {
+    let Volume { pod, claim, .. } = volume;
+    let claims = view.claims_of(pod).unwrap_or_default();
+    if claims.iter().all(|it| it.name != *claim) {
+        let obstacle = view
+            .own_claims
+            .get(pod)
+            .and_then(Fact::unknown)
+            .unwrap_or("it is not from the StatefulSet's volumeClaimTemplates");
+        return Err(Refusal::new(format!(
+            "{pod} needs a new volume because {why}, but baoctl cannot replace claim {claim}: {obstacle}"
+        )));
+    }
+    let names: Vec<&str> = claims.iter().map(|it| it.name.as_str()).collect();
+    let warning = format!(
+        "{pod} gets empty volumes of the template's size for {}, because {why}. The old volumes are retained, but cancelling does not attach them again",
+        names.join(", ")
+    );
+    let claims = claims
+        .iter()
+        .map(|it| OldClaim {
+            name: it.name.clone(),
+            uid: it.uid.clone(),
+            volume: it.volume.clone(),
+        })
+        .collect();
+    Ok((
+        Step::Renew {
+            pod: pod.clone(),
+            claims,
+        },
+        warning,
+    ))
+}
+
+/// Returns `command` with the statement that the lost nodes of these pods are off, if any is lost.
+pub(super) fn with_nodes_off(command: Command, pods: &[PodName], view: &View) -> Option<NextStep> {
+    let mut nodes: Vec<&str> = pods
+        .iter()
+        .filter_map(|it| view.lost_node(it))
+        .map(String::as_str)
+        .collect();
+    nodes.sort_unstable();
+    nodes.dedup();
+    (!nodes.is_empty()).then(|| {
+        NextStep::run(
+            format!(
+                "Only if you have powered off {} for good",
+                nodes.join(" and ")
+            ),
+            command.flag("--node-off", nodes.join(",")),
+        )
+    })
+}
+
+/// Refuses unless the user has stated that each lost node of the replaced servers is off.
+pub(super) fn check_nodes_off(goal: &Goal, view: &View) -> Result<(), Refusal> {
+    let pods = goal.replaced();
+    let unconfirmed = pods
+        .iter()
+        .find(|it| view.lost_node(it).is_some() && !view.is_node_off(it));
+    let Some((pod, cluster)) = unconfirmed.zip(view.observed.cluster.known()) else {
+        return Ok(());
+    };
+    Err(Refusal::new(format!(
+        "the node of {pod} is not Ready, but its server may still be running"
+    ))
+    .steps(with_nodes_off(
+        goal.command(&cluster.reference, ""),
+        pods,
+        view,
+    )))
+}
+
+impl Refusal {
+    /// Adds the command that avoids an unusable volume, if the repair does not need its data.
+    pub(crate) fn or_new_volume(self, volume: &Volume, request: &Request, view: &View) -> Self {
+        let cluster = view
+            .observed
+            .cluster
+            .known()
+            .filter(|_| request.goal.replaced().contains(&volume.pod));
+        self.steps(cluster.map(|it| {
+            NextStep::run(
+                "To use a new volume instead, and retain the old one",
+                request.command(&it.reference).arg("--new-volume"),
+            )
+        }))
+    }
+}
