@@ -10,7 +10,7 @@ use std::rc::Rc;
 use jiff::Timestamp;
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
-    core::v1::{ConfigMap, Pod},
+    core::v1::{ConfigMap, Pod, PodSpec},
 };
 use kube::ResourceExt;
 use serde::de::DeserializeOwned;
@@ -107,6 +107,24 @@ impl<C: Clock + 'static> Kube<C> {
         let (object, body) = (self.locked("configmap", &map), json!({ "data": data }));
         let write = self.write_locked::<Value>(&object, Patch::Merge, body, mode);
         write.await.map(drop)
+    }
+
+    /// The spec of a server's pod, which has the user that admission has assigned. If the pod is
+    /// missing, returns that of the first pod, which `OrderedReady` never withholds.
+    async fn admitted_spec(&self, task: &HelperTask<'_>) -> Result<Option<PodSpec>, PortError> {
+        if let Some(pod) = self
+            .core_object::<Pod>("pod", task.volume.pod.as_str())
+            .await?
+        {
+            return Ok(pod.spec);
+        }
+        let first = self
+            .core_object::<Pod>("pod", PodName::of(task.statefulset, 0).as_str())
+            .await?;
+        Ok(first.and_then(|it| it.spec).map(|spec| PodSpec {
+            node_name: None,
+            ..spec
+        }))
     }
 
     async fn helper_pod(&self, server: &PodName) -> Result<Option<Pod>, PortError> {
@@ -213,28 +231,54 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
     }
 
     async fn start_helper(&self, task: &HelperTask<'_>, mode: WriteMode) -> Result<(), PortError> {
-        let set = self.statefulset(task.statefulset, Pool::Voters, Freshness::Fresh);
-        let template = set.await?.and_then(|set| set.spec.clone()?.template.spec);
-        let missing = || PortError::NotFound(format!("statefulset {}", task.statefulset));
-        let template = template.ok_or_else(missing)?;
-        let server = self.core_object::<Pod>("pod", task.volume.pod.as_str());
-        let server = server.await?.and_then(|pod| pod.spec);
-        let server = server.as_ref().unwrap_or(&template);
+        let set = self.voters_object(task.statefulset).await?;
+        let template = set
+            .spec
+            .clone()
+            .and_then(|it| it.template.spec)
+            .unwrap_or_default();
+        let server = self.admitted_spec(task).await?;
+        let manifest = |now: Timestamp| {
+            helper_pod::manifest(
+                task,
+                server.as_ref().unwrap_or(&template),
+                &template,
+                now.saturating_add(HELPER_START).unwrap_or(now),
+            )
+        };
         let what = format!("pod {}", helper_pod::name(&task.volume.pod));
         let path = format!("/api/v1/namespaces/{}/pods", self.reference.namespace);
-        let create = async |now: Timestamp, mode| {
-            let deadline = now.saturating_add(HELPER_START).unwrap_or(now);
-            let body = helper_pod::manifest(task, server, &template, deadline);
-            wire::create::<Pod>(&self.own, &what, &path, &body, mode).await
+        let create = async |body: &Value, mode| {
+            wire::create::<Pod>(&self.own, &what, &path, body, mode).await
         };
-        // The dry run returns the API server's time, which is closer to the node's than ours.
-        let now = self.clock.wall();
-        let created = create(now, WriteMode::DryRun)
-            .await?
-            .metadata
-            .creation_timestamp;
+        let set_user = |body: &mut Value| {
+            let user = &mut body["spec"]["securityContext"]["runAsUser"];
+            if user.is_null() {
+                *user = json!(helper_pod::DEFAULT_USER);
+            }
+        };
+        let mut body = manifest(self.clock.wall());
+        let admitted = match create(&body, WriteMode::DryRun).await {
+            // A pod without requests fits on a full node, but a policy can require them, or a user.
+            Err(error) if !error.is_transient() => {
+                body["spec"]["containers"][0]["resources"]["requests"] =
+                    json!({ "cpu": "10m", "memory": "32Mi" });
+                set_user(&mut body);
+                create(&body, WriteMode::DryRun).await?
+            }
+            result => result?,
+        };
         if mode == WriteMode::Real {
-            create(created.map_or(now, |it| it.0), mode).await?;
+            // OpenShift assigns a user from the namespace's range.
+            if json!(admitted.spec)["containers"][0]["securityContext"]["runAsUser"].is_null() {
+                set_user(&mut body);
+            }
+            // The API server's time is closer to the node's than ours.
+            if let Some(now) = admitted.metadata.creation_timestamp {
+                body["spec"]["containers"][0]["command"] =
+                    manifest(now.0)["spec"]["containers"][0]["command"].take();
+            }
+            create(&body, mode).await?;
         }
         Ok(())
     }

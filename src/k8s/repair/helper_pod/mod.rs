@@ -16,7 +16,7 @@ pub(super) const LABEL: &str = "baoctl.openbao.org/helper";
 const HELPER: &str = "helper";
 /// The helper's UID if the server has no non-root `runAsUser`. This is the UID of the official
 /// image's user, which the image itself specifies only by name.
-const DEFAULT_USER: i64 = 100;
+pub(super) const DEFAULT_USER: i64 = 100;
 
 /// Returns the name of a server's helper pod. The name is fixed, so if a killed baoctl process left
 /// a helper behind, that helper must be deleted before a new one can be created. This keeps the old
@@ -41,7 +41,7 @@ pub(super) fn arguments(operation: &FileOperation) -> (&'static str, &str) {
 
 /// Builds the helper pod, which does nothing if it starts after `deadline`.
 /// `template` is the StatefulSet's pod spec. `server` is the spec of the
-/// server's pod, or also the template if that pod does not exist.
+/// server's pod. If that does not exist, it is another server's without a node, or else the template.
 pub(super) fn manifest(
     task: &HelperTask<'_>,
     server: &PodSpec,
@@ -66,6 +66,23 @@ pub(super) fn manifest(
     }
     let mounted = |list: Value| (*task.operation != FileOperation::ProbeNode).then_some(list);
     let (operation, peers) = arguments(task.operation);
+    // Only pods on one node can share a ReadWriteOnce volume. Unlike `nodeName`, an affinity lets the
+    // scheduler make room.
+    let affinity = server.node_name.as_ref().map(|node| {
+ let term = json!({ "matchFields": [{ "key": "metadata.name", "operator": "In", "values": [node] }] });
+ json!({ "nodeAffinity": { "requiredDuringSchedulingIgnoredDuringExecution": { "nodeSelectorTerms": [term] } } })
+});
+    // The node may have been cordoned since the server was scheduled.
+    let cordon = affinity
+        .as_ref()
+        .map(|_| json!({ "operator": "Exists", "effect": "NoSchedule" }));
+    let tolerations: Vec<Value> = server
+        .tolerations
+        .iter()
+        .flatten()
+        .map(|it| json!(it))
+        .chain(cordon)
+        .collect();
     let path = format!("/volume/{}", task.volume.directory);
     let command = [
         "/bin/sh",
@@ -88,18 +105,17 @@ pub(super) fn manifest(
         },
         "spec": {
             "restartPolicy": "Never",
-            // Run on the server's node, because only pods on one node can share a ReadWriteOnce
-            // volume.
-            "nodeName": server.node_name,
-            "nodeSelector": template.node_selector,
-            "tolerations": server.tolerations,
+            "affinity": affinity,
+            "nodeSelector": server.node_selector,
+            "tolerations": tolerations,
+            "priorityClassName": server.priority_class_name,
             "imagePullSecrets": template.image_pull_secrets,
             "serviceAccountName": server.service_account_name,
             "automountServiceAccountToken": false,
             "enableServiceLinks": false,
             "securityContext": {
                 "runAsNonRoot": true,
-                "runAsUser": user.filter(|id| *id != 0).unwrap_or(DEFAULT_USER),
+                "runAsUser": user.filter(|id| *id != 0),
                 "runAsGroup": own.run_as_group.or(shared.run_as_group),
                 "fsGroup": shared.fs_group,
                 "fsGroupChangePolicy": "OnRootMismatch",
@@ -116,7 +132,7 @@ pub(super) fn manifest(
                 "command": command.map(|word| word.replace('$', "$$")),
                 "terminationMessagePolicy": "FallbackToLogsOnError",
                 "resources": {
-                    "requests": { "cpu": "10m", "memory": "32Mi" },
+                    "requests": { "cpu": "0", "memory": "0" },
                     "limits": { "cpu": "500m", "memory": "128Mi" },
                 },
                 "securityContext": {
