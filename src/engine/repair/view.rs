@@ -52,8 +52,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             cluster.run = self.run.borrow().clone();
         }
         let mut evidence = Box::pin(gather_evidence(ports, &all)).await;
-        evidence.claims = Box::pin(gather_claims(self.kube, self.clock, &all, |_| {
-            repair.is_none()
+        evidence.claims = Box::pin(gather_claims(self.kube, self.clock, &all, |pod| {
+            repair.is_none_or(|it| it.remaining().any(|step| step.renews(pod)))
         }))
         .await;
         let whole = assess(&all, &evidence);
