@@ -1,6 +1,6 @@
 //! `baoctl repair` and `baoctl restore`.
 
-use std::{fs::File, io, path::Path};
+use std::{cell::RefCell, fs::File, io, path::Path};
 
 use super::{
     connect::{
@@ -196,14 +196,27 @@ pub(super) async fn execute<T: RepairTransport, C: Clock + Clone + 'static>(
         request: &request,
         arguments,
         process,
+        missing_flags: RefCell::default(),
     };
-    let work = Box::pin(invocation.execute(goal.is_some()));
-    let Ending {
-        mut result,
-        report,
-        shows_plan,
-    } = session.leaving_no_token(work).await?;
+    let work = Box::pin(async {
+        let mut ending = invocation.execute(goal.is_some()).await?;
+        let is_token_erased = Box::pin(invocation.replace_erased_token(&mut ending.result)).await;
+        Ok::<_, Error>((ending, is_token_erased))
+    });
+    let (
+        Ending {
+            mut result,
+            report,
+            shows_plan,
+        },
+        is_token_erased,
+    ) = session.leaving_no_token(work).await?;
     drop(invocation);
+    let flags = if is_token_erased {
+        flags.clone().without_token()
+    } else {
+        flags.clone()
+    };
     result.cluster = Some(session.cluster.reference.clone());
     // Report the restored snapshot only on success. A failure report would present this field as a
     // snapshot that baoctl had saved.
@@ -253,6 +266,8 @@ struct Invocation<'a, T, C> {
     request: &'a Request,
     arguments: &'a RepairArgs,
     process: Process<'a>,
+    /// The flags that this command lacked, and that the suggested repairs therefore get.
+    missing_flags: RefCell<Vec<&'static str>>,
 }
 
 struct Ending {
@@ -334,7 +349,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
                     result.advise(self.steps(steps));
                     (result, Some(repair))
                 }
-                Err(failure) => Box::pin(self.halted(failure, &view)).await,
+                Err(failure) => Box::pin(self.halted(failure)).await,
             };
         warnings.extend(self.engine.take_warnings());
         result.run = record.as_ref().map(|it| it.id.clone());
@@ -345,6 +360,38 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             report: report(record.as_ref(), &view),
             shows_plan: false,
         })
+    }
+
+    /// If the restored data does not have the user's token, makes the way back independent of it.
+    async fn replace_erased_token(&self, result: &mut UpgradeResult) -> bool {
+        let has_restored = self.request.snapshot.is_some()
+            && self.needs_token()
+            && result.error.is_none()
+            && !self.arguments.dry_run;
+        if !has_restored
+            || self
+                .engine
+                .view(None)
+                .await
+                .observed
+                .membership
+                .known()
+                .is_some()
+        {
+            return false;
+        }
+        let mut steps = vec![NextStep::note(
+            "Your token does not work with the restored data. Log in again, or use a token that is older than the snapshot",
+        )];
+        steps.extend(result.next_steps.drain(..).map(|step| NextStep {
+            command: step.command.map(|it| {
+                let is_restore = it.args.first().is_some_and(|it| it == "restore");
+                it.args(is_restore.then_some("--reinitialize"))
+            }),
+            ..step
+        }));
+        result.advise(steps);
+        true
     }
 
     fn file(&self) -> &str {
@@ -380,7 +427,12 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         let lacks = |flag: &str| is_own && given.iter().all(|it| it != flag);
         let nodes =
             Some(options.nodes_off.join(",")).filter(|it| !it.is_empty() && lacks("--node-off"));
-        command
+        let missing = self.missing_flags.borrow();
+        missing
+            .iter()
+            .copied()
+            .filter(|_| is_repair)
+            .fold(command, Command::words)
             .optional("--node-off", nodes)
             .optional(
                 "--helper-image",
@@ -410,15 +462,17 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
 
     /// The ending of a command whose plan was refused.
     async fn refused(&self, failure: Failure, view: &View, has_goal: bool) -> Ending {
+        self.missing_flags
+            .replace(self.find_missing_flags(view).await);
         let goal = &self.request.goal;
         let stored = self.engine.unfinished().await;
         let stored = stored.filter(|it| has_goal && (*goal == Goal::Cancel || continues(it, goal)));
         let result = match &stored {
-            Some(_) if *goal != Goal::Cancel => Box::pin(self.halted(failure, view)).await.0,
+            Some(_) if *goal != Goal::Cancel => Box::pin(self.halted(failure)).await.0,
             _ => {
                 let mut result = failed(
                     &self
-                        .error(failure, view)
+                        .error(failure, has_goal)
                         .hint("This command changed nothing"),
                 );
                 result.advise(stored.iter().flat_map(|it| self.steps_to_end(it)).collect());
@@ -482,10 +536,69 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         )))
     }
 
-    /// Converts a failure of the repair engine to an error with hints.
-    fn error(&self, failure: Failure, view: &View) -> Error {
-        let error = match failure {
-            Failure::Refused(refusal) => Error::from(Refusal { next_steps: self.steps(refusal.next_steps), ..refusal }),
+    async fn find_missing_flags(&self, view: &View) -> Vec<&'static str> {
+        let (session, lock) = (self.session, &self.arguments.lock);
+        let mut flags = Vec::new();
+        if view.leader().is_some() && self.needs_token() {
+            flags.extend(session.missing_flags.iter().copied());
+            flags.extend(
+                session
+                    .nodes
+                    .has_refused_root_token()
+                    .then_some("--allow-root-token"),
+            );
+        }
+        if session.cluster.chart.is_none()
+            && lock.as_operator.is_none()
+            && !lock.maintenance_override
+            && matches!(
+                self.engine.check_deletion(view).await,
+                Err(PortError::Denied { .. })
+            )
+        {
+            flags.push("--as-operator");
+        }
+        flags
+    }
+
+    /// Converts a failure to an error. If flags were missing, one of its commands has all of them.
+    fn error(&self, failure: Failure, has_goal: bool) -> Error {
+        let error = self.explained(failure);
+        let missing = self.missing_flags.borrow().join(" ");
+        let own = self
+            .request
+            .goal
+            .command(&self.session.cluster.reference, self.file());
+        let is_repeated = error
+            .body()
+            .next_steps
+            .iter()
+            .filter_map(|it| it.command.as_ref())
+            .any(|it| it.args.starts_with(&own.args));
+        if missing.is_empty() || !has_goal || is_repeated {
+            return error;
+        }
+        error.run(
+            format!("To repeat this command with {missing}"),
+            self.repeated()
+                .args(self.arguments.dry_run.then_some("--dry-run")),
+        )
+    }
+
+    fn explained(&self, failure: Failure) -> Error {
+        match failure {
+Failure::Both(both) => {
+let (first, second) = (self.explained(both.0), self.explained(both.1).body());
+let known = first.body().next_steps;
+let reason = NextStep::note(format!("Also, {}", second.message));
+first.steps([reason].into_iter().chain(second.next_steps).filter(|it| !known.contains(it)))
+}
+// A policy would not help a token that is not sent.
+Failure::Login(failure) => match *failure {
+Failure::Port(error) if self.session.nodes.has_refused_root_token() || !self.session.missing_flags.is_empty() => Error::from(error),
+failure => self.explained(failure).steps(self.without_login()),
+},
+Failure::Refused(refusal) => Error::from(Refusal { next_steps: self.steps(refusal.next_steps), ..refusal }),
             Failure::Port(error @ PortError::Denied { .. }) if self.session.cluster.chart.is_none() => {
                 Error::from(error).hint("If this is the operator's admission lock, pass --as-operator or --maintenance-override")
             }
@@ -498,26 +611,17 @@ let rbac = Command::baoctl("rbac", &self.session.cluster.reference).flag("--for"
             Failure::Lease(halt) if halt.reason == HaltReason::LeaseLost => Error::new(ExitCode::Locked, halt.message),
             Failure::Lease(halt) => Error::new(ExitCode::Unreachable, halt.message),
             Failure::Stopped(why) => Error::new(why.exit_code(), why.text()),
-        };
-        let again = self
-            .repeated()
-            .args(self.arguments.dry_run.then_some("--dry-run"));
-        let missing = &self.session.missing_flags;
-        if view.leader().is_none() || !self.needs_token() {
-            error
-        } else if self.session.nodes.has_refused_root_token() {
-            error.run(
-                "To use the root token for this repair",
-                again.arg("--allow-root-token"),
+}
+    }
+
+    /// The restore for an operator cluster, which may have no credential that can upload a snapshot.
+    fn without_login(&self) -> Option<NextStep> {
+        (self.session.cluster.chart.is_none() && self.request.snapshot.is_some()).then(|| {
+            NextStep::run(
+                "To restore without a token, with an outage, and keep the old files",
+                self.repeated().arg("--reinitialize"),
             )
-        } else if missing.is_empty() {
-            error
-        } else {
-            error.run(
-                "To use a token",
-                missing.iter().copied().fold(again, Command::words),
-            )
-        }
+        })
     }
 
     const fn needs_token(&self) -> bool {
@@ -531,9 +635,9 @@ let rbac = Command::baoctl("rbac", &self.session.cluster.reference).flag("--for"
         )
     }
 
-    async fn halted(&self, failure: Failure, before: &View) -> (UpgradeResult, Option<Repair>) {
+    async fn halted(&self, failure: Failure) -> (UpgradeResult, Option<Repair>) {
         let keeps_code = matches!(failure, Failure::Lease(_) | Failure::Stopped(_));
-        let error = self.error(failure, before);
+        let error = self.error(failure, true);
         let Some(repair) = self.engine.unfinished().await else {
             return (failed(&error.hint("The cluster's data is unchanged")), None);
         };

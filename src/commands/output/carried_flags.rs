@@ -129,6 +129,11 @@ impl CarriedFlags {
         .with_version_data(change.supplement.version_data.file.as_deref())
     }
 
+    pub(crate) fn without_token(mut self) -> Self {
+        self.access.retain(|flag| flag[0] != "--token-file");
+        self
+    }
+
     /// Adds `--version-data`, if a file was given.
     pub(crate) fn with_version_data(mut self, file: Option<&Path>) -> Self {
         self.version_data = Vec::from_iter(file.map(|it| flag("--version-data", it.display())));

@@ -168,7 +168,7 @@ pub(super) fn take_no_side(assessment: &mut Assessment, observed: &Observation) 
     for problem in &mut assessment.problems {
         match problem.id {
             ProblemId::NoLeader => {
-                problem.next_steps = vec![NextStep::note("First decide which cluster to keep")]
+                problem.next_steps = vec![NextStep::note("First decide which cluster to keep")];
             }
             ProblemId::SeveralClusters => {
                 problem.pods.clone_from(&pods);

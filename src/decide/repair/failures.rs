@@ -11,6 +11,18 @@ use crate::{
 };
 
 impl Refusal {
+    /// Adds another reason, and those of its next steps that are new.
+    pub(super) fn and(self, other: Self) -> Self {
+        let reason = (other.message != self.message)
+            .then(|| NextStep::note(format!("Also, {}", other.message)));
+        let steps: Vec<NextStep> = reason
+            .into_iter()
+            .chain(other.next_steps)
+            .filter(|it| !self.next_steps.contains(it))
+            .collect();
+        self.steps(steps)
+    }
+
     pub(crate) fn unfinished(repair: &Repair, cluster: &ClusterRef) -> Self {
         let why = format!(
             "the {} that {} started is unfinished",

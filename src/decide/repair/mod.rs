@@ -26,7 +26,7 @@ pub(crate) use self::{
     checks::{check_claim, check_token, token_paths},
     limits::{check_room, check_upload},
     next::{Act, Attempt, Decision, Memory, next},
-    plan::{Plan, kept_cluster, plan},
+    plan::{Plan, Proposal, kept_cluster, propose},
     resume::continues,
     survivor::{check_standstill, survivor_choice},
     temporary::containment,

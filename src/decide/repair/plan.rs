@@ -37,6 +37,26 @@ pub(crate) struct Plan {
     pub(crate) warnings: Vec<String>,
 }
 
+/// A plan, and the reasons why it may not start. They are collected, so that the user can remove
+/// all of them before the next attempt.
+pub(crate) struct Proposal {
+    plan: Plan,
+    obstacles: Vec<Refusal>,
+}
+
+impl Proposal {
+    pub(crate) const fn repair(&mut self) -> &mut Repair {
+        &mut self.plan.repair
+    }
+
+    pub(crate) fn accepted(self) -> Result<Plan, Refusal> {
+        self.obstacles
+            .into_iter()
+            .reduce(Refusal::and)
+            .map_or(Ok(self.plan), Err)
+    }
+}
+
 /// Returns the ID of the OpenBao cluster whose data a new repair keeps. This matters when the
 /// servers report different cluster IDs. Returns `None` for a restore or a cancellation, or if the
 /// ID cannot be determined.
@@ -61,12 +81,12 @@ pub(crate) fn kept_cluster(
 
 /// Plans a new repair, or continues or cancels the `stored` one. `cluster_id` is the result of
 /// [`kept_cluster`].
-pub(crate) fn plan(
+pub(crate) fn propose(
     request: &Request,
     stored: Option<&Repair>,
     cluster_id: Option<String>,
     view: &View,
-) -> Result<Plan, Refusal> {
+) -> Result<Proposal, Refusal> {
     let observed = &view.observed;
     let unknown = |why: Option<&str>| {
         Refusal::new(format!(
@@ -86,7 +106,11 @@ pub(crate) fn plan(
         Some(stored)
             if request.goal == Goal::Cancel || resume::continues(stored, &request.goal) =>
         {
-            return resume::resumption(request, stored, cluster, set, view);
+            let plan = resume::resumption(request, stored, cluster, set, view)?;
+            return Ok(Proposal {
+                plan,
+                obstacles: Vec::new(),
+            });
         }
         Some(stored) => return Err(Refusal::unfinished(stored, &cluster.reference)),
         None => checks::cluster(cluster, view)?,
@@ -98,25 +122,15 @@ pub(crate) fn plan(
         set,
         volumes: Vec::new(),
         warnings: Vec::new(),
+        obstacles: Vec::new(),
     };
-    let mut steps = match &request.goal {
-        Goal::Member { pod } => draft.member(pod, cluster_id.is_some())?,
-        Goal::Restore {
-            method: Method::Running,
-            ..
-        } => draft.restore()?,
-        Goal::Restore {
-            method: Method::Reinitialize,
-            ..
-        } => draft.reinitialize()?,
-        Goal::Quorum { survivor, lost } => draft.quorum(survivor, lost)?,
-        Goal::Start => draft.start()?,
-        Goal::Cancel => {
-            return Err(Refusal::new(
-                "this cluster has no unfinished repair or restore",
-            ));
-        }
-    };
+    let steps = draft.steps(cluster_id.is_some());
+    let mut steps = steps.map_err(|last| {
+        draft
+            .obstacles
+            .drain(..)
+            .rfold(last, |rest, it| it.and(rest))
+    })?;
     let first = PodName::of(&set.name, 0);
     let empties_first = steps
         .iter()
@@ -157,11 +171,14 @@ pub(crate) fn plan(
         later_backups: Vec::new(),
         stale: Vec::new(),
     };
-    pins::node_ids(&repair, view)?;
+    draft.obstacles.extend(pins::node_ids(&repair, view).err());
     draft.warnings.extend(consequences(&repair, view));
-    Ok(Plan {
-        repair,
-        warnings: draft.warnings,
+    Ok(Proposal {
+        plan: Plan {
+            repair,
+            warnings: draft.warnings,
+        },
+        obstacles: draft.obstacles,
     })
 }
 
@@ -171,10 +188,35 @@ struct Draft<'a> {
     cluster: &'a Cluster,
     set: &'a Workload,
     volumes: Vec<Volume>,
+    obstacles: Vec<Refusal>,
     warnings: Vec<String>,
 }
 
 impl<'a> Draft<'a> {
+    fn steps(&mut self, is_original_known: bool) -> Result<Vec<Step>, Refusal> {
+        match &self.request.goal {
+            Goal::Member { pod } => self.member(pod, is_original_known),
+            Goal::Restore {
+                method: Method::Running,
+                ..
+            } => self.restore(),
+            Goal::Restore {
+                method: Method::Reinitialize,
+                ..
+            } => self.reinitialize(),
+            Goal::Quorum { survivor, lost } => self.quorum(survivor, lost),
+            Goal::Start => self.start(),
+            Goal::Cancel => Err(Refusal::new(
+                "this cluster has no unfinished repair or restore",
+            )),
+        }
+    }
+
+    /// Notes a failed check that the rest of the plan does not depend on.
+    fn check(&mut self, result: Result<(), Refusal>) {
+        self.obstacles.extend(result.err());
+    }
+
     fn known(&self, pod: &PodName) -> Result<(), Refusal> {
         let voters: Vec<PodName> = self.set.pod_names().collect();
         if voters.contains(pod) {
@@ -195,19 +237,20 @@ impl<'a> Draft<'a> {
 
     /// Refuses the repair because it risks losing data. With `--accept-data-loss`, only adds a
     /// warning.
-    fn risk(&mut self, why: String, remedy: Option<String>) -> Result<(), Refusal> {
+    fn risk(&mut self, why: String, remedy: Option<String>) {
         if self.request.options.accepts_data_loss {
             self.warnings.push(why);
-            return Ok(());
+            return;
         }
         let refusal = remedy.into_iter().fold(Refusal::new(why), Refusal::hint);
-        Err(refusal.hint(ACCEPT))
+        self.obstacles.push(refusal.hint(ACCEPT));
     }
 
     /// Adds this pod's volume to the plan, and checks that its server may safely start empty.
     fn empties(&mut self, pod: &PodName) -> Result<(), Refusal> {
         self.volumes.push(checks::volume(pod, self.view)?);
-        checks::starts_empty(pod, self.view, self.request)
+        self.check(checks::starts_empty(pod, self.view, self.request));
+        Ok(())
     }
 
     /// Like `empties`, and returns the step that takes the old data from a replaced member.
@@ -265,7 +308,7 @@ impl<'a> Draft<'a> {
                 why,
                 view.is_sealed(pod)
                     .then(|| format!("Unseal {pod}, so that baoctl can compare its Raft index")),
-            )?;
+            );
         }
         if let Some(lower) = self
             .set
@@ -277,12 +320,12 @@ impl<'a> Draft<'a> {
                 format!("the StatefulSet would not recreate {pod} while {lower} is not Ready");
             return Err(self.status(why).hint(format!("Repair {lower} first")));
         }
-        checks::rejoins(pod, leader, self.set, view)?;
+        self.check(checks::rejoins(pod, leader, self.set, view));
         // An unfinished upgrade has checked its own change of the seal.
         if view.observed.recorded_run().is_none() {
-            checks::keeps_seal(&leader.pod.name, view)?;
+            self.check(checks::keeps_seal(&leader.pod.name, view));
         }
-        new_volume::check_nodes_off(&self.request.goal, view)?;
+        self.check(new_volume::check_nodes_off(&self.request.goal, view));
         let name = || pod.clone();
         // Nothing blocks a server on a new volume, so it must have left Raft before it starts.
         if let renew @ Step::Renew { .. } = self.clears(pod)? {
@@ -313,13 +356,13 @@ impl<'a> Draft<'a> {
             return Err(self.status("the StatefulSet withholds no pod that has a claim".to_owned()));
         }
         for pod in &pods {
-            checks::gets_template(pod, set)?;
+            self.check(checks::gets_template(pod, set));
             for other in set
                 .pods
                 .iter()
                 .filter(|it| view.is_unsealed(&it.pod.name) || view.is_sealed(&it.pod.name))
             {
-                checks::rejoins(pod, other, set, view)?;
+                self.check(checks::rejoins(pod, other, set, view));
             }
         }
         let image = set.image.as_deref().unwrap_or_default();
@@ -341,8 +384,13 @@ impl<'a> Draft<'a> {
             return Err(self.status(format!("the operator's upgrade to {version} is unfinished")));
         }
         for pod in pods {
-            checks::snapshot_fits(pod, self.set, &snapshot.contents, self.view)?;
-            checks::keeps_address(pod, self.view)?;
+            self.check(checks::snapshot_fits(
+                pod,
+                self.set,
+                &snapshot.contents,
+                self.view,
+            ));
+            self.check(checks::keeps_address(pod, self.view));
             if matches!(
                 self.request.goal,
                 Goal::Restore {
@@ -351,7 +399,7 @@ impl<'a> Draft<'a> {
                 }
             ) && self.view.is_unsealed(pod)
             {
-                checks::keeps_seal(pod, self.view).map_err(|it| it.hint("To restore a snapshot that needs the new settings, pass --different-seal-key"))?;
+                self.check(checks::keeps_seal(pod, self.view).map_err(|it| it.hint("To restore a snapshot that needs the new settings, pass --different-seal-key")));
             }
         }
         let next = checks::next_version(self.set, self.view);
@@ -374,8 +422,10 @@ impl<'a> Draft<'a> {
                 format!("{why}. To return to {stored}, restore into a new cluster as docs/snapshots.md describes. Do not lower this cluster's version, because no server could lead")
             });
         }
-        self.warnings
-            .extend(limits::check_liveness(self.request, self.view)?);
+        match limits::check_liveness(self.request, self.view) {
+            Ok(warning) => self.warnings.extend(warning),
+            Err(refusal) => self.obstacles.push(refusal),
+        }
         Ok(())
     }
 
@@ -390,10 +440,14 @@ impl<'a> Draft<'a> {
         })?;
         for pod in &pods {
             self.volumes.push(checks::volume(pod, view)?);
-            checks::keeps_image(pod, leader, self.set).map_err(|it| match self.cluster.chart {
-                Some(_) => it.hint("To return to an older version, pass --reinitialize instead"),
-                None => it,
-            })?;
+            self.check(checks::keeps_image(pod, leader, self.set).map_err(|it| {
+                match self.cluster.chart {
+                    Some(_) => {
+                        it.hint("To return to an older version, pass --reinitialize instead")
+                    }
+                    None => it,
+                }
+            }));
         }
         self.restores(&pods)?;
         Ok(upload_steps(&leader.pod.name, view))
@@ -419,7 +473,7 @@ impl<'a> Draft<'a> {
             self.warnings
                 .push("The unfinished upgrade is discarded".to_owned());
         }
-        checks::no_read_replicas(view)?;
+        self.check(checks::no_read_replicas(view));
         if let Some(node) = pods.iter().find_map(|pod| view.lost_node(pod)) {
             return Err(self
                 .status(format!(
@@ -488,15 +542,15 @@ impl<'a> Draft<'a> {
             return Err(Refusal::usage(why));
         }
         let survivor = self.survivor(name)?;
-        checks::no_read_replicas(view)?;
-        new_volume::check_nodes_off(&self.request.goal, view)?;
-        self.compare(name, &others)?;
+        self.check(checks::no_read_replicas(view));
+        self.check(new_volume::check_nodes_off(&self.request.goal, view));
+        self.compare(name, &others);
         self.may_lead(survivor)?;
         self.volumes.push(checks::volume(name, view)?);
-        checks::keeps_seal(name, view)?;
+        self.check(checks::keeps_seal(name, view));
         let (mut blocked, mut renewals) = (Vec::new(), Vec::new());
         for pod in &others {
-            checks::rejoins(pod, survivor, self.set, view)?;
+            self.check(checks::rejoins(pod, survivor, self.set, view));
             match self.clears(pod)? {
                 Step::SetAside { pod } => blocked.push(pod),
                 step => renewals.push(step),
@@ -562,14 +616,14 @@ impl<'a> Draft<'a> {
                 format!("{name} runs {version}, and once it leads, the cluster cannot return to {oldest}"),
                 Some(format!("To keep that possibility, name a survivor that runs {oldest}")),
             ),
-            _ => Ok(()),
-        }
+            _ => {} }
+        Ok(())
     }
 
     /// Refuses the recovery if the survivor may lack data that another server has, or if enough
     /// voters are unsealed to elect a leader normally. With `--accept-data-loss`, only adds
     /// warnings.
-    fn compare(&mut self, survivor: &PodName, lost: &[PodName]) -> Result<(), Refusal> {
+    fn compare(&mut self, survivor: &PodName, lost: &[PodName]) {
         let view = self.view;
         let own = view.health(survivor).and_then(|it| it.cluster_id.as_ref());
         let is_only_cluster = view.foreign.is_empty() && view.observed.recorded_run().is_none();
@@ -577,10 +631,10 @@ impl<'a> Draft<'a> {
             self.risk(
                 format!("{survivor} is not known to have the data of the original cluster"),
                 None,
-            )?;
+            );
         }
         for Loss { why, remedy, .. } in loss::by_choosing(survivor, lost, view) {
-            self.risk(why, remedy)?;
+            self.risk(why, remedy);
         }
         for pod in lost.iter().filter(|pod| view.health(pod).is_none()) {
             self.warnings
@@ -589,7 +643,6 @@ impl<'a> Draft<'a> {
                     None => format!("{pod} may hold writes that {survivor} lacks"),
                 });
         }
-        Ok(())
     }
 }
 

@@ -40,6 +40,15 @@ struct Case {
     request: Request,
 }
 
+fn plan(
+    request: &Request,
+    stored: Option<&Repair>,
+    id: Option<String>,
+    view: &View,
+) -> Result<Plan, Refusal> {
+    propose(request, stored, id, view)?.accepted()
+}
+
 fn pod(ordinal: u32) -> PodName {
     PodName::of("prod", ordinal)
 }

@@ -7,8 +7,8 @@ use crate::{
     decide::repair::{Act, Decision, Memory, View, after_withdrawal, next},
     engine::{Kube, lease::Ownership},
     model::{
-        names::PodName,
-        repair::{Event, FileOperation, Goal, Repair, SealKey},
+        names::{PodName, PodRef},
+        repair::{Claim, Event, FileOperation, Goal, Repair, SealKey},
         workload::Pod,
     },
     ports::{
@@ -89,21 +89,8 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                     pod,
                     is_node_off,
                 } => {
-                    for claim in claims {
-                        self.api(kube.retire_claim(claim, WriteMode::Real)).await?;
-                    }
-                    // A helper on a dead node would hold its claim forever.
-                    self.api(kube.delete_helper(server, Deletion::Forced))
+                    self.retire(server, claims, pod.as_ref(), *is_node_off)
                         .await?;
-                    if let Some(pod) = pod {
-                        let deletion = if *is_node_off {
-                            Deletion::Forced
-                        } else {
-                            Deletion::Graceful
-                        };
-                        self.api(kube.delete_server(pod, deletion, WriteMode::Real))
-                            .await?;
-                    }
                 }
                 Act::RemovePeer { id } => {
                     nodes.remove_peer(leader()?, &PodName(id.clone())).await?;
@@ -114,32 +101,14 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                     leader,
                     is_voter,
                 } => {
-                    let leader = pod(leader)?;
-                    let answer = view
-                        .observed
-                        .node(&leader.pod.name)
-                        .and_then(|it| it.leader.known());
-                    let advertised = answer.and_then(|it| it.leader_address.as_deref());
-                    let join = self.nodes.join(pod(name)?, leader, advertised, *is_voter);
-                    within(self.clock, SLOW_REQUEST, join).await?;
+                    self.join(pod(name)?, pod(leader)?, *is_voter, view).await?;
                 }
                 Act::Initialize(name) => {
                     let root =
                         within(self.clock, SLOW_REQUEST, self.nodes.initialize(pod(name)?)).await?;
                     self.root.replace(Some(root));
                 }
-                Act::CreateMarker => {
-                    let root = self.root();
-                    let marker = Some(
-                        self.api(self.nodes.create_marker(leader()?, root.as_ref()))
-                            .await?,
-                    );
-                    self.has_marked.set(true);
-                    return Ok(Some(Repair {
-                        marker,
-                        ..repair.clone()
-                    }));
-                }
+                Act::CreateMarker => return self.mark(leader()?, repair).await.map(Some),
                 Act::Upload => Box::pin(self.upload(leader()?, repair)).await?,
                 Act::Terminate(name) => self.api(kube.signal(name, Signal::Terminate)).await?,
             }
@@ -152,6 +121,67 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             Act::Files(..) | Act::Save { .. } => write.await,
             _ => self.guarded(lease, write).await,
         }
+    }
+
+    async fn retire(
+        &self,
+        server: &PodName,
+        claims: &[Claim],
+        pod: Option<&PodRef>,
+        is_node_off: bool,
+    ) -> Result<(), PortError> {
+        let kube = self.kube;
+        for claim in claims {
+            self.api(kube.retire_claim(claim, WriteMode::Real)).await?;
+        }
+        // A helper on a dead node would hold its claim forever.
+        self.api(kube.delete_helper(server, Deletion::Forced))
+            .await?;
+        let deletion = if is_node_off {
+            Deletion::Forced
+        } else {
+            Deletion::Graceful
+        };
+        match pod {
+            Some(pod) => {
+                self.api(kube.delete_server(pod, deletion, WriteMode::Real))
+                    .await
+            }
+            None => Ok(()),
+        }
+    }
+
+    async fn join(
+        &self,
+        pod: &Pod,
+        leader: &Pod,
+        is_voter: bool,
+        view: &View,
+    ) -> Result<(), PortError> {
+        let answer = view
+            .observed
+            .node(&leader.pod.name)
+            .and_then(|it| it.leader.known());
+        let advertised = answer.and_then(|it| it.leader_address.as_deref());
+        within(
+            self.clock,
+            SLOW_REQUEST,
+            self.nodes.join(pod, leader, advertised, is_voter),
+        )
+        .await
+    }
+
+    async fn mark(&self, leader: &Pod, repair: &Repair) -> Result<Repair, PortError> {
+        let root = self.root();
+        let marker = Some(
+            self.api(self.nodes.create_marker(leader, root.as_ref()))
+                .await?,
+        );
+        self.has_marked.set(true);
+        Ok(Repair {
+            marker,
+            ..repair.clone()
+        })
     }
 
     fn root(&self) -> Option<TemporaryRoot> {

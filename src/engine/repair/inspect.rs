@@ -26,9 +26,10 @@ use crate::{
 const SAMPLE_BYTES: u32 = 4 << 20;
 const SAMPLE_TIMEOUT: Duration = Duration::from_secs(25);
 
-/// What the checks found, apart from reasons to refuse.
+/// What the checks found.
 #[derive(Default)]
 pub(super) struct Findings {
+    pub(super) obstacles: Vec<Failure>,
     pub(super) warnings: Vec<String>,
     /// What could not be checked.
     pub(super) unchecked: Vec<String>,
@@ -85,7 +86,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         repair: &Repair,
         view: &View,
         findings: &mut Findings,
-    ) -> Result<(), Refusal> {
+    ) {
         let volumes = || {
             repair
                 .volumes
@@ -95,14 +96,16 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         let usages = join_all(volumes().map(|it| self.usage_in_server(it, view))).await;
         for (volume, usage) in volumes().zip(usages) {
             match usage {
-                Some(usage) => check_room(volume, &usage, self.settings.request)
-                    .map_err(|it| it.or_new_volume(volume, self.settings.request, view))?,
+                Some(usage) => findings.obstacles.extend(
+                    check_room(volume, &usage, self.settings.request)
+                        .err()
+                        .map(|it| it.or_new_volume(volume, self.settings.request, view).into()),
+                ),
                 None => findings
                     .unchecked
                     .push(format!("the free disk space of claim {}", volume.claim)),
             }
         }
-        Ok(())
     }
 
     async fn usage_in_server(&self, volume: &Volume, view: &View) -> Option<Usage> {

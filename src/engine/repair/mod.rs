@@ -53,8 +53,18 @@ pub(crate) enum Failure {
     /// A check failed, or a step could not be completed.
     Refused(Refusal),
     Port(PortError),
+    /// The OpenBao credential cannot do what the repair needs.
+    Login(Box<Self>),
+    /// Two independent checks failed.
+    Both(Box<(Self, Self)>),
     Lease(Halt),
     Stopped(StopReason),
+}
+
+impl Failure {
+    fn and(self, other: Self) -> Self {
+        Self::Both(Box::new((self, other)))
+    }
 }
 
 impl From<Refusal> for Failure {

@@ -7,11 +7,13 @@ use futures::future::join_all;
 use super::{Failure, Repairer, helper::Job, inspect::Findings};
 use crate::{
     decide::{
-        repair::{Plan, View, check_claim, check_standstill, check_token, plan, token_paths},
+        repair::{
+            Plan, Proposal, View, check_claim, check_standstill, check_token, propose, token_paths,
+        },
         run_choice::Refusal,
     },
     engine::{Kube, lease::Ownership},
-    model::repair::{ClaimState, FileOperation, Goal, Repair, Restart, Step},
+    model::repair::{ClaimState, FileOperation, Goal, Repair, Restart, Step, Volume},
     ports::{
         BaoNodes, Clock, Inspection, PortError, WriteMode,
         repair::{Deletion, RepairKube, RepairNodes, Signal},
@@ -33,29 +35,38 @@ pub(crate) struct Prepared {
 impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
     /// Observes the cluster, plans the repair and checks the plan, without changing the cluster.
     pub(crate) async fn prepare(&self) -> Result<Prepared, PortError> {
-        let mut prepared = Box::pin(self.plan()).await?;
-        if let Ok(plan) = &mut prepared.plan {
-            match Box::pin(self.check(&plan.repair, &prepared.view, prepared.is_resumed)).await {
-                Ok(findings) => {
-                    plan.warnings.extend(findings.warnings);
-                    prepared.unchecked = findings.unchecked;
-                }
-                Err(failure) => prepared.plan = Err(failure),
+        let (view, mut proposal) = Box::pin(self.propose()).await?;
+        let is_resumed = self.stored.borrow().is_some();
+        let findings = match &mut proposal {
+            Ok(it) => Box::pin(self.check(it.repair(), &view, is_resumed)).await,
+            Err(_) => Findings::default(),
+        };
+        let obstacles = findings.obstacles.into_iter();
+        let plan = match proposal.and_then(Proposal::accepted) {
+            Ok(mut plan) => {
+                plan.warnings.extend(findings.warnings);
+                obstacles.reduce(Failure::and).map_or(Ok(plan), Err)
             }
-        }
-        Ok(prepared)
+            Err(refusal) => Err(obstacles.fold(refusal.into(), Failure::and)),
+        };
+        Ok(Prepared {
+            view,
+            plan,
+            is_resumed,
+            unchecked: findings.unchecked,
+        })
     }
 
-    async fn plan(&self) -> Result<Prepared, PortError> {
+    async fn propose(&self) -> Result<(View, Result<Proposal, Refusal>), PortError> {
         let recorded = self.api(self.kube.recorded()).await?;
         self.run.replace(recorded.run);
         self.stored.replace(recorded.repair.clone());
         let stored = recorded.repair.as_ref();
         // After `helm upgrade`, only a server's container has the configuration that it runs.
         let (view, id) = Box::pin(self.survey(stored, Inspection::Containers)).await;
-        let mut plan = plan(self.settings.request, stored, id, &view);
+        let mut plan = propose(self.settings.request, stored, id, &view);
         if let (Ok(plan), None) = (&mut plan, stored) {
-            let Repair { volumes, steps, .. } = &mut plan.repair;
+            let Repair { volumes, steps, .. } = plan.repair();
             for volume in volumes
                 .iter_mut()
                 .filter(|it| !steps.iter().any(|step| step.renews(&it.pod)))
@@ -66,23 +77,14 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                     .map(|it| it.uid);
             }
         }
-        Ok(Prepared {
-            view,
-            plan: plan.map_err(Failure::from),
-            is_resumed: stored.is_some(),
-            unchecked: Vec::new(),
-        })
+        Ok((view, plan))
     }
 
-    async fn check(
-        &self,
-        repair: &Repair,
-        view: &View,
-        is_resumed: bool,
-    ) -> Result<Findings, Failure> {
+    async fn check(&self, repair: &Repair, view: &View, is_resumed: bool) -> Findings {
+        let began = self.clock.monotonic();
         let mut findings = Findings::default();
         if !self.settings.request.options.skips_unreachable {
-            Box::pin(self.check_access(repair, view)).await?;
+            findings.obstacles = Box::pin(self.check_access(repair, view)).await;
         }
         // The token may not be valid in the restored data, where no step needs it.
         let leader = view
@@ -90,17 +92,22 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             .and_then(|it| view.markers.get(&it.pod.name)?.known());
         let may_be_restored = repair.marker.is_some() && leader != Some(&true);
         if !may_be_restored {
-            self.check_login(repair, view).await?;
+            let failure = self.check_login(repair, view).await.err();
+            findings
+                .obstacles
+                .extend(failure.map(|it| Failure::Login(Box::new(it))));
         }
         let will_upload = !may_be_restored
             && repair
                 .remaining()
                 .any(|it| matches!(it, Step::Upload | Step::Bootstrap { .. }));
         if !is_resumed || will_upload && !repair.reinitializes() {
-            self.measure_volumes(repair, view, &mut findings).await?;
+            self.measure_volumes(repair, view, &mut findings).await;
         }
         if will_upload {
-            self.measure_upload(view, &mut findings).await?;
+            if let Err(refusal) = self.measure_upload(view, &mut findings).await {
+                findings.obstacles.push(refusal.into());
+            }
             findings
                 .unchecked
                 .push("whether the seal has the snapshot's key".to_owned());
@@ -117,11 +124,14 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         findings
             .unchecked
             .push("the permission to take the Lease and store the record".to_owned());
-        if !is_resumed && matches!(repair.goal, Goal::Quorum { .. }) {
-            self.clock.sleep(STANDSTILL).await;
-            check_standstill(repair, &self.view(None).await)?;
+        if !is_resumed && repair.survivor_index.is_some() {
+            self.clock
+                .sleep(STANDSTILL.saturating_sub(self.since(began)))
+                .await;
+            let refusal = check_standstill(repair, &self.view(None).await).err();
+            findings.obstacles.extend(refusal.map(Failure::from));
         }
-        Ok(findings)
+        findings
     }
 
     async fn check_login(&self, repair: &Repair, view: &View) -> Result<(), Failure> {
@@ -147,7 +157,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
 
     /// Dry-runs each kind of Kubernetes write that the remaining steps need, so that a missing
     /// permission does not stop the repair halfway.
-    async fn check_access(&self, repair: &Repair, view: &View) -> Result<(), Failure> {
+    async fn check_access(&self, repair: &Repair, view: &View) -> Vec<Failure> {
         let deletes = repair.remaining().any(|it| {
             matches!(
                 it,
@@ -157,76 +167,95 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
                     | Step::Revive { .. }
             )
         });
-        if let Some(pod) = view
-            .observed
-            .workloads()
-            .flat_map(|set| &set.pods)
-            .find(|_| deletes)
-        {
-            self.api(
-                self.kube
-                    .delete_server(&pod.pod, Deletion::Graceful, WriteMode::DryRun),
-            )
-            .await?;
+        let mut all = Vec::new();
+        if deletes {
+            all.extend(self.check_deletion(view).await.err().map(Failure::from));
         }
-        for volume in &repair.volumes {
-            if repair
+        let volumes = repair.volumes.iter().filter(|volume| {
+            repair
                 .remaining()
-                .all(|it| it.changes_files_of() != Some(&volume.pod))
-            {
-                continue;
-            }
-            check_claim(
-                volume,
-                repair,
-                self.api(self.kube.claim(&volume.claim))
-                    .await?
-                    .map(|it| it.state),
-            )?;
-            let job = Job {
-                volume,
-                operation: &FileOperation::Inspect,
-                repair,
-                view,
-            };
-            match self.start_helper(job, None, WriteMode::DryRun).await {
-                // A conflict is harmless: it means that an interrupted attempt left its helper pod.
-                Ok(()) | Err(PortError::Conflict { .. }) => {}
-                Err(error) => return Err(error.into()),
-            }
-        }
+                .any(|it| it.changes_files_of() == Some(&volume.pod))
+        });
+        let helpers = join_all(volumes.map(|it| self.check_helper(it, repair, view))).await;
+        // The helpers of all servers need the same permissions.
+        all.extend(helpers.into_iter().find_map(Result::err));
         for step in repair.remaining() {
-            match step {
-                Step::Start { pods } => {
-                    let missing = pods.iter().find(|it| view.observed.pod(it).is_none());
-                    if let Some((set, pod)) = view.observed.voters.known().zip(missing) {
-                        self.api(self.kube.create_server(set, pod, WriteMode::DryRun))
-                            .await?;
-                    }
-                }
-                Step::Renew { pod, .. } => {
-                    for claim in view.claims_of(pod).unwrap_or_default() {
-                        self.api(self.kube.retire_claim(claim, WriteMode::DryRun))
-                            .await?;
-                    }
-                }
-                Step::HideSelfInit => {
-                    self.api(self.kube.hide_self_init(WriteMode::DryRun))
+            all.extend(self.check_step(step, view).await.err());
+        }
+        all
+    }
+
+    /// Dry-runs the deletion of a server's pod.
+    pub(crate) async fn check_deletion(&self, view: &View) -> Result<(), PortError> {
+        match view.observed.workloads().flat_map(|set| &set.pods).next() {
+            Some(pod) => {
+                self.api(
+                    self.kube
+                        .delete_server(&pod.pod, Deletion::Graceful, WriteMode::DryRun),
+                )
+                .await
+            }
+            None => Ok(()),
+        }
+    }
+
+    async fn check_helper(
+        &self,
+        volume: &Volume,
+        repair: &Repair,
+        view: &View,
+    ) -> Result<(), Failure> {
+        check_claim(
+            volume,
+            repair,
+            self.api(self.kube.claim(&volume.claim))
+                .await?
+                .map(|it| it.state),
+        )?;
+        let job = Job {
+            volume,
+            operation: &FileOperation::Inspect,
+            repair,
+            view,
+        };
+        match self.start_helper(job, None, WriteMode::DryRun).await {
+            // A conflict is harmless: it means that an interrupted attempt left its helper pod.
+            Ok(()) | Err(PortError::Conflict { .. }) => Ok(()),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    async fn check_step(&self, step: &Step, view: &View) -> Result<(), Failure> {
+        match step {
+            Step::Start { pods } => {
+                let missing = pods.iter().find(|it| view.observed.pod(it).is_none());
+                if let Some((set, pod)) = view.observed.voters.known().zip(missing) {
+                    self.api(self.kube.create_server(set, pod, WriteMode::DryRun))
                         .await?;
                 }
-                Step::Lead {
-                    pod,
-                    restart: Restart::Undecided,
-                }
-                | Step::Reload {
-                    pod,
-                    restart: Restart::Undecided,
-                } if view.responds(pod) => {
-                    let probe = self.api(self.kube.signal(pod, Signal::Probe)).await;
-                    probe.map_err(|error| Refusal::cannot_signal(pod, &error.to_string()))?;
-                }
-                _ => {}
             }
+            Step::Renew { pod, .. } => {
+                for claim in view.claims_of(pod).unwrap_or_default() {
+                    self.api(self.kube.retire_claim(claim, WriteMode::DryRun))
+                        .await?;
+                }
+            }
+            Step::HideSelfInit => {
+                self.api(self.kube.hide_self_init(WriteMode::DryRun))
+                    .await?;
+            }
+            Step::Lead {
+                pod,
+                restart: Restart::Undecided,
+            }
+            | Step::Reload {
+                pod,
+                restart: Restart::Undecided,
+            } if view.responds(pod) => {
+                let probe = self.api(self.kube.signal(pod, Signal::Probe)).await;
+                probe.map_err(|error| Refusal::cannot_signal(pod, &error.to_string()))?;
+            }
+            _ => {}
         }
         Ok(())
     }
@@ -239,13 +268,9 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         lease: &Ownership,
     ) -> Result<Repair, Failure> {
         self.recall_helpers(confirmed, lease).await;
-        let Prepared {
-            view,
-            plan,
-            is_resumed,
-            ..
-        } = Box::pin(self.plan()).await?;
-        let mut repair = plan?.repair;
+        let (view, proposal) = Box::pin(self.propose()).await?;
+        let is_resumed = self.stored.borrow().is_some();
+        let mut repair = proposal?.accepted()?.repair;
         let scope = |it: &Repair| {
             let claims: Vec<_> = it.volumes.iter().map(|it| it.claim_uid.clone()).collect();
             // The steps of a cancellation follow the servers, which may still be starting.

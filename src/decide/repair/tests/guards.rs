@@ -361,3 +361,19 @@ fn a_restore_is_suggested_only_if_no_volume_can_have_data() {
     view.own_claims = [1, 2].map(|it| (pod(it), Fact::Known(Vec::new()))).into();
     assert!(suggests_restore(&view));
 }
+
+#[test]
+fn a_refusal_names_every_obstacle_once() {
+    let mut case = quorum();
+    case.world.voters_mut().image = Some(image("2.7.2"));
+    case.details[1].next.initializes_itself = true;
+    let refusal = case.plan(None).expect_err("a refusal");
+    assert!(refusal.message.contains("prod-0 would restart with"));
+    for text in ["prod-1 has initialize stanzas", "Set the image"] {
+        assert_eq!(
+            refusal.hints.join("\n").matches(text).count(),
+            1,
+            "{refusal:?}"
+        );
+    }
+}
