@@ -4,6 +4,7 @@ use super::{Plan, View, checks, joined, pins, temporary};
 use crate::{
     decide::run_choice::Refusal,
     model::{
+        assessment::ProblemId,
         names::PodName,
         repair::{ClaimState, Goal, Repair, Request, Restart, Step},
         workload::Workload,
@@ -155,9 +156,17 @@ fn put_back(repair: &Repair) -> Vec<Step> {
 fn is_removed(stored: &Repair, view: &View) -> bool {
     match stored.step() {
         Some(Step::RemovePeer { pod }) => view.list().is_some() && view.peer(pod).is_none(),
+        // A member that stayed may have voted with its new files, unless it has not joined.
+        Some(Step::Unblock { pod } | Step::Join { pod, .. }) if stored.keeps_membership() => {
+            match view.condition(pod) {
+                Some(ProblemId::Blocked) => false,
+                Some(ProblemId::Empty) => view.leader().is_some(),
+                _ => true,
+            }
+        }
         _ => stored
             .completed()
-            .any(|it| matches!(it, Step::RemovePeer { .. })),
+            .any(|it| matches!(it, Step::RemovePeer { .. } | Step::CatchUp { .. })),
     }
 }
 

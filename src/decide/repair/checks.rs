@@ -357,6 +357,8 @@ Some(ClaimState::Exclusive) if repair.steps.iter().any(|it| matches!(it, Step::R
     }
 }
 
+pub(crate) const REMOVE_PEER: (&str, &str) = ("sys/storage/raft/remove-peer", "update");
+
 /// The paths that the token must be able to use, each with its capability.
 pub(crate) fn token_paths(repair: &Repair) -> Vec<(&'static str, &'static str)> {
     const SNAPSHOT: &str = "sys/storage/raft/snapshot";
@@ -369,7 +371,7 @@ pub(crate) fn token_paths(repair: &Repair) -> Vec<(&'static str, &'static str)> 
         _ => SNAPSHOT,
     };
     let paths = repair.remaining().flat_map(|step| match step {
-        Step::RemovePeer { .. } => vec![("sys/storage/raft/remove-peer", "update")],
+        Step::RemovePeer { .. } => vec![REMOVE_PEER],
         Step::Save => vec![(SNAPSHOT, "read")],
         Step::Upload => vec![(upload, "update"), ("sys/wrapping/wrap", "update")],
         _ => Vec::new(),

@@ -23,7 +23,7 @@ use std::collections::BTreeMap;
 pub(crate) use self::{
     advice::{after_cancellation, after_success, remaining_problems, report, to_continue},
     cancel::after_withdrawal,
-    checks::{check_claim, check_token, token_paths},
+    checks::{REMOVE_PEER, check_claim, check_token, token_paths},
     limits::{check_room, check_upload},
     next::{Act, Attempt, Decision, Memory, next},
     plan::{Plan, Proposal, kept_cluster, propose},
@@ -31,7 +31,10 @@ pub(crate) use self::{
     survivor::{check_standstill, survivor_choice},
     temporary::containment,
 };
-use super::facts::{held_back, leadership, unreached};
+use super::{
+    facts::{held_back, leadership, unreached},
+    observed::voters_from_logs::NAMES_MEMBER,
+};
 use crate::model::{
     assessment::{Assessment, ProblemId},
     fact::Fact,
@@ -78,6 +81,18 @@ pub(crate) struct View {
     pub(crate) has_tls_mismatch: bool,
     /// The value of `--node-off`.
     pub(crate) nodes_off: Vec<String>,
+    pub(crate) removal: Removal,
+}
+
+/// Whether a member repair removes the server from Raft.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Removal {
+    Required,
+    /// The default login of an operator cluster may not, and such a cluster has no root token.
+    Unavailable {
+        /// The lines of the leader's log that mention the server. They are read only for a new plan.
+        mentions: Vec<String>,
+    },
 }
 
 impl View {
@@ -170,6 +185,17 @@ impl View {
 
     fn server(&self, pod: &PodName) -> Option<&Server> {
         self.servers.known()?.iter().find(|it| it.pod == *pod)
+    }
+
+    /// Whether the leader's log shows that it regards the replaced server as a member.
+    fn logs_membership(&self) -> bool {
+        let Removal::Unavailable { mentions } = &self.removal else {
+            return false;
+        };
+        self.list().is_none()
+            && mentions
+                .iter()
+                .any(|it| it.contains(NAMES_MEMBER) || it.contains("failed to heartbeat"))
     }
 
     fn details(&self, pod: &PodName) -> Option<&ServerDetails> {

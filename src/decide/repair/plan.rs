@@ -1,7 +1,7 @@
 //! Whether a repair may start, and its steps.
 
 use super::{
-    View, checks, held_back, joined, limits,
+    Removal, View, checks, held_back, joined, limits,
     loss::{self, Loss},
     new_volume, pins, resume,
     steps::{consequences, upload_steps},
@@ -301,7 +301,9 @@ impl<'a> Draft<'a> {
         let leader = may_remove(pod, view).map_err(|why| self.status(why))?;
         if view.foreign.contains(pod) {
             self.warnings.push(format!("{pod} belongs to another cluster. What clients wrote to it is set aside, and not merged"));
-        } else if !has_data_of(&leader.pod.name, pod, view.condition(pod), &view.observed) {
+        } else if !has_data_of(&leader.pod.name, pod, view.condition(pod), &view.observed)
+            && !view.logs_membership()
+        {
             let why =
                 format!("the leader does not list {pod}, which may hold data that the others lack");
             self.risk(
@@ -327,20 +329,22 @@ impl<'a> Draft<'a> {
         }
         self.check(new_volume::check_nodes_off(&self.request.goal, view));
         let name = || pod.clone();
+        let leave = if view.removal == Removal::Required {
+            Step::RemovePeer { pod: name() }
+        } else {
+            self.warnings.push(format!("baoctl has no token that may remove {pod} from Raft, so it stays a member. Restart no other server until it has caught up"));
+            Step::CatchUp { pod: name() }
+        };
         // Nothing blocks a server on a new volume, so it must have left Raft before it starts.
         if let renew @ Step::Renew { .. } = self.clears(pod)? {
-            return Ok(vec![
-                Step::RemovePeer { pod: name() },
-                renew,
-                self.join(pod),
-            ]);
+            return Ok(vec![leave, renew, self.join(pod)]);
         }
         // Stop the server before removing it from Raft, so that it can neither become the leader
         // nor join again in the meantime.
         Ok(vec![
             Step::SetAside { pod: name() },
             Step::replace(pod),
-            Step::RemovePeer { pod: name() },
+            leave,
             Step::Unblock { pod: name() },
             self.join(pod),
         ])
@@ -675,6 +679,29 @@ pub(super) fn may_remove<'a>(pod: &PodName, view: &'a View) -> Result<&'a Pod, S
         return Err(format!(
             "{pod} is the leader; to move the leadership, run `bao operator step-down`"
         ));
+    }
+    if view.removal != Removal::Required {
+        let mut others = view.assessment.servers.iter().filter(|it| {
+            it.pod != *pod && view.observed.possible_voters().any(|voter| voter == it.pod)
+        });
+        if let Some(other) = others.find(|it| it.condition.is_some()) {
+            return Err(format!(
+                "{} is not healthy, so replacing {pod} needs a token that may remove it from Raft",
+                other.pod
+            ));
+        }
+        // A leader that lasts without this server has a quorum of others, whoever the voters are.
+        let takes_no_part = !view.is_unsealed(pod) && !view.is_unreached(pod)
+            || matches!(
+                view.condition(pod),
+                Some(ProblemId::NodeLost | ProblemId::VolumeFull | ProblemId::NotReplicating)
+            );
+        if view.observed.membership.unknown().is_some()
+            && takes_no_part
+            && leadership::followed(&view.observed).is_some()
+        {
+            return Ok(leader);
+        }
     }
     if let Some(why) = view.observed.membership.unknown() {
         return Err(format!("cannot read the Raft configuration: {why}"));

@@ -8,7 +8,7 @@ use crate::{
         assessment::{assess, without},
         facts::{cluster_ids, leadership},
         observed::voters_from_logs::{NAMES_MEMBER, newest},
-        repair::{View, kept_cluster},
+        repair::{REMOVE_PEER, Removal, View, check_token, kept_cluster},
     },
     engine::{Kube, gather_claims, gather_evidence, observe},
     model::{
@@ -116,6 +116,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             own_claims: evidence.claims,
             nodes_off: self.settings.request.options.nodes_off.clone(),
             details: self.kube.details(),
+            removal: Box::pin(self.removal(repair, &observed)).await,
             observed,
             foreign,
             whole,
@@ -123,6 +124,39 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
             other_list,
         };
         (view, id)
+    }
+
+    async fn removal(&self, repair: Option<&Repair>, observed: &Observation) -> Removal {
+        let is_operator = observed
+            .cluster
+            .known()
+            .is_some_and(|it| it.chart.is_none());
+        let mentions = match (
+            repair,
+            &self.settings.request.goal,
+            leadership::sole_claimant(observed),
+        ) {
+            (Some(repair), ..) if repair.keeps_membership() => Vec::new(),
+            (None, Goal::Member { pod }, Some(leader)) if is_operator => {
+                // A known member list shows that this leader may receive the token.
+                if observed.membership.known().is_some()
+                    && self
+                        .ports()
+                        .nodes
+                        .login(leader, &[REMOVE_PEER.0])
+                        .await
+                        .is_ok_and(|it| check_token(&it, &[REMOVE_PEER]).is_ok())
+                {
+                    return Removal::Required;
+                }
+                self.ports()
+                    .kube
+                    .log_lines(leader, &format!("{pod}."))
+                    .await
+            }
+            _ => return Removal::Required,
+        };
+        Removal::Unavailable { mentions }
     }
 
     async fn has_tls_mismatch(&self, repair: Option<&Repair>, observed: &Observation) -> bool {

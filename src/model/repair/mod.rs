@@ -341,6 +341,13 @@ impl Repair {
             .any(|it| it.changes_files_of() == Some(pod))
     }
 
+    /// Whether the replaced member stays in the Raft configuration.
+    pub(crate) fn keeps_membership(&self) -> bool {
+        self.steps
+            .iter()
+            .any(|it| matches!(it, Step::CatchUp { .. }))
+    }
+
     /// Whether a restore into running servers has passed an upload.
     pub(crate) fn has_uploaded(&self) -> bool {
         self.completed().any(|it| *it == Step::Upload)

@@ -95,6 +95,11 @@ pub(crate) enum Step {
         pod: PodName,
         claims: Vec<OldClaim>,
     },
+    /// Takes the place of `RemovePeer` if baoctl may not change the members. The server then rejoins
+    /// as a voter with an empty log, so no write may depend on its old copy.
+    CatchUp {
+        pod: PodName,
+    },
     /// Creates the pods that the StatefulSet withholds, and waits for their servers.
     Start {
         pods: Vec<PodName>,
@@ -181,6 +186,9 @@ impl fmt::Display for Step {
                 f,
                 "Retain the volumes of {pod}, and replace its claims and its pod"
             ),
+            Self::CatchUp { pod } => {
+                write!(f, "Wait until every server except {pod} has all writes")
+            }
             Self::Compare => f.write_str("Check that the servers have the same data"),
             Self::Withdraw { pod } => write!(f, "Remove an unread peers.json from {pod}"),
         }

@@ -16,6 +16,8 @@ pub(crate) struct Installation {
     pub(crate) pod_management: &'static str,
     /// The ordinals that the `retry_join` stanzas list.
     pub(crate) retry_join: &'static [usize],
+    /// Whether the operator's upgrade ServiceAccount exists.
+    pub(crate) has_login: bool,
     pub(crate) damage: Damage,
     /// Makes the snapshot differ from the cluster in more than its writes.
     pub(crate) edit_snapshot: fn(&mut Data),
@@ -57,11 +59,22 @@ impl Installation {
                 .overwrite(&key(Kind::ConfigMap, "prod-config"), |map| {
                     self.set_retry_join(&mut map["data"]["extraconfig-from-values.hcl"]);
                 });
-        } else {
+        } else if self.has_login {
             let account = json!({ "kind": "ServiceAccount", "metadata": { "name": "prod-upgrade-serviceaccount", "namespace": NAMESPACE } });
             world
                 .kubernetes
                 .insert(account, "openbao-operator", world.now);
+        } else {
+            // Without a login, only the configuration shows the survivor's address.
+            world
+                .kubernetes
+                .overwrite(&key(Kind::ConfigMap, "prod-config"), |map| {
+                    if let Value::String(config) = &mut map["data"]["config.hcl"] {
+                        config.push_str(
+                            "\ncluster_addr = \"https://$${HOSTNAME}.prod.vault.svc:8201\"\n",
+                        );
+                    }
+                });
         }
         let targets = self.retry_join.iter().map(|it| PODS[*it].to_owned());
         world.servers.enable_recovery(targets.collect(), world.now);

@@ -145,7 +145,11 @@ impl Pass<'_> {
             }
             _ => return self.wait_for(pod),
         }
-        let Some(list) = view.list() else {
+        // A leader logs only the changes that it makes, and a member that stayed needs none.
+        let is_current = view.other_list.is_none()
+            || !self.repair.keeps_membership()
+            || view.peer(pod).is_some_and(|it| it.voter);
+        let Some(list) = view.list().filter(|_| is_current) else {
             if !self.is_healthy(pod) {
                 return self.wait_for(pod);
             }

@@ -256,6 +256,7 @@ impl<'a> Pass<'a> {
             Step::Discard { pod } => self.discard(pod),
             Step::Replace { pods } => self.replace(pods),
             Step::RemovePeer { pod } => self.remove_peer(pod),
+            Step::CatchUp { pod } => self.catch_up(pod),
             Step::Unblock { pod } => self.unblock(pod),
             Step::Join { pod, is_voter } => self.join(pod, *is_voter),
             Step::Upload => self.upload(),

@@ -20,8 +20,12 @@ impl Pass<'_> {
         let (repair, view) = (self.repair, self.view);
         let is_ahead = |is_it: fn(&Step) -> bool| repair.remaining().any(is_it);
         let is_member = matches!(repair.goal, Goal::Member { .. });
-        if is_ahead(|it| matches!(it, Step::RemovePeer { .. } | Step::Compare))
-            || is_member && is_ahead(|it| matches!(it, Step::Renew { .. }))
+        if is_ahead(|it| {
+            matches!(
+                it,
+                Step::RemovePeer { .. } | Step::CatchUp { .. } | Step::Compare
+            )
+        }) || is_member && is_ahead(|it| matches!(it, Step::Renew { .. }))
         {
             return plan::may_remove(pod, view).err().map(Decision::Wait);
         }
@@ -137,6 +141,18 @@ impl Pass<'_> {
         (is_after_restore || is_after_recovery)
             && repair.was_never_blocked(&pod.pod.name)
             && pod_failure::own(pod).is_none()
+    }
+
+    pub(super) fn catch_up(self, pod: &PodName) -> Decision {
+        let behind = self
+            .set
+            .pod_names()
+            .find(|it| it != pod && !self.is_healthy(it));
+        match behind {
+            Some(it) if self.view.condition(&it).is_some() => self.wait_for(&it),
+            Some(it) => Decision::Wait(format!("{it} has not caught up yet")),
+            None => Decision::Done,
+        }
     }
 
     pub(super) fn remove_peer(self, pod: &PodName) -> Decision {

@@ -69,6 +69,7 @@ impl Servers {
             let disk = self.recovery.disks.entry(node.pod.clone()).or_default();
             files::create(disk, node.volume);
         }
+        self.say_members(leader, "initial configuration: index=1", now);
         self.store(leader, data, now);
     }
 

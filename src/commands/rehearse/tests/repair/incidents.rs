@@ -215,3 +215,17 @@ fn a_pod_on_a_dead_node_is_deleted_only_with_the_printed_statement() {
     assert_eq!(terminal.baoctl(&words(&printed.to_string())), Ok(()));
     assert_eq!(terminal.world.lock().check_health(), Ok(()));
 }
+
+#[test]
+fn a_restore_without_a_login_prints_one_that_needs_none() {
+    let (mut terminal, _) = case::begin("restore-no-login start");
+    let printed = terminal.history[0]
+        .steps
+        .iter()
+        .rev()
+        .find_map(|it| it.command.clone())
+        .expect("a command");
+    assert!(has(&printed.args, "--reinitialize"), "{printed}");
+    assert_eq!(terminal.baoctl(&words(&printed.to_string())), Ok(()));
+    assert_eq!(terminal.history[1].code, Some(ExitCode::Ok));
+}

@@ -18,6 +18,7 @@ const PARALLEL: Installation = Installation {
     shape: "strategy: chart, leader: 0",
     pod_management: "Parallel",
     retry_join: &[0, 1, 2],
+    has_login: true,
     damage: Damage::Changes(&[]),
     edit_snapshot: |_| {},
 };
@@ -57,6 +58,14 @@ const fn damaged(installation: Installation, damage: Damage) -> Installation {
 /// One setup for each kind of repair.
 pub(super) const MAIN: &[Setup] = &[
     setup("member", MEMBER, PARALLEL),
+    setup(
+        "member-no-login",
+        MEMBER,
+        Installation {
+            has_login: false,
+            ..damaged(OPERATOR, ONE_CORRUPT)
+        },
+    ),
     setup("quorum", QUORUM, damaged(PARALLEL, TWO_CORRUPT)),
     setup("restore", RESTORE, PARALLEL),
     setup(
@@ -125,6 +134,14 @@ pub(super) const VARIANTS: &[Setup] = &[
 
 /// Setups that only individual tests use.
 const OTHERS: &[Setup] = &[
+    setup(
+        "restore-no-login",
+        RESTORE,
+        Installation {
+            has_login: false,
+            ..OPERATOR
+        },
+    ),
     setup(
         "quorum-crashing",
         QUORUM,
