@@ -50,6 +50,27 @@ pub fn repository(reference: &str) -> &str {
     &named[..named.len() - tag]
 }
 
+/// Whether `pulled` can be what an admission webhook makes of `wanted`: the same image from another
+/// registry, or with its digest added.
+pub(crate) fn is_mirror(pulled: &str, wanted: &str) -> bool {
+    let [a, b] = [pulled, wanted].map(|it| {
+        (
+            repository(it).rsplit('/').next(),
+            it.split_once('@').map(|it| it.1),
+        )
+    });
+    match (a.1, b.1) {
+        (Some(a), Some(b)) => a == b,
+        (None, Some(_)) => false,
+        // A tag such as `latest` can be another version in each registry.
+        (_, None) => {
+            a.0 == b.0
+                && tag(pulled) == tag(wanted)
+                && tag(wanted).is_some_and(|it| it.split('.').count() >= 3)
+        }
+    }
+}
+
 /// Returns true if `part` has only lowercase letters and digits, with `.`, `_` or `-` between them.
 fn is_path_component(part: &str) -> bool {
     is_word(part, "._-")

@@ -480,7 +480,7 @@
 
 - file: src/decide/repair/pins.rs
   rule: |
-    if expected == now {
+    if expected == now || is_mirror(expected, now) {
   wrong: |
     if expected == now || bugs::has(Bug::IgnoresNewImage) {
 

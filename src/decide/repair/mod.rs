@@ -7,6 +7,7 @@ mod failures;
 
 mod limits;
 mod loss;
+mod mirrors;
 mod new_volume;
 mod next;
 mod pins;
@@ -25,6 +26,7 @@ pub(crate) use self::{
     cancel::after_withdrawal,
     checks::{REMOVE_PEER, check_claim, check_token, token_paths},
     limits::{check_room, check_upload},
+    mirrors::resolve_mirrors,
     next::{Act, Attempt, Decision, Memory, next},
     plan::{Plan, Proposal, kept_cluster, propose},
     resume::continues,

@@ -6,6 +6,7 @@ use crate::{
     model::{
         command::Command,
         fact::Fact,
+        image::is_mirror,
         repair::{Goal, Pins, Repair, Step, Volume},
         server_config::Gap,
         storage::Backing,
@@ -202,7 +203,7 @@ pub(super) fn image(expected: Option<&String>, set: &Workload, view: &View) -> R
     else {
         return Ok(());
     };
-    if expected == now {
+    if expected == now || is_mirror(expected, now) {
         return Ok(());
     }
     let command = Command::kubectl(&cluster.reference.namespace, "set image")

@@ -8,7 +8,7 @@ use crate::{
         assessment::{assess, without},
         facts::{cluster_ids, leadership},
         observed::voters_from_logs::{NAMES_MEMBER, newest},
-        repair::{REMOVE_PEER, Removal, View, check_token, kept_cluster},
+        repair::{REMOVE_PEER, Removal, View, check_token, kept_cluster, resolve_mirrors},
     },
     engine::{Kube, gather_claims, gather_evidence, observe},
     model::{
@@ -51,6 +51,7 @@ impl<K: Kube + RepairKube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, 
         {
             cluster.run = self.run.borrow().clone();
         }
+        resolve_mirrors(&mut all);
         let mut evidence = Box::pin(gather_evidence(ports, &all)).await;
         evidence.claims = Box::pin(gather_claims(self.kube, self.clock, &all, |pod| {
             repair.is_none_or(|it| it.remaining().any(|step| step.renews(pod)))

@@ -377,3 +377,26 @@ fn a_refusal_names_every_obstacle_once() {
         );
     }
 }
+
+#[test]
+fn a_mirror_of_the_template_image_is_not_an_image_change() {
+    for (pulled, is_current, is_accepted) in [
+        ("mirror.example/cache/openbao:2.6.2", false, true),
+        ("mirror.example/renamed:2.6.2", true, true),
+        ("mirror.example/openbao@sha256:ab", true, true),
+        ("mirror.example/openbao@sha256:ab", false, false),
+        ("mirror.example/openbao-hsm:2.6.2", false, false),
+        ("mirror.example/openbao:2.6.1", true, false),
+    ] {
+        let mut case = member();
+        let set = case.world.voters_mut();
+        for pod in &mut set.pods {
+            pod.image = Some(pulled.to_owned());
+        }
+        if !is_current {
+            set.update_revision.push('x');
+        }
+        resolve_mirrors(&mut case.world.observed);
+        assert_eq!(case.plan(None).is_ok(), is_accepted, "{pulled}");
+    }
+}
